@@ -104,7 +104,6 @@ export class AccountAccess implements SessionAccess, Principal {
   }
 
   checkDatabase(database: string): void {
-    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
     checkPrivilege({ kind: 'presence', database }, this, this.#store);
   }
 
@@ -131,6 +130,7 @@ export class AccountAccess implements SessionAccess, Principal {
   // ---- Holder ---------------------------------------------------------------------------------------------------------
 
   get rights(): EffectivePrivileges {
+    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
     if (this.#rights === undefined) {
       const roles = withInherited(this.#store, this.activeRoles());
       const account = this.#store.get(this.user, this.host);
@@ -148,28 +148,22 @@ export class AccountAccess implements SessionAccess, Principal {
 
   // ---- StatementAccess ------------------------------------------------------------------------------------------------
 
-  #currentRights(): EffectivePrivileges {
-    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
-    return this.rights;
-  }
-
   holdsGlobally(...anyOf: readonly string[]): boolean {
-    const { global } = this.#currentRights();
+    const { global } = this.rights;
     return anyOf.some((name) => global.has(name));
   }
 
   holdsInDatabase(database: string, privilege: string): boolean {
-    return this.#currentRights().global.has(privilege) || this.inDatabase(database).has(privilege);
+    return this.rights.global.has(privilege) || this.inDatabase(database).has(privilege);
   }
 
   holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
-    this.#currentRights();
     return hasRoutinePrivilege(this, routine, privilege);
   }
 
   seesDatabase(database: string): boolean {
     if (isVisibleToAll(database)) return true;
-    const rights = this.#currentRights();
+    const rights = this.rights;
     return (
       rights.global.has('SHOW DATABASES') ||
       rights.holdsOnDatabases() ||
@@ -182,17 +176,17 @@ export class AccountAccess implements SessionAccess, Principal {
     return (
       isInformationSchema(database) ||
       isReadableByAll(database, table) ||
-      this.#currentRights().holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
+      this.rights.holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
     );
   }
 
   tablePrivileges(database: string, table: string): Privileges {
-    return this.#currentRights().onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
+    return this.rights.onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
   }
 
   columnPrivileges(database: string, table: string, column: string): readonly string[] {
     if (isInformationSchema(database) || isReadableByAll(database, table)) return ['SELECT'];
-    return this.#currentRights().columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
+    return this.rights.columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
   }
 }
 

@@ -50,17 +50,11 @@ function dropRolePrivileges({ roles }: RoleStatement): readonly AccountNeed[] {
 
 /** Only system users change the password, privileges or roles of a system user. */
 function systemUserPrivileges(names: readonly AccountName[]): readonly PrivilegeRequirement[] {
-  return names.flatMap((name): readonly PrivilegeRequirement[] => {
-    const account = keyOf(name);
-    return account === undefined ? NO_NEEDS : [{ kind: 'system-user', account }];
-  });
+  return names.flatMap((name) => keyOf(name) ?? []).map((account) => ({ kind: 'system-user', account }));
 }
 
-function rolePrivileges(
-  roles: readonly AccountName[],
-  accounts: readonly AccountName[],
-): readonly PrivilegeRequirement[] {
-  return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserPrivileges(accounts)];
+function roleAdminPrivilege(roles: readonly AccountName[]): PrivilegeRequirement {
+  return { kind: 'role-admin', roles: roles.map(keyOf) };
 }
 
 const PROXY_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'proxy' }];
@@ -90,7 +84,7 @@ function accountsOf(users: readonly UserSpecification[]): readonly AccountName[]
 export const accountStatementPrivileges = {
   'create-user': ({ defaultRoles }) => {
     const creating: PrivilegeRequirement = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
-    return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
+    return defaultRoles.length === 0 ? [creating] : [creating, roleAdminPrivilege(defaultRoles)];
   },
   'alter-user': (statement) => [
     ...accountChangePrivileges(accountsOf(statement.users), 'UPDATE', isSelfServiceAlterUser(statement)),
@@ -127,8 +121,8 @@ export const accountStatementPrivileges = {
       ...systemUserPrivileges(statement.from),
     ];
   },
-  'grant-roles': ({ roles, to }) => rolePrivileges(roles, to),
-  'revoke-roles': ({ roles, from }) => rolePrivileges(roles, from),
+  'grant-roles': ({ roles, to }) => [roleAdminPrivilege(roles), ...systemUserPrivileges(to)],
+  'revoke-roles': ({ roles, from }) => [roleAdminPrivilege(roles), ...systemUserPrivileges(from)],
   'grant-proxy': () => PROXY_PRIVILEGES,
   'revoke-proxy': () => PROXY_PRIVILEGES,
 } satisfies Partial<PrivilegeRules>;
@@ -153,18 +147,9 @@ function privilegesForGrant(
     const dynamic = [...names].filter(isDynamicPrivilege);
     const isStatic = dynamic.length === 0 || names.size > dynamic.length + 1;
     const fixed = [...names].filter((name) => !isDynamicPrivilege(name));
-    return [
-      ...(isStatic ? [{ kind: 'everywhere', privileges: fixed } as const] : []),
-      ...(dynamic.length > 0
-        ? [
-            {
-              kind: 'everywhere',
-              privileges: dynamic,
-              isDynamic: true,
-            } as const,
-          ]
-        : []),
-    ];
+    const needs: PrivilegeRequirement[] = isStatic ? [{ kind: 'everywhere', privileges: fixed }] : [];
+    if (dynamic.length > 0) needs.push({ kind: 'everywhere', privileges: dynamic, isDynamic: true });
+    return needs;
   }
   if (on.object === 'function' || on.object === 'procedure') {
     const routine = { type: on.object, database: schema, name: on.name };

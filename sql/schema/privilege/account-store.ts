@@ -3,7 +3,7 @@
  * All accounts are cached in memory. A version record signals other gateways to reload.
  */
 
-import { type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
+import { groupBy, type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { accountsVersionKey } from '../catalog/meta-keys.ts';
 import { changeKeys, type TransactionWriter } from '../catalog/metadata-transaction.ts';
@@ -206,12 +206,7 @@ export class AccountStore {
   }
 
   #indexAccounts(accounts: Map<string, Account>): void {
-    const byUser = new Map<string, Account[]>();
-    for (const account of accounts.values()) {
-      const list = byUser.get(account.user) ?? [];
-      list.push(account);
-      byUser.set(account.user, list);
-    }
+    const byUser = groupBy(accounts.values(), ({ user }) => user);
     for (const list of byUser.values()) list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
     this.#accounts = accounts;
     this.#byUser = byUser;

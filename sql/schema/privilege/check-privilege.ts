@@ -1,6 +1,5 @@
 /** Checks one required privilege against an account's grants, and throws MySQL's error if it is missing. */
 
-import { assertNever } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type {
   AccountNeed,
@@ -44,55 +43,31 @@ export interface Principal {
   inDatabase(database: string): Privileges;
 }
 
+type Check<Need> = (need: Need, holder: Principal, store: AccountStore) => void;
+
+const CHECKS: { readonly [Need in PrivilegeRequirement as Need['kind']]: Check<Need> } = {
+  global: checkGlobal,
+  everywhere: checkEverywhere,
+  database: checkDatabase,
+  presence: checkAnyDatabasePrivilege,
+  table: checkTable,
+  columns: checkColumns,
+  routine: checkRoutine,
+  view: checkView,
+  self: ({ account, otherwise }, holder, store) => {
+    if (account !== accountName(holder.user, holder.host)) checkPrivilege(otherwise, holder, store);
+  },
+  account: checkAccount,
+  'system-user': ({ account }, holder, store) => checkSystemUser(account, holder, store),
+  definer: checkDefiner,
+  'role-admin': checkRoleAdmin,
+  proxy: (_, { rights: { global }, user, host }) => {
+    if (!global.has('SUPER') || !global.has(GRANT_OPTION)) throw sqlErrors.accessDeniedNoPassword(user, host);
+  },
+};
+
 export function checkPrivilege(need: PrivilegeRequirement, holder: Principal, store: AccountStore): void {
-  switch (need.kind) {
-    case 'global':
-      checkGlobal(need, holder);
-      break;
-    case 'everywhere':
-      checkEverywhere(need, holder, store);
-      break;
-    case 'database':
-      checkDatabase(need, holder);
-      break;
-    case 'presence':
-      checkAnyDatabasePrivilege(need, holder);
-      break;
-    case 'table':
-      checkTable(need, holder);
-      break;
-    case 'columns':
-      checkColumns(need, holder);
-      break;
-    case 'routine':
-      checkRoutine(need, holder);
-      break;
-    case 'view':
-      checkView(need, holder, store);
-      break;
-    case 'self':
-      if (need.account !== accountName(holder.user, holder.host)) checkPrivilege(need.otherwise, holder, store);
-      break;
-    case 'account':
-      checkAccount(need, holder, store);
-      break;
-    case 'system-user':
-      checkSystemUser(need.account, holder, store);
-      break;
-    case 'definer':
-      checkDefiner(need, holder, store);
-      break;
-    case 'role-admin':
-      checkRoleAdmin(need, holder, store);
-      break;
-    case 'proxy':
-      if (!holder.rights.global.has('SUPER') || !holder.rights.global.has(GRANT_OPTION)) {
-        throw sqlErrors.accessDeniedNoPassword(holder.user, holder.host);
-      }
-      break;
-    default:
-      assertNever(need);
-  }
+  (CHECKS[need.kind] as Check<PrivilegeRequirement>)(need, holder, store);
 }
 
 /* ------------------------------------------------------------------ levels */
@@ -179,17 +154,11 @@ function checkColumns({ database, table, privilege, columns, isWildcard }: Colum
   const where = { database, table, inDatabase: holder.inDatabase(database) };
   if (holder.rights.missingOnTable([privilege], where, false).length === 0) return;
   const granted = holder.rights.onTable(database, table)?.columns.get(privilege);
-  let isSomeGranted = false;
-  for (const column of columns) {
-    if (granted?.has(column.toLowerCase()) === true) {
-      isSomeGranted = true;
-      continue;
-    }
-    const { user, clientHost } = holder;
-    throw isWildcard && isSomeGranted
-      ? sqlErrors.tableAccessDenied(privilege, user, clientHost, table)
-      : sqlErrors.columnAccessDenied(privilege, user, clientHost, column, table);
-  }
+  const names = [...columns];
+  const denied = names.findIndex((column) => granted?.has(column.toLowerCase()) !== true);
+  if (denied < 0) return;
+  if (isWildcard && denied > 0) throw sqlErrors.tableAccessDenied(privilege, holder.user, holder.clientHost, table);
+  throw sqlErrors.columnAccessDenied(privilege, holder.user, holder.clientHost, names[denied]!, table);
 }
 
 export function hasRoutinePrivilege(

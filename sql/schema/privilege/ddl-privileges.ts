@@ -2,11 +2,9 @@
 
 import {
   type AccountName,
-  type AlterProgram,
   type AlterTable,
   type AlterTableAction,
   type ColumnDefinition,
-  type CreateProgram,
   type DdlStatement,
   flashbackTarget,
   type TableConstraint,
@@ -99,29 +97,6 @@ function eventPrivileges({ schema }: TableName, database: string | null): readon
   return databaseLevelPrivileges(givenOrCurrentDatabase(schema, database), 'EVENT');
 }
 
-/** The table of a trigger is looked up in the trigger's database, not in the current one. */
-function createProgramPrivileges(
-  { name, definition, definer }: CreateProgram,
-  database: string | null,
-): readonly PrivilegeRequirement[] {
-  const home = givenOrCurrentDatabase(name.schema, database);
-  const own =
-    definition.kind === 'trigger'
-      ? eachTable([definition.table], home, 'TRIGGER')
-      : databaseLevelPrivileges(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
-  return [...own, ...definerPrivileges(definer)];
-}
-
-/** The privileges for an existing routine depend on the catalog. See `catalogPrivileges`. */
-function alterProgramPrivileges(
-  { name, changes, definer }: AlterProgram,
-  database: string | null,
-): readonly PrivilegeRequirement[] {
-  if (!('kind' in changes)) return NO_NEEDS;
-  const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
-  return [...definerPrivileges(definer), ...names.flatMap((each) => eventPrivileges(each, database))];
-}
-
 export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
   'create-database': ({ name }) => databaseLevelPrivileges(name.name, 'CREATE'),
   'alter-database': ({ name }, database) => databaseLevelPrivileges(givenOrCurrentDatabase(name, database), 'ALTER'),
@@ -146,7 +121,8 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
       ...addedReferences(statement, database),
     ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
-    return isOnlyTruncation ? more : [...alterPrivilegeIfMissing(more, table, database), ...more];
+    const includesAlter = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
+    return isOnlyTruncation || includesAlter ? more : [...eachVisibleTable([table], database, 'ALTER'), ...more];
   },
   'drop-table': ({ temporary, tables }, database) =>
     temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
@@ -174,20 +150,23 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     ];
   },
   'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),
-  'create-program': createProgramPrivileges,
-  'alter-program': alterProgramPrivileges,
+  /** The table of a trigger is looked up in the trigger's database, not in the current one. */
+  'create-program': ({ name, definition, definer }, database) => {
+    const home = givenOrCurrentDatabase(name.schema, database);
+    const own =
+      definition.kind === 'trigger'
+        ? eachTable([definition.table], home, 'TRIGGER')
+        : databaseLevelPrivileges(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
+    return [...own, ...definerPrivileges(definer)];
+  },
+  /** The privileges for an existing routine depend on the catalog. See `catalogPrivileges`. */
+  'alter-program': ({ name, changes, definer }, database) => {
+    if (!('kind' in changes)) return NO_NEEDS;
+    const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
+    return [...definerPrivileges(definer), ...names.flatMap((each) => eventPrivileges(each, database))];
+  },
   /** For routines and triggers see `catalogPrivileges`. */
   'drop-program': ({ type, name }, database) => (type === 'event' ? eventPrivileges(name, database) : NO_NEEDS),
   sequence: ({ action, names }, database) =>
     eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
 };
-
-/** Requires ALTER, unless the actions' requirements already include it. */
-function alterPrivilegeIfMissing(
-  more: readonly PrivilegeRequirement[],
-  table: TableName,
-  database: string | null,
-): readonly PrivilegeRequirement[] {
-  const named = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
-  return named ? NO_NEEDS : eachVisibleTable([table], database, 'ALTER');
-}

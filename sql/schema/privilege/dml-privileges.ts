@@ -12,9 +12,8 @@ import type {
   WithClause,
 } from '../../../parser/index.ts';
 import type { PrivilegeRequirement, TableNeed } from '../../statement/required-privileges.ts';
+import type { PrivilegeRule } from './privilege-rules.ts';
 import { eachVisibleTable, readPrivileges } from './read-tables.ts';
-
-type PrivilegeRule<T> = (statement: T, database: string | null) => readonly PrivilegeRequirement[];
 
 const FILE_PRIVILEGE: PrivilegeRequirement = { kind: 'global', anyOf: ['FILE'] };
 

@@ -20,13 +20,8 @@ function privilegesOf(grant: Grant): string[] {
 }
 
 export function globalPrivileges(accounts: readonly Account[]): Privileges {
-  const found = new Set<string>();
-  for (const { grants } of accounts) {
-    for (const grant of grants) {
-      if (grant.schema === '*') for (const name of privilegesOf(grant)) found.add(name);
-    }
-  }
-  return found;
+  const grants = accounts.flatMap((account) => account.grants).filter(({ schema }) => schema === '*');
+  return new Set(grants.flatMap(privilegesOf));
 }
 
 /** Matches a database name against a pattern, in which `%` and `_` are wildcards unless escaped with a backslash. */
@@ -107,21 +102,15 @@ export interface TableGrants {
 }
 
 export function tableGrants(accounts: readonly Account[], database: string, table: string): TableGrants | undefined {
-  let privileges: Set<string> | undefined;
+  const grants = accounts.flatMap((account) =>
+    account.grants.filter(({ schema, object }) => schema === database && object === table),
+  );
+  if (grants.length === 0) return undefined;
   const columns = new Map<string, Set<string>>();
-  for (const { grants } of accounts) {
-    for (const grant of grants) {
-      if (grant.object !== table || grant.schema !== database) continue;
-      privileges ??= new Set();
-      for (const name of privilegesOf(grant)) privileges.add(name);
-      for (const [name, names] of Object.entries(grant.columns)) {
-        const known = columns.get(name) ?? new Set();
-        for (const column of names) known.add(column.toLowerCase());
-        columns.set(name, known);
-      }
-    }
+  for (const [name, names] of grants.flatMap((grant) => Object.entries(grant.columns))) {
+    columns.set(name, new Set([...(columns.get(name) ?? []), ...names.map((column) => column.toLowerCase())]));
   }
-  return privileges && { privileges, columns };
+  return { privileges: new Set(grants.flatMap(privilegesOf)), columns };
 }
 
 /** Returns whether there is a grant on any table or routine of the database. */

@@ -1,5 +1,6 @@
 /** Adds and removes the grants of an account, and formats them for SHOW GRANTS. */
 
+import { groupBy } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
   type Privilege,
@@ -102,6 +103,10 @@ export function grantableDynamicPrivileges(grant: Grant): readonly string[] {
   return isAll ? [...new Set([...grantable, ...DYNAMIC_PRIVILEGES])] : grantable;
 }
 
+function namesWithoutColumns(privileges: readonly Privilege[]): readonly string[] {
+  return privileges.filter(({ columns }) => columns.length === 0).map(({ name }) => normalizePrivilegeName(name));
+}
+
 function sameLevel(grant: Grant, level: GrantLevel): boolean {
   return grant.schema === level.schema && grant.object === level.object;
 }
@@ -113,9 +118,7 @@ export function addGrant(
   grantOption: boolean,
 ): readonly Grant[] {
   const existing = grants.find((grant) => sameLevel(grant, level));
-  const plain = privileges
-    .filter(({ columns }) => columns.length === 0)
-    .map(({ name }) => normalizePrivilegeName(name));
+  const plain = namesWithoutColumns(privileges);
   const columns: Record<string, readonly string[]> = { ...existing?.columns };
   for (const { name, columns: given } of privileges) {
     if (given.length === 0) continue;
@@ -145,9 +148,7 @@ export function removeGrant(
 ): readonly Grant[] | undefined {
   const existing = grants.find((grant) => sameLevel(grant, level));
   if (existing === undefined) return level.schema === '*' ? grants : undefined;
-  const names = new Set(
-    privileges.filter(({ columns }) => columns.length === 0).map(({ name }) => normalizePrivilegeName(name)),
-  );
+  const names = new Set(namesWithoutColumns(privileges));
   const others = grants.filter((grant) => grant !== existing);
   if (names.has(ALL))
     return existing.grantOption ? [...others, { ...existing, privileges: [], columns: {}, grantable: [] }] : others;
@@ -209,13 +210,9 @@ function compareByObject(left: Grant, right: Grant): number {
 
 /** Merges the grants of several accounts by level. */
 function mergedGrants(accounts: readonly Account[]): readonly Grant[] {
-  const byPlace = new Map<string, Grant>();
-  for (const grant of accounts.flatMap(({ grants }) => grants)) {
-    const place = `${grant.schema}\0${grant.object}`;
-    const known = byPlace.get(place);
-    byPlace.set(place, known === undefined ? grant : union(known, grant));
-  }
-  return [...byPlace.values()];
+  const grants = accounts.flatMap((account) => account.grants);
+  const byLevel = groupBy(grants, ({ schema, object }) => `${schema}\0${object}`);
+  return [...byLevel.values()].map((sameLevelGrants) => sameLevelGrants.reduce(union));
 }
 
 function union(left: Grant, right: Grant): Grant {

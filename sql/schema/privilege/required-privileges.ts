@@ -5,7 +5,6 @@
 
 import { stableTableId } from '../../../engine/index.ts';
 import type { Statement, TableName } from '../../../parser/index.ts';
-import type { ProgramKind } from '../../statement/program-info.ts';
 import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../statement/required-privileges.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
@@ -42,8 +41,15 @@ function catalogPrivileges(
       return [routinePrivilege({ type: 'procedure', database: home, name }, 'EXECUTE', program)];
     }
     case 'alter-program':
-    case 'drop-program':
-      return storedProgramChangePrivileges(statement.type, statement.name, database, catalog);
+    case 'drop-program': {
+      const { type } = statement;
+      if (type === 'trigger') return triggerPrivileges(statement.name, database, catalog);
+      const { database: home, table: name } = qualifiedTable(statement.name, database);
+      const program = catalog.program(type, home, name);
+      const owner = ownerPrivileges(program?.definer);
+      if (type === 'event') return owner;
+      return [routinePrivilege({ type, database: home, name }, 'ALTER ROUTINE', program), ...owner];
+    }
     case 'drop-view':
       return statement.views.flatMap((name) => {
         const place = qualifiedTable(name, database);
@@ -55,19 +61,6 @@ function catalogPrivileges(
     default:
       return NO_NEEDS;
   }
-}
-
-function storedProgramChangePrivileges(
-  type: ProgramKind,
-  named: TableName,
-  current: string | null,
-  catalog: CatalogSnapshot,
-): readonly PrivilegeRequirement[] {
-  if (type === 'trigger') return triggerPrivileges(named, current, catalog);
-  const { database, table: name } = qualifiedTable(named, current);
-  const program = catalog.program(type, database, name);
-  const owner = ownerPrivileges(program?.definer);
-  return type === 'event' ? owner : [routinePrivilege({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
 }
 
 /** Only system users change the objects of a system user. */

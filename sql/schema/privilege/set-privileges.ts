@@ -1,7 +1,7 @@
 /** The privileges required by SET, for global variables and for restricted session variables. */
 
 import type { SetStatement } from '../../../parser/index.ts';
-import { type GlobalRequirement, NO_NEEDS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import type { GlobalRequirement, PrivilegeRequirement } from '../../statement/required-privileges.ts';
 
 export const GLOBAL_VARIABLE_PRIVILEGES: GlobalRequirement = {
   kind: 'global',
@@ -67,12 +67,10 @@ export function setStatementPrivileges({
     if (assignment.kind !== 'system-variable') continue;
     const { scope } = assignment;
     const name = assignment.name.toLowerCase();
+    const restriction = RESTRICTED_VARIABLES.get(name);
     if (scope === 'persist_only') needs.push(PERSIST_ONLY_PRIVILEGES);
     else if (scope === 'global' || scope === 'persist') needs.push(GLOBAL_VARIABLE_PRIVILEGES);
-    else
-      needs.push(
-        ...(RESTRICTED_VARIABLES.has(name) ? [RESTRICTED_VARIABLES.get(name) as PrivilegeRequirement] : NO_NEEDS),
-      );
+    else if (restriction !== undefined) needs.push(restriction);
     if (name === 'mandatory_roles') needs.push(MANDATORY_ROLES_PRIVILEGES);
   }
   return needs;

@@ -6,20 +6,9 @@ import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../state
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
 import { eachTable, eachVisibleTable, waivedForTemporaryTable } from './read-tables.ts';
 
-const PROCESS_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
-const SHOW_BACKUP_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
-const REPLICATION_CLIENT: readonly PrivilegeRequirement[] = [
-  { kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] },
-];
-const REPLICATION_SLAVE: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
-
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
 export function describePrivilege(database: string, table: string): TableNeed {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
-}
-
-function showInDatabasePrivileges(database: string, isLookedUp: boolean): readonly PrivilegeRequirement[] {
-  return [{ kind: 'presence', database, isLookedUp }];
 }
 
 function showEventsPrivileges(database: string): readonly PrivilegeRequirement[] {
@@ -106,11 +95,11 @@ export function showStatementPrivileges(
       return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     case 'create database':
     case 'placement of database':
-      return showInDatabasePrivileges(what.database.name, false);
+      return [{ kind: 'presence', database: what.database.name, isLookedUp: false }];
     case 'tables':
     case 'table status':
     case 'triggers':
-      return showInDatabasePrivileges(givenOrCurrentDatabase(what.database, database), true);
+      return [{ kind: 'presence', database: givenOrCurrentDatabase(what.database, database), isLookedUp: true }];
     case 'events':
       return showEventsPrivileges(givenOrCurrentDatabase(what.database, database));
     case 'create event':
@@ -126,21 +115,21 @@ export function showStatementPrivileges(
       // A global binding shows the names and values of another account's statement.
       return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_NEEDS;
     case 'engine':
-      return PROCESS_PRIVILEGES;
+      return [{ kind: 'global', anyOf: ['PROCESS'] }];
     case 'backups':
     case 'restores':
     case 'backup logs status':
-      return SHOW_BACKUP_PRIVILEGES;
+      return [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
     case 'binary logs':
     case 'master status':
     case 'replica status':
     case 'slave status':
-      return REPLICATION_CLIENT;
+      return [{ kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] }];
     case 'binlog events':
     case 'relaylog events':
     case 'replicas':
     case 'slave hosts':
-      return REPLICATION_SLAVE;
+      return [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
     default:
       return noPrivilegesRequired(what.kind);
   }

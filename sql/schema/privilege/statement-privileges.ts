@@ -17,13 +17,12 @@ import {
   updatePrivileges,
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
-import type { PrivilegeRules } from './privilege-rules.ts';
+import type { PrivilegeRule, PrivilegeRules } from './privilege-rules.ts';
 import { eachTable, eachVisibleTable, wholeTablePrivileges } from './read-tables.ts';
 import { GLOBAL_VARIABLE_PRIVILEGES, setStatementPrivileges } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
 type Kind = Statement['kind'];
-type StatementOfKind<K extends Kind> = Extract<Statement, { readonly kind: K }>;
 
 const noPrivileges = (): readonly PrivilegeRequirement[] => NO_NEEDS;
 
@@ -43,10 +42,7 @@ const RESOURCE_GROUP_PRIVILEGE: PrivilegeRequirement = {
 
 const BACKUP_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
 /** The privileges for views, stored programs and foreign keys are checked when the backup's contents are known. */
-function restorePrivileges(
-  { databases, tables }: StatementOf<'backup'>,
-  database: string | null,
-): readonly PrivilegeRequirement[] {
+const restorePrivileges: PrivilegeRule<StatementOf<'backup'>> = ({ databases, tables }, database) => {
   const privileges = ['CREATE', 'INSERT'];
   const created = tables.map(({ name, as = name }) => ({ ...as, schema: as.schema ?? name.schema }));
   return [
@@ -56,7 +52,7 @@ function restorePrivileges(
     ),
     ...wholeTablePrivileges(created, database, ...privileges),
   ];
-}
+};
 
 const XA_RECOVER: PrivilegeRequirement = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
 
@@ -68,10 +64,7 @@ const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
   ['optimizer_costs', 'FLUSH_OPTIMIZER_COSTS'],
 ]);
 
-function flushPrivileges(
-  { targets, tables, lock }: StatementOfKind<'flush'>,
-  database: string | null,
-): readonly PrivilegeRequirement[] {
+const flushPrivileges: PrivilegeRule<StatementOf<'flush'>> = ({ targets, tables, lock }, database) => {
   const needs = targets.map((target): PrivilegeRequirement => {
     if (target === 'privileges') return { kind: 'global', anyOf: ['RELOAD', 'FLUSH_PRIVILEGES'], named: 'RELOAD' };
     const own = FLUSH_PRIVILEGES.get(target);
@@ -79,7 +72,7 @@ function flushPrivileges(
   });
   if (lock === undefined) return needs;
   return [...needs, ...lockPrivileges(tables, database)];
-}
+};
 
 function lockPrivileges(tables: readonly TableName[], database: string | null): readonly PrivilegeRequirement[] {
   return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
@@ -185,11 +178,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
 };
 
 export function statementPrivileges(statement: Statement, database: string | null): readonly PrivilegeRequirement[] {
-  const needs = PRIVILEGE_RULES[statement.kind] as (
-    statement: Statement,
-    database: string | null,
-  ) => readonly PrivilegeRequirement[];
-  return needs(statement, database);
+  return (PRIVILEGE_RULES[statement.kind] as PrivilegeRule<Statement>)(statement, database);
 }
 
 /** All statement kinds, so that a test can verify that it covers each one. */
