@@ -3,7 +3,7 @@
  * that only its values are in memory.
  */
 
-import { cooperativeSort, defined, type KvPair, type Random, type YieldPoint } from '../../../base/index.ts';
+import { cooperativeSort, defined, type KvPair } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -13,29 +13,27 @@ import {
   type TableInfo,
   UTC,
 } from '../../../engine/index.ts';
-import type { Reader } from '../../../tikv-lite/index.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { recordsInKeyOrder } from '../table/table-scan.ts';
-import { buildDistribution } from './build-distribution.ts';
+import { buildDistribution, type ColumnSample } from './build-distribution.ts';
 import { type CollectedTable, type ColumnStatistics, type IndexStatistics, keyTypeOf } from './collected-table.ts';
 import { estimateDistinct, ValueCounter } from './distinct-values.ts';
 import { type CountedValue, histogramDocument } from './histogram.ts';
-import { type RowSample, sampleRows } from './row-sample.ts';
+import { type RowSample, type SamplingOptions, sampleRows } from './row-sample.ts';
 import { supportsValueKeys, valueKey } from './value-keys.ts';
 
-export interface CollectOptions {
-  readonly reader: Reader;
-  readonly random: Random;
+export interface CollectOptions extends Omit<SamplingOptions, 'range' | 'hasNumbers' | 'mayBeLarge'> {
   /** Since the epoch. */
   readonly nowMicros: number;
-  /** The sample size in rows. A smaller table is read completely. */
-  readonly wantedRows: number;
-  /** The current estimate of the table's row count. */
-  readonly expectedRows?: number | undefined;
   /** The bucket counts of the requested histograms, by column id. */
   readonly histograms?: ReadonlyMap<number, number> | undefined;
-  /** Called after about every millisecond of work. An exception from it aborts the collection. */
-  readonly yieldPoint: YieldPoint;
+}
+
+/** The sampled rows, with what is needed to process them. */
+interface TableSample extends RowSample, Pick<CollectOptions, 'yieldPoint' | 'nowMicros'> {
+  readonly codec: TableCodec;
+  /** The fraction of the table's rows that the sample contains. */
+  readonly fraction: number;
 }
 
 /** Only this many leading columns get statistics. */
@@ -46,49 +44,34 @@ const LARGE_VALUE_BYTES = 1 << 20;
 const INDEX_ENTRY_SAMPLE_SIZE = 200;
 
 export async function collectTableStatistics(table: TableInfo, options: CollectOptions): Promise<CollectedTable> {
-  const codec = tableCodec(table);
-  const sample = await sampleRows({
+  const sampled = await sampleRows({
     ...options,
     ...recordsInKeyOrder(options.reader, table),
     hasNumbers: !table.isCommonHandle && table.partitioning === undefined,
     mayBeLarge: table.columns.some(({ type }) => type.class === 'json' || type.length > LARGE_VALUE_BYTES),
   });
+  const { rows, rowBytes, sampledRows, isWhole } = sampled;
+  const fraction = isWhole ? 1 : sampledRows / rows;
+  const sample: TableSample = { ...options, ...sampled, codec: tableCodec(table), fraction };
   const columns = new Map<number, ColumnStatistics>();
   for (const column of table.columns.slice(0, MAX_COLUMNS)) {
     if (column.state !== 'public' || !supportsValueKeys(column.type)) continue;
-    const { values, nulls } = await countValues(codec, sample, [column.offset], options);
-    const counted = { values, nulls, rows: sample.sampledRows, fraction: sampledFraction(sample) };
-    const distribution = await buildDistribution(counted, options.yieldPoint);
+    const distribution = await buildDistribution(await countValues(sample, [column.offset]), options.yieldPoint);
     const buckets = options.histograms?.get(column.id);
-    const histogram =
-      buckets === undefined ? {} : { histogram: await histogramOf(codec, column, buckets, sample, options) };
+    const histogram = buckets === undefined ? {} : { histogram: await histogramOf(sample, column, buckets) };
     columns.set(column.id, { type: keyTypeOf(column.type), distribution, ...histogram });
   }
   const indexes = new Map<number, IndexStatistics>();
   for (const index of table.indexes) {
     if (index.state !== 'public' || !isOrderedIndex(index)) continue;
-    indexes.set(index.id, await indexStatistics(codec, index, sample, columns, options));
+    indexes.set(index.id, await indexStatistics(sample, index, columns));
   }
-  const { rows, rowBytes, sampledRows } = sample;
   return { rows, rowBytes, sampledRows, atSeconds: Math.floor(options.nowMicros / 1_000_000), columns, indexes };
 }
 
-function sampledFraction({ sampledRows, rows, isWhole }: RowSample): number {
-  return isWhole ? 1 : sampledRows / rows;
-}
-
-interface CountedValues {
-  /** Excludes NULL for a single column. For several columns, NULL counts as a value. */
-  readonly values: ValueCounter;
-  readonly nulls: number;
-}
-
-async function countValues(
-  codec: TableCodec,
-  { pages }: RowSample,
-  offsets: readonly number[],
-  { yieldPoint }: CollectOptions,
-): Promise<CountedValues> {
+/** The values exclude NULL for a single column. For several columns, NULL counts as a value. */
+async function countValues(sample: TableSample, offsets: readonly number[]): Promise<ColumnSample> {
+  const { codec, pages, yieldPoint, sampledRows, fraction } = sample;
   const { columns } = codec.table;
   const types = offsets.map((offset) => defined(columns[offset], 'an offset of the table').type);
   // TIMESTAMP values are compared as they are stored, in UTC.
@@ -103,16 +86,11 @@ async function countValues(
     }
     await yieldPoint();
   }
-  return { values, nulls };
+  return { values, nulls, rows: sampledRows, fraction };
 }
 
-async function histogramOf(
-  codec: TableCodec,
-  { offset, type }: ColumnInfo,
-  buckets: number,
-  sample: RowSample,
-  { yieldPoint, nowMicros }: CollectOptions,
-): Promise<string> {
+async function histogramOf(sample: TableSample, { offset, type }: ColumnInfo, buckets: number): Promise<string> {
+  const { codec, yieldPoint, nowMicros, sampledRows, fraction } = sample;
   const decoder = codec.decoder([offset]);
   const counted = new Map<string, { value: Datum; rows: number }>();
   let nulls = 0;
@@ -129,8 +107,7 @@ async function histogramOf(
   }
   const keys = await cooperativeSort(counted.keys(), yieldPoint);
   const values = keys.map((key) => counted.get(key) as CountedValue);
-  const found = { values, nulls, rows: sample.sampledRows, fraction: sampledFraction(sample) };
-  return histogramDocument(type, found, buckets, nowMicros);
+  return histogramDocument(type, { values, nulls, rows: sampledRows, fraction }, buckets, nowMicros);
 }
 
 function compositeValueKey(row: readonly Datum[], types: readonly FieldType[]): string {
@@ -143,12 +120,11 @@ function compositeValueKey(row: readonly Datum[], types: readonly FieldType[]): 
 }
 
 async function indexStatistics(
-  codec: TableCodec,
+  sample: TableSample,
   index: IndexInfo,
-  sample: RowSample,
   columns: ReadonlyMap<number, ColumnStatistics>,
-  options: CollectOptions,
 ): Promise<IndexStatistics> {
+  const { codec, fraction } = sample;
   const offsets = index.columns.map(({ columnOffset }) => columnOffset);
   const ids = offsets.map((offset) => defined(codec.table.columns[offset], 'an offset of the table').id);
   const distinct: number[] = [];
@@ -160,14 +136,14 @@ async function indexStatistics(
     } else if (single !== undefined) {
       distinct.push(single.distinct + (single.nullShare > 0 ? 1 : 0));
     } else {
-      const { values } = await countValues(codec, sample, offsets.slice(0, length), options);
-      distinct.push(Math.round(estimateDistinct(values.counts, sampledFraction(sample))));
+      const { values } = await countValues(sample, offsets.slice(0, length));
+      distinct.push(Math.round(estimateDistinct(values.counts, fraction)));
     }
   }
-  return { columns: ids, distinct, entryBytes: averageIndexEntryBytes(codec, index, sample) };
+  return { columns: ids, distinct, entryBytes: averageIndexEntryBytes(sample, index) };
 }
 
-function averageIndexEntryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): number {
+function averageIndexEntryBytes({ codec, pages }: TableSample, index: IndexInfo): number {
   const own = codec.indexes.find((candidate) => candidate.index.id === index.id);
   const rows = evenlySpacedRows(pages, INDEX_ENTRY_SAMPLE_SIZE);
   if (own === undefined || rows.length === 0) return 0;

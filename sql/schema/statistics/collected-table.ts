@@ -95,29 +95,16 @@ export function decodeTableStatistics(value: Uint8Array): CollectedTable | undef
   assert(typeof stored.format === 'number', 'statistics have a format');
   if (stored.format !== FORMAT) return undefined;
   const { rows, rowBytes, sampledRows, atSeconds } = stored;
-  return {
-    rows,
-    rowBytes,
-    sampledRows,
-    atSeconds,
-    columns: new Map(
-      stored.columns.map(({ id, type, distinct, nulls, frequent, bounds, spread, histogram }) => [
-        id,
-        {
-          type,
-          ...(histogram === undefined ? {} : { histogram }),
-          distribution: {
-            distinct,
-            nullShare: nulls,
-            frequent: frequent.map(([key, share]) => ({ key: keyFromBase64(key), share })),
-            bounds: bounds.map(keyFromBase64),
-            spread,
-          },
-        },
-      ]),
-    ),
-    indexes: new Map(stored.indexes.map(({ id, ...index }) => [id, index])),
-  };
+  const columns = new Map(stored.columns.map((column) => [column.id, decodeColumn(column)]));
+  const indexes = new Map(stored.indexes.map(({ id, ...index }) => [id, index]));
+  return { rows, rowBytes, sampledRows, atSeconds, columns, indexes };
+}
+
+function decodeColumn(stored: StoredColumn): ColumnStatistics {
+  const { type, distinct, nulls, spread, histogram } = stored;
+  const frequent = stored.frequent.map(([key, share]) => ({ key: keyFromBase64(key), share }));
+  const distribution = { distinct, nullShare: nulls, frequent, bounds: stored.bounds.map(keyFromBase64), spread };
+  return { type, ...(histogram === undefined ? {} : { histogram }), distribution };
 }
 
 function keyToBase64(key: string): string {

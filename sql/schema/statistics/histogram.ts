@@ -53,7 +53,17 @@ export function histogramDocument(
 ): string {
   const isSingleton = values.length <= buckets;
   const share = (count: number): string => String(rows === 0 ? 0 : count / rows);
-  const shown = isSingleton ? singletonBuckets(type, values, share) : equiHeightBuckets(type, values, buckets, share);
+  const height = isSingleton ? 0 : Math.ceil(values.reduce((sum, value) => sum + value.rows, 0) / buckets);
+  const shown: string[] = [];
+  let [passed, inside, first] = [0, 0, 0];
+  for (const [i, { value, rows: count }] of values.entries()) {
+    passed += count;
+    inside += count;
+    if (inside < height && i < values.length - 1) continue;
+    const end = `${valueText(type, value)}, ${share(passed)}`;
+    shown.push(isSingleton ? `[${end}]` : `[${valueText(type, values[first]!.value)}, ${end}, ${i - first + 1}]`);
+    [inside, first] = [0, i + 1];
+  }
   const time = DateTime.fromEpochMicros(atMicros);
   return `{"buckets": [${shown.join(', ')}], ${[
     `"data-type": "${dataType(type)}"`,
@@ -64,41 +74,6 @@ export function histogramDocument(
     `"histogram-type": "${isSingleton ? 'singleton' : 'equi-height'}"`,
     `"number-of-buckets-specified": ${buckets}`,
   ].join(', ')}}`;
-}
-
-function singletonBuckets(
-  type: FieldType,
-  values: readonly CountedValue[],
-  share: (count: number) => string,
-): string[] {
-  let passed = 0;
-  return values.map(({ value, rows }) => {
-    passed += rows;
-    return `[${valueText(type, value)}, ${share(passed)}]`;
-  });
-}
-
-function equiHeightBuckets(
-  type: FieldType,
-  values: readonly CountedValue[],
-  buckets: number,
-  share: (count: number) => string,
-): string[] {
-  const total = values.reduce((sum, { rows }) => sum + rows, 0);
-  const height = Math.ceil(total / buckets);
-  const shown: string[] = [];
-  let [passed, inside, distinct] = [0, 0, 0];
-  let first: Datum = null;
-  values.forEach(({ value, rows }, i) => {
-    if (distinct === 0) first = value;
-    passed += rows;
-    inside += rows;
-    distinct++;
-    if (inside < height && i < values.length - 1) return;
-    shown.push(`[${valueText(type, first)}, ${valueText(type, value)}, ${share(passed)}, ${distinct}]`);
-    [inside, distinct] = [0, 0];
-  });
-  return shown;
 }
 
 /** The id of latin1_swedish_ci, which MySQL reports for numeric and temporal columns. */

@@ -79,7 +79,8 @@ export async function sampleRows(sampling: SamplingOptions): Promise<RowSample> 
     if (hasMore) break;
   }
   if (hasNumbers) return sampleByProbing(sampling, averageRowBytes(bytes, rows));
-  return sampleByFullScan(sampling, { pages, rows, bytes, start });
+  const perPage = nextPageRowCount(rows, bytes);
+  return sampleByFullScan(sampling, start, new EvenPageSampler(pages, { rows, bytes }, { rows: wantedRows, perPage }));
 }
 
 function averageRowBytes(bytes: number, rows: number): number {
@@ -104,21 +105,10 @@ async function readPage(
 
 /* ------------------------------------------------------------------ large tables with non-integer keys */
 
-interface PartialSample {
-  readonly pages: (readonly KvPair[])[];
-  readonly rows: number;
-  readonly bytes: number;
-  readonly start: Key;
-}
-
 /** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
-async function sampleByFullScan(
-  sampling: SamplingOptions,
-  { pages, rows, bytes, start }: PartialSample,
-): Promise<RowSample> {
-  const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
-  const perPage = nextPageRowCount(rows, bytes);
-  const spread = new EvenPageSampler(pages, { rows, bytes }, { rows: wantedRows, perPage });
+async function sampleByFullScan(sampling: SamplingOptions, start: Key, spread: EvenPageSampler): Promise<RowSample> {
+  const { reader, range, yieldPoint, mayBeLarge } = sampling;
+  const perPage = spread.rowsPerPage;
   const scanner = reader.scan({ start, end: range.end }, {});
   try {
     for (;;) {
@@ -247,16 +237,12 @@ class KeySpace {
 
   /** Returns the most uncertain gap: a wide one whose ends differ most in density. */
   #mostUncertainGap(): number | undefined {
-    let best: number | undefined;
-    let most = 0;
-    this.#gaps.forEach((gap, i) => {
-      const [low, high] = gap.densities;
-      const doubt = distance(gap.from, gap.to, this.#commonPrefixLength) * (Math.abs(low - high) + (low + high) / 8);
-      if (doubt <= most) return;
-      best = i;
-      most = doubt;
-    });
-    return best;
+    const doubts = this.#gaps.map(
+      ({ from, to, densities: [low, high] }) =>
+        distance(from, to, this.#commonPrefixLength) * (Math.abs(low - high) + (low + high) / 8),
+    );
+    const most = Math.max(0, ...doubts);
+    return most > 0 ? doubts.indexOf(most) : undefined;
   }
 
   async #probeGap(at: number): Promise<void> {

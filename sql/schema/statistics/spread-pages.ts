@@ -21,11 +21,12 @@ export function withoutLargeRows(page: readonly KvPair[]): readonly KvPair[] {
 
 export class EvenPageSampler {
   readonly #wantedRows: number;
-  readonly #rowsPerPage: number;
+  readonly rowsPerPage: number;
   #pages: (readonly KvPair[])[];
   #sampledBytes: number;
-  #rows = 0;
-  #bytes = 0;
+  /** The number of rows added, including those that were not kept. */
+  rows: number;
+  bytes: number;
   #pageNumber = 0;
   #pageStride = 1;
   /** The last page added, and whether it is already in `#pages`. */
@@ -39,20 +40,11 @@ export class EvenPageSampler {
     wanted: { readonly rows: number; readonly perPage: number },
   ) {
     this.#pages = [...first];
-    this.#rows = size.rows;
-    this.#bytes = size.bytes;
+    this.rows = size.rows;
+    this.bytes = size.bytes;
     this.#sampledBytes = size.bytes;
     this.#wantedRows = wanted.rows;
-    this.#rowsPerPage = wanted.perPage;
-  }
-
-  /** The number of rows added, including those that were not kept. */
-  get rows(): number {
-    return this.#rows;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
+    this.rowsPerPage = wanted.perPage;
   }
 
   /** The kept pages in key order, always including the last page. */
@@ -61,16 +53,18 @@ export class EvenPageSampler {
   }
 
   add(page: readonly KvPair[]): void {
-    this.#countRows(page.length, bytesOfPairs(page));
+    this.rows += page.length;
+    this.bytes += bytesOfPairs(page);
     this.#samplePage(page);
   }
 
   /** Adds packed rows, and unpacks only the pages that are kept. */
   addPacked(rows: PackedRows): void {
     const { bytes, places, count } = rows;
-    for (let from = 0; from < count; from += this.#rowsPerPage) {
-      const to = Math.min(count, from + this.#rowsPerPage);
-      this.#countRows(to - from, bytesOfPacked(rows, from, to));
+    for (let from = 0; from < count; from += this.rowsPerPage) {
+      const to = Math.min(count, from + this.rowsPerPage);
+      this.rows += to - from;
+      this.bytes += bytesOfPacked(rows, from, to);
       if (to < count && this.#pageNumber % this.#pageStride !== 0) {
         this.#pageNumber++;
         continue;
@@ -84,16 +78,11 @@ export class EvenPageSampler {
     }
   }
 
-  #countRows(rows: number, bytes: number): void {
-    this.#rows += rows;
-    this.#bytes += bytes;
-  }
-
   #samplePage(page: readonly KvPair[]): void {
     this.#lastPage = page;
     this.#isLastPageSampled = this.#pageNumber++ % this.#pageStride === 0;
     if (!this.#isLastPageSampled) return;
-    if (this.#pages.length * this.#rowsPerPage >= this.#wantedRows || this.#sampledBytes >= SAMPLE_BYTES) {
+    if (this.#pages.length * this.rowsPerPage >= this.#wantedRows || this.#sampledBytes >= SAMPLE_BYTES) {
       this.#pages = this.#pages.filter((_, i) => i % 2 === 0);
       this.#pageStride *= 2;
       this.#sampledBytes /= 2;

@@ -15,9 +15,17 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import { type Datum, isOrderedIndex, type SqlMode, stableTableId, type TableInfo } from '../../../engine/index.ts';
+import {
+  type Datum,
+  type IndexInfo,
+  isOrderedIndex,
+  type SqlMode,
+  stableTableId,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
+import { allTables } from '../catalog/catalog-snapshot.ts';
 import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
 import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
@@ -108,7 +116,8 @@ export class StatisticsManager {
   #isClosed = false;
   /** Undefined until `start`. */
   #isAutoAnalyzeEnabled: (() => boolean) | undefined;
-  #statisticsVersion = 0;
+  /** Changes whenever cached plans may have become outdated. */
+  epoch = 0;
   #pendingWork: Promise<void> = Promise.resolve();
 
   private constructor(options: StatisticsManagerOptions) {
@@ -142,7 +151,7 @@ export class StatisticsManager {
       const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
       if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(table.id);
     }
-    this.#statisticsVersion++;
+    this.epoch++;
     this.#scheduleFirstRefresh();
   }
 
@@ -152,11 +161,6 @@ export class StatisticsManager {
   }
 
   /* ------------------------------------------------------------------ estimates */
-
-  /** Changes whenever cached plans may have become outdated. */
-  get epoch(): number {
-    return this.#statisticsVersion;
-  }
 
   stateOf(table: TableInfo): TableState {
     const rows = this.#options.catalog.statistics.rows(table.id) ?? DEFAULT_ROW_COUNT;
@@ -183,11 +187,8 @@ export class StatisticsManager {
   #lookForNewIndexes(table: TableInfo): void {
     const indexes = this.#lastCollections.get(stableTableId(table))?.summary?.indexes;
     if (indexes === undefined || this.#analyzeCandidates.has(table.id)) return;
-    for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
-      if (state !== 'public' || indexes[id] !== undefined) continue;
-      this.#scheduleAnalyze(table.id);
-      return;
-    }
+    const isNew = (index: IndexInfo): boolean => index.state === 'public' && indexes[index.id] === undefined;
+    if (table.indexes.filter(isOrderedIndex).some(isNew)) this.#scheduleAnalyze(table.id);
   }
 
   /** Returns undefined if nothing was collected, or if the statistics are still loading from a remote store. */
@@ -207,7 +208,7 @@ export class StatisticsManager {
     if (value instanceof Promise) {
       value.then((late) => {
         this.#cacheStatistics(table, late);
-        this.#statisticsVersion++;
+        this.epoch++;
       }, reportIfBug);
       return undefined;
     }
@@ -335,7 +336,7 @@ export class StatisticsManager {
     this.#rowCounts.set(table.id, count);
     this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
-    this.#statisticsVersion++;
+    this.epoch++;
   }
 
   /**
@@ -454,7 +455,7 @@ export class StatisticsManager {
       }
       return counts;
     });
-    this.#statisticsVersion++;
+    this.epoch++;
     for (const count of written) {
       this.#rowCounts.set(count.table, count);
       if (isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(count.table);
@@ -464,12 +465,13 @@ export class StatisticsManager {
 
   /** Deletes the counts and statistics of dropped tables. */
   async #forgetDroppedTables(): Promise<void> {
-    const { catalog } = this.#options;
-    const tables = new Set<number>(Array.from(storedTables(catalog), ({ id }) => id));
-    const identities = new Set<number>(Array.from(storedTables(catalog), stableTableId));
-    const gone = [...this.#rowCounts.values()].filter(
-      ({ table }) => !tables.has(table) && this.#isBelowKnownTableIds(table),
-    );
+    const { catalog, isShared } = this.#options;
+    const tables = storedTables(catalog);
+    const ids = new Set<number>(tables.map(({ id }) => id));
+    const identities = new Set<number>(tables.map(stableTableId));
+    // Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
+    const isDropped = (id: number): boolean => !ids.has(id) && (!isShared || tables.some((table) => table.id > id));
+    const gone = [...this.#rowCounts.values()].filter(({ table }) => isDropped(table));
     if (gone.length === 0) return;
     await inTransaction(catalog.storage, (transaction) => {
       for (const { table, identity } of gone) {
@@ -487,15 +489,6 @@ export class StatisticsManager {
       this.#lastCollections.delete(identity);
       this.#cache.delete(identity);
     }
-  }
-
-  /**
-   * Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
-   */
-  #isBelowKnownTableIds(tableId: number): boolean {
-    if (!this.#options.isShared) return true;
-    for (const { id } of storedTables(this.#options.catalog)) if (id > tableId) return true;
-    return false;
   }
 
   async #refreshStale(): Promise<void> {
@@ -580,10 +573,8 @@ function isOutdated(rows: number, changed: number): boolean {
   return changed > 0 && changed > rows * STALE_CHANGE_FRACTION;
 }
 
-function* storedTables(catalog: Catalog): Generator<TableInfo> {
-  for (const { tables } of catalog.snapshot().databases.values()) {
-    for (const table of tables.values()) if (table.view === undefined) yield table;
-  }
+function storedTables(catalog: Catalog): readonly TableInfo[] {
+  return allTables(catalog.snapshot().databases).filter(({ view }) => view === undefined);
 }
 
 /** Prefers the running count unless it is far from the sample's estimate, which is only accurate to a few percent. */
