@@ -55,6 +55,8 @@ function decimalDigitBytes(digits: number): number {
 export function mysqlStorageEncoder(type: FieldType): (value: Datum) => Uint8Array {
   const { name, length, scale } = type;
   switch (type.class) {
+    case 'enum':
+    case 'set':
     case 'int': {
       if (name === 'bit') return (value) => bigEndian(BigInt(value as number | bigint), 8);
       const size = inlineStorageBytes(type);
@@ -63,11 +65,6 @@ export function mysqlStorageEncoder(type: FieldType): (value: Datum) => Uint8Arr
         const number = BigInt(value as number | bigint);
         return bigEndian(number === 0n ? 0n : number - base, size).reverse();
       };
-    }
-    case 'enum':
-    case 'set': {
-      const size = inlineStorageBytes(type);
-      return (value) => bigEndian(BigInt(value as number | bigint), size).reverse();
     }
     case 'real':
       return (value) => {

@@ -176,13 +176,8 @@ function partitionColumnOffsets(table: TableInfo, { columns }: PartitionRule): r
 }
 
 function columnsIn(expression: Expression): readonly number[] {
-  const found = new Set<number>();
-  const visit = (node: Expression): void => {
-    if (node.kind === 'column') found.add(node.index);
-    else if (node.kind === 'call') for (const arg of node.args) visit(arg);
-  };
-  visit(expression);
-  return [...found];
+  if (expression.kind === 'column') return [expression.index];
+  return expression.kind === 'call' ? [...new Set(expression.args.flatMap(columnsIn))] : [];
 }
 
 export function compileValueFunction(expression: Expression): (row: Row) => number | bigint | null {

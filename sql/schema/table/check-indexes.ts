@@ -156,12 +156,9 @@ export async function forEachKvPair(
 ): Promise<void> {
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const scanner = reader.scan({ start, end: range.end }, { limit: PAGE_ROWS });
-    let last: Key | undefined;
-    for (const { key, value } of await firstPage(scanner, PAGE_ROWS)) {
-      visit(key, value);
-      last = key;
-    }
-    start = last === undefined ? undefined : nextKey(last);
+    const page = await firstPage(scanner, PAGE_ROWS);
+    for (const { key, value } of page) visit(key, value);
+    start = page.length === 0 ? undefined : nextKey(page.at(-1)!.key);
     await yieldPoint();
   }
 }

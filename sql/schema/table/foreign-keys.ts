@@ -46,10 +46,7 @@ interface ParentKey {
 }
 
 /** A foreign key that refers to the table. */
-export interface ChildKey {
-  readonly database: string;
-  readonly table: TableInfo;
-  readonly foreignKey: ForeignKeyInfo;
+export interface ChildKey extends ReferencingKey {
   /** The offsets of the referencing columns and of the referenced columns. */
   readonly own: readonly number[];
   readonly referenced: readonly number[];
@@ -104,8 +101,8 @@ export class ForeignKeys {
       if (before !== undefined && own.every((offset, i) => isSameValue(before[offset] ?? null, wanted[i] ?? null))) {
         continue;
       }
-      if (parent?.id === this.#table.id && this.#isSelfReferencingRow(session, values, referenced, wanted)) continue;
-      if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
+      const key = parent && { table: parent, offsets: referenced, wanted };
+      if (key && (this.#isSelfReferencingRow(session, values, key) || (await this.#hasParent(session, key)))) continue;
       const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
       if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
       throw sqlErrors.noReferencedRow2(describeForeignKey(this.#database, this.#table, foreignKey));
@@ -122,8 +119,9 @@ export class ForeignKeys {
       const wanted = own.map((offset) => values[offset] ?? null);
       if (wanted.includes(null)) continue;
       if (parent === undefined) return undefined;
-      if (parent.id === this.#table.id && this.#isSelfReferencingRow(session, values, referenced, wanted)) continue;
-      const path = searchPath(session, { table: parent, offsets: referenced, wanted });
+      const key = { table: parent, offsets: referenced, wanted };
+      if (this.#isSelfReferencingRow(session, values, key)) continue;
+      const path = searchPath(session, key);
       if (path?.kind !== 'record') return undefined;
       keys.push(tableCodec(parent).recordKey(path.handle));
     }
@@ -131,12 +129,8 @@ export class ForeignKeys {
   }
 
   /** Returns whether a row refers to itself. The keys are compared as the index does, by their collation. */
-  #isSelfReferencingRow(
-    session: WriteSession,
-    values: readonly Datum[],
-    offsets: readonly number[],
-    wanted: readonly Datum[],
-  ): boolean {
+  #isSelfReferencingRow(session: WriteSession, values: readonly Datum[], { table, offsets, wanted }: RowKey): boolean {
+    if (table.id !== this.#table.id) return false;
     const own = offsets.map((offset) => values[offset] ?? null);
     if (own.every((value, i) => isSameValue(value, wanted[i] ?? null))) return true;
     if (own.includes(null) || own.every((value) => typeof value === 'number')) return false;
@@ -147,13 +141,8 @@ export class ForeignKeys {
     return ownKey !== undefined && ownKey === wantedKey;
   }
 
-  async #hasParent(
-    session: WriteSession,
-    parent: TableInfo,
-    referenced: readonly number[],
-    wanted: readonly Datum[],
-  ): Promise<boolean> {
-    const search = { table: parent, offsets: referenced, wanted, limit: 1, needsRows: false, locksGaps: false };
+  async #hasParent(session: WriteSession, { table, offsets, wanted }: RowKey): Promise<boolean> {
+    const search = { table, offsets, wanted, limit: 1, needsRows: false, locksGaps: false };
     const { hasSharedLocks, sharesParents, locksGaps } = session.locks;
     if (sharesParents && !hasSharedLocks) {
       if (await requireParent(session, search)) return true;
@@ -169,7 +158,8 @@ export class ForeignKeys {
   async checkNoOrphans(session: WriteSession, removed: readonly Datum[], ts: Ts): Promise<void> {
     for (const key of this.children) {
       const wanted = key.referenced.map((offset) => removed[offset] ?? null);
-      if (wanted.includes(null) || (await this.#hasParent(session, this.#table, key.referenced, wanted))) continue;
+      if (wanted.includes(null)) continue;
+      if (await this.#hasParent(session, { table: this.#table, offsets: key.referenced, wanted })) continue;
       if ((await this.childrenOf(session, key, removed, 1, ts)).length > 0) throw rowIsReferencedError(session, key);
     }
   }
@@ -244,10 +234,14 @@ export function namedOffsets(table: TableInfo, names: readonly string[]): number
   return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 
-interface RowSearch {
+/** The rows of `table` whose columns at `offsets` have the wanted values. */
+interface RowKey {
   readonly table: TableInfo;
   readonly offsets: readonly number[];
   readonly wanted: readonly Datum[];
+}
+
+interface RowSearch extends RowKey {
   readonly limit: number;
   /** The rows are locked exclusively and read. Otherwise a shared lock on their index entries is enough. */
   readonly needsRows: boolean;
@@ -324,10 +318,7 @@ async function requireParent(session: WriteSession, search: RowSearch): Promise<
   return key !== undefined;
 }
 
-function searchRange(
-  session: WriteSession,
-  search: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
-): KeyRange | undefined {
+function searchRange(session: WriteSession, search: RowKey): KeyRange | undefined {
   const path = searchPath(session, search);
   if (path?.kind !== 'record') return path && prefixRange(path.prefix);
   const start = tableCodec(search.table).recordKey(path.handle);
@@ -347,10 +338,7 @@ type SearchPath =
     };
 
 /** Returns undefined if no index starts with the columns. */
-export function searchPath(
-  { zone }: WriteSession,
-  { table, offsets, wanted }: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
-): SearchPath | undefined {
+export function searchPath({ zone }: WriteSession, { table, offsets, wanted }: RowKey): SearchPath | undefined {
   const codec = tableCodec(table);
   const indexes = table.indexes.filter(
     (candidate) => isOrderedIndex(candidate) && indexStartsWithColumns(candidate, offsets),

@@ -6,7 +6,6 @@
 import {
   type ColumnInfo,
   deriveEvaluation,
-  type EvaluationContext,
   type SqlError,
   type SqlWarning,
   sqlErrors,
@@ -22,25 +21,16 @@ export function indexExpression(table: TableInfo, column: ColumnInfo, value: Row
   const index = table.indexes.find(({ columns }) => columns.some((part) => part.columnOffset === column.offset));
   const name = index?.name ?? '';
   return (row, context, rowNumber) => {
-    const hear = (errno: number, level: SqlWarning['level']): void =>
-      reportIndexError(errno, level, name, context, rowNumber);
+    const hear = (errno: number, level: SqlWarning['level']): void => {
+      const isRefused =
+        context.sqlMode.strict && !context.ignoreErrors && errno !== JSON_INVALID && errno !== JSON_OUT_OF_RANGE;
+      const error = functionalIndexError(errno, name, rowNumber);
+      // A note, such as that a quotient was rounded to the scale of the index, is never an error.
+      if (isRefused && level !== 'Note') throw error;
+      context.warn({ level: level === 'Note' ? level : 'Warning', errno: error.errno, message: error.message });
+    };
     return value(row, deriveEvaluation(context, { ignoreErrors: true, hear }), rowNumber);
   };
-}
-
-function reportIndexError(
-  errno: number,
-  level: SqlWarning['level'],
-  index: string,
-  context: EvaluationContext,
-  rowNumber: number,
-): void {
-  const isRefused =
-    context.sqlMode.strict && !context.ignoreErrors && errno !== JSON_INVALID && errno !== JSON_OUT_OF_RANGE;
-  const error = functionalIndexError(errno, index, rowNumber);
-  // A note, such as that a quotient was rounded to the scale of the index, is never an error.
-  if (isRefused && level !== 'Note') throw error;
-  context.warn({ level: level === 'Note' ? level : 'Warning', errno: error.errno, message: error.message });
 }
 
 function functionalIndexError(errno: number, index: string, rowNumber: number): SqlError {

@@ -4,7 +4,7 @@
  * the two are equal. A value outside the type's range is reported as 'below' or 'above'.
  */
 
-import { type DateTime, type Datum, Decimal, type FieldType } from '../../../engine/index.ts';
+import { canonicalInt, type DateTime, type Datum, Decimal, type FieldType } from '../../../engine/index.ts';
 
 export type KeyBound =
   | { readonly kind: 'value'; readonly floor: Datum; readonly exact: boolean }
@@ -59,8 +59,7 @@ function integerBound(value: Datum, from: FieldType, column: FieldType): KeyBoun
   const int = floor.toBigInt();
   if (int < low) return { kind: 'below' };
   if (int > high) return { kind: 'above' };
-  const canonical = int >= -9007199254740991n && int <= 9007199254740991n ? Number(int) : int;
-  return { kind: 'value', floor: canonical, exact: floor.compare(decimal) === 0 };
+  return { kind: 'value', floor: canonicalInt(int), exact: floor.compare(decimal) === 0 };
 }
 
 /** Digits beyond the column's scale are cut off, so `exact` is false and the bound stays on the low side. */

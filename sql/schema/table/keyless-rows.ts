@@ -22,12 +22,11 @@ import {
   storedIds,
   tablePrefix,
 } from '../../../engine/index.ts';
+import { pagesOf } from '../catalog/range-scans.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import type { RowImage, StoredRow } from './stored-row.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
-
-const SCAN_PAGE_SIZE = 256;
 
 export class KeylessRowFinder {
   readonly #session: WriteSession;
@@ -166,28 +165,22 @@ export class KeylessRowFinder {
     const { codec } = this.#writer;
     const decoder = codec.rowDecoder();
     const reader = transaction.currentReader(forUpdateTs);
-    const scanner = reader.scan(prefixRange(prefix), {});
-    try {
-      while (missing.size > 0) {
-        const page = await scanner.next(SCAN_PAGE_SIZE);
-        if (page.length === 0) return;
-        const records =
-          index === undefined
-            ? page.map(({ key, value }) => [key, value] as const)
-            : await reader.batchGet(page.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
-        for (const [key, value] of records) {
-          const handle = codec.handleOf(key);
-          const identity = this.#addCandidateRow(handle, decoder.decode(handle, value, zone));
-          if (identity === undefined) continue;
-          const count = missing.get(identity) ?? 0;
-          if (count > 1) missing.set(identity, count - 1);
-          else missing.delete(identity);
-        }
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
+    for await (const page of pagesOf(reader.scan(prefixRange(prefix), {}))) {
+      const records =
+        index === undefined
+          ? page.map(({ key, value }) => [key, value] as const)
+          : await reader.batchGet(page.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+      for (const [key, value] of records) {
+        const handle = codec.handleOf(key);
+        const identity = this.#addCandidateRow(handle, decoder.decode(handle, value, zone));
+        if (identity === undefined) continue;
+        const count = missing.get(identity) ?? 0;
+        if (count > 1) missing.set(identity, count - 1);
+        else missing.delete(identity);
       }
-    } finally {
-      scanner.close();
+      evaluation.checkInterrupted();
+      await evaluation.yieldIfDue?.();
+      if (missing.size === 0) return;
     }
   }
 

@@ -238,7 +238,7 @@ export class LockingReader implements Reader {
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    return new LockingScanner(this, range, options, this.#options.mode);
+    return new LockingScanner(this, range, options);
   }
 
   /** The stores return no keys, so the ranges are locked whole. A request with a limit is left to `scan`. */
@@ -269,18 +269,16 @@ export class LockingReader implements Reader {
 class LockingScanner implements Scanner {
   readonly #owner: LockingReader;
   readonly #options: ScanOptions;
-  readonly #mode: ReadLockMode;
   /** The part that is not locked yet, or undefined at the end. */
   #remainingRange: KeyRange | undefined;
   #source: { readonly scanner: Scanner; readonly ts: Ts } | undefined;
   #hasRows = false;
   #hasFetched = false;
 
-  constructor(owner: LockingReader, range: KeyRange, options: ScanOptions, mode: ReadLockMode) {
+  constructor(owner: LockingReader, range: KeyRange, options: ScanOptions) {
     this.#owner = owner;
     this.#remainingRange = range;
     this.#options = options;
-    this.#mode = mode;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
@@ -339,8 +337,8 @@ class LockingScanner implements Scanner {
       const [before, after] = reverse ? [above, below] : [below, above];
       // The gap between two pages gets the mode of the rows, so that the pages merge into one lock.
       locks = [
-        { range: before, mode: this.#hasRows ? this.#mode : 'gap' },
-        { range: { start: low, end: above.start }, mode: this.#mode },
+        { range: before, mode: this.#hasRows ? this.#owner.mode : 'gap' },
+        { range: { start: low, end: above.start }, mode: this.#owner.mode },
       ];
       if (isLast) locks.push({ range: after, mode: 'gap' });
       else next = after;

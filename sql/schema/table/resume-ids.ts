@@ -4,17 +4,11 @@
  */
 
 import type { Clock, Key } from '../../../base/index.ts';
-import {
-  type ColumnInfo,
-  type Datum,
-  findTimeZone,
-  indexRanges,
-  recordRanges,
-  type TableInfo,
-} from '../../../engine/index.ts';
+import { type ColumnInfo, type Datum, indexRanges, recordRanges, type TableInfo, UTC } from '../../../engine/index.ts';
 import { type Reader, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { allTables } from '../catalog/catalog-snapshot.ts';
 import { encodeCounter, idAsBigInt, parseCounter, parseRecoveryMark } from '../catalog/id-allocator.ts';
 import { autoIncrementKey, idRecoveryMarkKey, idRecoveryMarksRange } from '../catalog/meta-keys.ts';
 import { firstPage, firstPair } from '../catalog/range-scans.ts';
@@ -25,11 +19,6 @@ const SCAN_PAGE_SIZE = 1_024;
 const TRANSACTION_BYTES = 16 << 20;
 /** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
 const LOCK_WAIT_MS = 1_000;
-
-interface CountedTable {
-  readonly table: TableInfo;
-  readonly counter: Key;
-}
 
 /** Call it before the first statement, and only if no other node uses the storage. */
 export async function recoverIdCounters(catalog: Catalog, clock: Clock): Promise<void> {
@@ -53,8 +42,8 @@ export async function recoverIdCounters(catalog: Catalog, clock: Clock): Promise
     const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
     const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
     for (const { key, value } of open) {
-      const counted = tables?.get(key);
-      if (counted !== undefined && !skipped.has(counted.table.id)) await recoverIdCounter(transaction, counted, value);
+      const table = tables?.get(key);
+      if (table !== undefined && !skipped.has(table.id)) await recoverIdCounter(transaction, table, value);
       transaction.delete(key);
     }
     await transaction.commit();
@@ -65,23 +54,13 @@ export async function recoverIdCounters(catalog: Catalog, clock: Clock): Promise
 }
 
 /** Returns the tables with an AUTO_INCREMENT column, by the key of their reservation record. */
-function tablesByCounterKey(schema: CatalogSnapshot): Map<Key, CountedTable> {
-  const counted = new Map<Key, CountedTable>();
-  for (const { info, tables } of schema.databases.values()) {
-    for (const table of tables.values()) {
-      const column = table.columns.find(({ autoIncrement }) => autoIncrement);
-      const counter = autoIncrementKey(info.id, table.id);
-      if (column !== undefined) counted.set(idRecoveryMarkKey(counter), { table, counter });
-    }
-  }
-  return counted;
+function tablesByCounterKey(schema: CatalogSnapshot): Map<Key, TableInfo> {
+  const tables = allTables(schema.databases).filter(({ columns }) => columns.some((column) => column.autoIncrement));
+  return new Map(tables.map((table) => [idRecoveryMarkKey(autoIncrementKey(table.databaseId, table.id)), table]));
 }
 
-async function recoverIdCounter(
-  transaction: Transaction,
-  { table, counter }: CountedTable,
-  mark: Uint8Array,
-): Promise<void> {
+async function recoverIdCounter(transaction: Transaction, table: TableInfo, mark: Uint8Array): Promise<void> {
+  const counter = autoIncrementKey(table.databaseId, table.id);
   const stored = parseCounter(await transaction.get(counter));
   const used = await lastUsedId(transaction, table, stored, mark);
   if (used < stored) transaction.put(counter, encodeCounter(used));
@@ -101,11 +80,10 @@ export async function lastUsedId(reader: Reader, table: TableInfo, stored: bigin
 /** Returns the largest value of an AUTO_INCREMENT column, using an index that starts with it. */
 async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInfo): Promise<Datum | undefined> {
   const codec = tableCodec(table);
-  const zone = findTimeZone('UTC');
   const index = table.indexes.find(
     ({ columns, state, kind }) => state === 'public' && kind !== 'array' && columns[0]?.columnOffset === offset,
   );
-  if (index === undefined || zone === undefined) return undefined;
+  if (index === undefined) return undefined;
   const isClustered = index.primary && (table.pkIsHandle || table.isCommonHandle);
   const ranges = isClustered ? recordRanges(table) : indexRanges(table, index);
   let largest: Datum | undefined;
@@ -113,8 +91,8 @@ async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInf
     const pair = await firstPair(reader, range, index.columns[0]?.descending !== true);
     if (pair === undefined) continue;
     const [value] = isClustered
-      ? codec.decoder([offset]).decode(codec.handleOf(pair.key), pair.value, zone)
-      : codec.indexCodec(index).decode(pair.key, pair.value, zone);
+      ? codec.decoder([offset]).decode(codec.handleOf(pair.key), pair.value, UTC)
+      : codec.indexCodec(index).decode(pair.key, pair.value, UTC);
     if (largest === undefined || idAsBigInt(value ?? 0) > idAsBigInt(largest)) largest = value;
   }
   return largest;

@@ -349,24 +349,19 @@ export class RowChanger {
 
   /** Deletes rows that are already locked. Throws errors 1451 and 3008. For `afterTriggers`, see `update`. */
   remove(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): ValueOrPromise<void> {
-    if (this.triggers.has('DELETE')) return this.#removeTriggered(session, rows, afterTriggers);
-    if (this.isWithoutChildren(session)) return this.#removeRows(session, rows);
-    return this.#removeAll(session, rows);
+    if (!this.triggers.has('DELETE') && this.isWithoutChildren(session)) return this.#removeRows(session, rows);
+    return this.#removeOneByOne(session, rows, afterTriggers);
   }
 
-  async #removeTriggered(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): Promise<void> {
+  async #removeOneByOne(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): Promise<void> {
+    const hasTriggers = this.triggers.has('DELETE');
     for (const row of rows) {
-      await this.triggers.before(session, 'DELETE', row.values, undefined);
-      afterTriggers?.();
+      if (hasTriggers) {
+        await this.triggers.before(session, 'DELETE', row.values, undefined);
+        afterTriggers?.();
+      }
       await this.#remove(session, firstCascadeStep(this.table, row, undefined));
-      await this.triggers.after(session, 'DELETE', row.values, undefined);
-      await session.pause();
-    }
-  }
-
-  async #removeAll(session: WriteSession, rows: readonly StoredRow[]): Promise<void> {
-    for (const row of rows) {
-      await this.#remove(session, firstCascadeStep(this.table, row, undefined));
+      if (hasTriggers) await this.triggers.after(session, 'DELETE', row.values, undefined);
       await session.pause();
     }
   }
@@ -462,11 +457,7 @@ function keepsClusteredKey(table: TableInfo, before: readonly Datum[], after: re
   return key?.columns.every(({ columnOffset: at }) => isSameValue(before[at] ?? null, after[at] ?? null)) ?? true;
 }
 
-function firstCascadeStep<After extends readonly Datum[] | undefined>(
-  table: TableInfo,
-  row: StoredRow,
-  after: After,
-): CascadeStep & { readonly after: After } {
+function firstCascadeStep(table: TableInfo, row: StoredRow, after: readonly Datum[] | undefined): CascadeStep {
   return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
 }
 

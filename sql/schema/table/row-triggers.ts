@@ -46,32 +46,16 @@ export class RowTriggers {
   }
 
   /** Runs the BEFORE triggers with the old and the new row. They may modify `after`. */
-  before(
-    session: WriteSession,
-    event: Event,
-    before: readonly Datum[] | undefined,
-    after: Datum[] | undefined,
-  ): ValueOrPromise<void> {
-    return this.#fire(session, this.#byEvent[event]?.before, before, after);
-  }
-
-  after(
-    session: WriteSession,
-    event: Event,
-    before: readonly Datum[] | undefined,
-    after: readonly Datum[] | undefined,
-  ): ValueOrPromise<void> {
-    // AFTER triggers get a copy, so they cannot change the row that was written.
-    return this.#fire(session, this.#byEvent[event]?.after, before, after?.slice());
-  }
-
-  #fire(
-    { statement }: WriteSession,
-    triggers: readonly ProgramInfo[] | undefined,
-    before: readonly Datum[] | undefined,
-    after: Datum[] | undefined,
-  ): ValueOrPromise<void> {
+  before({ statement }: WriteSession, event: Event, before?: readonly Datum[], after?: Datum[]): ValueOrPromise<void> {
+    const triggers = this.#byEvent[event]?.before;
     if (triggers === undefined || triggers.length === 0) return undefined;
     return statement.fireTriggers(triggers, this.#table, { before, after });
+  }
+
+  after(session: WriteSession, event: Event, before?: readonly Datum[], row?: readonly Datum[]): ValueOrPromise<void> {
+    const triggers = this.#byEvent[event]?.after;
+    if (triggers === undefined || triggers.length === 0) return undefined;
+    // AFTER triggers get a copy, so they cannot change the row that was written.
+    return session.statement.fireTriggers(triggers, this.#table, { before, after: row?.slice() });
   }
 }

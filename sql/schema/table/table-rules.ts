@@ -114,12 +114,7 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
         return [{ offset, value: arrayValue(table, column, elementType, document) }];
       }
       const value = fromText(column.generated.text, column);
-      return [
-        {
-          offset: column.offset,
-          value: column.isIndexExpression === true ? indexExpression(table, column, value) : value,
-        },
-      ];
+      return [{ offset, value: column.isIndexExpression === true ? indexExpression(table, column, value) : value }];
     }),
     checks: table.checks
       .filter((check) => check.enforced)

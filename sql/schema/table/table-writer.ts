@@ -6,7 +6,7 @@
  * transactions that want the key then wait until this one ends, and the commit never meets another transaction's lock.
  */
 
-import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import { appendTo, chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Datum,
   type FieldType,
@@ -138,9 +138,7 @@ export class TableWriter {
       if (keys.some(({ key }) => claimed.has(key) || transaction.buffered(key) !== undefined)) break;
       for (const { key, index } of keys) {
         claimed.add(key);
-        const others = claims.get(index);
-        if (others === undefined) claims.set(index, [key]);
-        else others.push(key);
+        appendTo(claims, index, key);
       }
       count++;
     }
@@ -221,10 +219,6 @@ export class TableWriter {
       for (const key of index.keys(values, handle, zone)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
   }
 
-  #deleteFulltextEntries(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
-    for (const index of this.codec.texts) for (const key of index.keys(values, handle, zone)) transaction.delete(key);
-  }
-
   /** Updates only the FULLTEXT entries whose word or count has changed. */
   #replaceFulltextEntries(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts) {
@@ -252,9 +246,14 @@ export class TableWriter {
   /** Deletes a row from a shadow table that no statement can see yet. */
   erase(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     transaction.delete(this.codec.recordKey(row.handle));
+    this.#deleteEntries(transaction, row, zone);
+  }
+
+  #deleteEntries(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
     for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
-    this.#deleteFulltextEntries(transaction, row, zone);
+    for (const index of this.codec.texts)
+      for (const key of index.keys(row.values, row.handle, zone)) transaction.delete(key);
   }
 
   /**
@@ -382,14 +381,8 @@ export class TableWriter {
     const order = this.#nextWriteSequence(session);
     this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
-    for (const index of this.codec.indexes) {
-      transaction.delete(index.encodeKey(row.values, row.handle, zone));
-    }
-    for (const index of this.codec.fading) {
-      transaction.delete(index.encodeKey(row.values, row.handle, zone));
-    }
-    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
-    this.#deleteFulltextEntries(transaction, row, zone);
+    this.#deleteEntries(transaction, row, zone);
+    for (const index of this.codec.fading) transaction.delete(index.encodeKey(row.values, row.handle, zone));
   }
 
   /**

@@ -165,12 +165,10 @@ export class WriteSession {
   /** Records for the binlog that the last change depends on the time zone. */
   recordTimeZone(): void {
     const { transaction } = this;
+    if (!this.#isBinlogged()) return;
+    const recorded = this.#timeZoneMetadataKey;
     // IGNORE may have rolled the record back together with a row.
-    if (
-      !this.#isBinlogged() ||
-      (this.#timeZoneMetadataKey !== undefined && transaction.buffered(this.#timeZoneMetadataKey) !== undefined)
-    )
-      return;
+    if (recorded !== undefined && transaction.buffered(recorded) !== undefined) return;
     const note = { kind: 'zone', name: this.zoneName ?? String(this.statement.variable('time_zone').value) } as const;
     const order = this.#initialWriteSequence > 0 ? this.#initialWriteSequence : this.#lastWriteSequence;
     this.#timeZoneMetadataKey = binlogMetadataKey({ startTs: transaction.startTs, order }, note);
