@@ -19,16 +19,13 @@ export function bloomFilterOf(keys: ComputedRows, memory: MemoryTracker): (colum
   const mask = words.length - 1;
   const hashes = hash.ofRows(keys.columns, keys.count, memory);
   for (let row = 0; row < hashes.length; row++) words[(hashes[row]! >>> 5) & mask]! |= 1 << hashes[row]!;
-  return (probed) => (writer, columns, next) => {
+  return (probed) => (writer, columns) => {
     const terms = probed.map((column) => columns[column]!());
     if (terms.every(({ form }) => form.kind === 'int')) {
-      const hashed = hash.write(
-        writer,
-        terms.map(({ code }) => code),
-      );
+      const hashed = hash.write(writer, terms);
       const word = `${writer.constant(words, 'words', () => words)}[(${hashed} >>> 5) & ${writer.constant(words, 'mask', () => mask)}]`;
       writer.line(`if ((${word} & (1 << ${hashed})) === 0) continue;`);
     }
-    next(columns);
+    return columns;
   };
 }

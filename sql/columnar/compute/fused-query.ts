@@ -13,6 +13,7 @@ import {
 } from '../../../engine/index.ts';
 import { compileInstrumented, currentProfiler } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
 import { Unsupported } from './form.ts';
@@ -39,11 +40,8 @@ export function compileFused(plan: PhysicalPlan, parts: FusedCompileOptions): Op
   // The views are taken before the query starts, all at one timestamp.
   for (const scan of localScansOf(plan)) parts.viewOf(scan);
   const others = new WeakMap<PhysicalPlan, OperatorFactory>();
-  const factoryOf = (part: PhysicalPlan): OperatorFactory => {
-    const known = others.get(part) ?? compileInstrumented(watch, () => parts.factoryOf(part));
-    others.set(part, known);
-    return known;
-  };
+  const factoryOf = (part: PhysicalPlan): OperatorFactory =>
+    memoized(others, part, () => compileInstrumented(watch, () => parts.factoryOf(part)));
   const watch = currentProfiler();
   const whole = (): OperatorFactory => compileInstrumented(watch, parts.whole);
   return (context) => new FusedQuery(plan, { ...parts, factoryOf, watch, context }, whole);

@@ -77,10 +77,10 @@ export class HashJoinBuildSide {
   filterStep(keyColumns: readonly number[]): Step {
     const table = defined(this.table, 'a runtime filter has keys');
     const index = table.finish();
-    return (writer, columns, next) => {
+    return (writer, columns) => {
       const keys = keyColumns.map((column, k) => this.keys[k]!.sought(writer, columns[column]!()));
       writer.line(`if (!(${firstRow(writer, table.hash, keys, index)} >= 0)) continue;`);
-      next(columns);
+      return columns;
     };
   }
 }
@@ -113,13 +113,13 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
       return emptyBuildSideStep(type, mayPass, typesOf(this.plan.right));
     }
-    return (writer, columns, next) => this.#emitProbeCode(writer, columns, next, table, type);
+    return (writer, columns) => this.#emitProbeCode(writer, columns, table, type);
   }
 
   /** Like `step`, but returns all matching pairs among the table's current rows, whatever the type of the join. */
   get innerStep(): Step {
     const table = defined(this.table, 'the build side has rows');
-    return (writer, columns, next) => this.#emitProbeCode(writer, columns, next, table, 'inner');
+    return (writer, columns) => this.#emitProbeCode(writer, columns, table, 'inner');
   }
 
   get rightWidth(): number {
@@ -136,13 +136,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
     );
   }
 
-  #emitProbeCode(
-    writer: KernelWriter,
-    columns: Columns,
-    next: (columns: Columns) => void,
-    table: JoinTable,
-    type: PhysicalHashJoin['type'],
-  ): void {
+  #emitProbeCode(writer: KernelWriter, columns: Columns, table: JoinTable, type: PhysicalHashJoin['type']): Columns {
     const { leftKeys, conditions } = this.plan;
     const index = table.finish();
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
@@ -186,8 +180,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
         writer.line(`if (${row} < 0) continue;`);
       } else writer.block(`for (let ${row} = ${found}; ${row} >= 0; ${row} = ${after(row)})`);
       skipOthers();
-      next(pairs);
-      return;
+      return pairs;
     }
     const isMatched = writer.name();
     if (type === 'left') {
@@ -198,8 +191,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
       const all = [...isKey(row), ...conditions.map((condition) => pairTerms.truth(condition))];
       if (all.length > 0) writer.line(`if (${row} >= 0 && !(${all.join(' && ')})) continue;`);
       writer.line(`${isMatched} = true;`);
-      next(pairs);
-      return;
+      return pairs;
     }
     if (type === 'null-aware-anti' && (conditions.length > 0 || keys.length > 1))
       throw new Unsupported('NOT IN with a correlation');
@@ -210,7 +202,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
     if (type === 'semi') writer.line(`if (!${isMatched}) continue;`);
     else if (type === 'anti') writer.line(`if (${isMatched}) continue;`);
     else writer.line(`if (${isMatched} || ${rows}.hasNull || ${isNull(keys[0]!)}) continue;`);
-    next(columns);
+    return columns;
   }
 }
 
@@ -228,10 +220,7 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Com
     const isWhole = isExact ? `${at} === ${offset} && ` : '';
     return `(${isWhole}${at} >= 0 && ${at} < ${table}.length ? ${table}[${at}] - 1 : -1)`;
   }
-  const hashed = hash.write(
-    writer,
-    keys.map(({ code }) => code),
-  );
+  const hashed = hash.write(writer, keys);
   return `${table}[${hashed} & ${writer.constant(index, 'mask', () => heads.length - 1)}] - 1`;
 }
 
@@ -242,9 +231,9 @@ function emptyBuildSideStep(type: PhysicalHashJoin['type'], mayPass: boolean, ri
     const term: CompiledTerm = { ...NULL_TERM, form, code: form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
     return () => term;
   });
-  return (writer, columns, next) => {
+  return (writer, columns) => {
     if (!mayPass) writer.line('continue;');
-    next(type === 'inner' || type === 'left' ? [...columns, ...missing] : columns);
+    return type === 'inner' || type === 'left' ? [...columns, ...missing] : columns;
   };
 }
 

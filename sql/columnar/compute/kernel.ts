@@ -6,6 +6,7 @@
 
 import { LruCache } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
 export class KernelState {
@@ -29,19 +30,15 @@ export class KernelState {
     this.#slotsByOwner.delete(owner);
   }
 
+  /** Like `slot`, but returns the slot's value. */
+  value<T>(owner: unknown, purpose: string, make: () => T): T {
+    return this.slots[this.slot(owner, purpose, make)] as T;
+  }
+
   /** Returns the slot for `owner` and `purpose`. Calls `make` to fill it on the first request. */
   slot(owner: unknown, purpose: string, make: () => unknown): number {
-    let owned = this.#slotsByOwner.get(owner);
-    if (owned === undefined) {
-      owned = new Map();
-      this.#slotsByOwner.set(owner, owned);
-    }
-    let slot = owned.get(purpose);
-    if (slot === undefined) {
-      slot = this.slots.push(make()) - 1;
-      owned.set(purpose, slot);
-    }
-    return slot;
+    const owned = memoized(this.#slotsByOwner, owner, () => new Map<string, number>());
+    return memoized(owned, purpose, () => this.slots.push(make()) - 1);
   }
 }
 
@@ -62,11 +59,7 @@ const MAX_CACHED_KERNELS = 512;
 const kernels = new LruCache<string, Kernel>(MAX_CACHED_KERNELS);
 
 function compileKernel(text: string): Kernel {
-  const known = kernels.get(text);
-  if (known !== undefined) return known;
-  const kernel = new Function(`return ${text}`)() as Kernel;
-  kernels.set(text, kernel);
-  return kernel;
+  return memoized(kernels, text, () => new Function(`return ${text}`)() as Kernel);
 }
 
 export class KernelWriter {

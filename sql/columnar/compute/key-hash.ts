@@ -26,9 +26,9 @@ export class KeyHash {
   }
 
   /** Generates the 32-bit hash of the keys, and returns the variable's name. */
-  write(writer: KernelWriter, keys: readonly string[]): string {
+  write(writer: KernelWriter, keys: readonly { readonly code: string }[]): string {
     let hash = '';
-    for (const [k, key] of keys.entries()) {
+    for (const [k, { code: key }] of keys.entries()) {
       let mixed = `(${key} | 0)`;
       if (this.#widths[k] === 'wide') mixed = `(${key} | 0) ^ Math.imul(${key} / 4294967296, 0x9e3779b1)`;
       if (this.#widths[k] === 'real') mixed = `${writer.constant('key', 'bits', () => hashDoubleBits)}(${key})`;
@@ -47,7 +47,7 @@ export class KeyHash {
       // Arrays of different types get different loops.
       const name = `${columns[k]!.constructor.name}${k}`;
       writer.head(`const ${name} = C[${k}];`);
-      return writer.bind(`${name}[i]`);
+      return { code: writer.bind(`${name}[i]`) };
     });
     const hash = this.write(writer, keys);
     writer.line(`${writer.constant(hashes, 'hashes', () => hashes)}[i] = ${hash};`);

@@ -21,9 +21,9 @@ export function profiledLoop(statistics: OperatorStatistics, watch: OperatorProf
 }
 
 export function profiledStream(stream: Stream, statistics: OperatorStatistics, loop: ProfiledLoop): Stream {
-  const count: Step = (writer, columns, next) => {
+  const count: Step = (writer, columns) => {
     writer.line(`${writer.constant(statistics, 'statistics', () => statistics)}.rows++;`);
-    next(columns);
+    return columns;
   };
   return { ...withStep(stream, count), watched: [...(stream.watched ?? []), loop] };
 }

@@ -6,7 +6,7 @@
 import type { PhysicalHashJoin, PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { firstRow, HashJoinBuildSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
-import type { Sink, Stream } from './stream.ts';
+import type { Sink, Step, Stream } from './stream.ts';
 import { type Columns, isNull, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
 import { atOriginalPositions, keptColumns } from './wanted-columns.ts';
@@ -83,14 +83,10 @@ export class SwappedSemiJoin extends HashJoinBuildSide {
     const count = table?.count ?? 0;
     const source = new RowsSource({ count, shapes, columns: table?.columns.slice(keys) ?? [] });
     const wanted = this.plan.type === 'semi' ? 1 : 0;
-    return {
-      source,
-      steps: [
-        (writer, columns, next) => {
-          writer.line(`if (${writer.constant(this, 'marks', () => this.#leftRowMatched)}[i] !== ${wanted}) continue;`);
-          next(this.#atOriginalPositions(columns));
-        },
-      ],
+    const keepWanted: Step = (writer, columns) => {
+      writer.line(`if (${writer.constant(this, 'marks', () => this.#leftRowMatched)}[i] !== ${wanted}) continue;`);
+      return this.#atOriginalPositions(columns);
     };
+    return { source, steps: [keepWanted] };
   }
 }

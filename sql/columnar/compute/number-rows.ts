@@ -4,6 +4,7 @@
  */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
+import { NO_ID, type ValuePool } from './form.ts';
 import type { CompiledTerm } from './terms/term-code.ts';
 
 export type NumberColumn = Int32Array | Float64Array;
@@ -93,4 +94,9 @@ export class NumericRowBuffer {
     this.memory.release(this.#bytes);
     this.#bytes = 0;
   }
+}
+
+/** Returns the shape of ids in a pool, none of which exceeds `greatest`. */
+export function idShape(values: ValuePool, nullable: boolean, greatest: number): ColumnShape {
+  return { form: { kind: 'id', values }, nullable, least: NO_ID, greatest };
 }

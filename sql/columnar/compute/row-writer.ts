@@ -17,22 +17,18 @@ import type { CompiledTerm } from './term.ts';
 export class RowsSink<Rows extends NumericRowBuffer = NumericRowBuffer> {
   readonly #createRowBuffer: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows;
   readonly #memory: MemoryTracker;
-  #rows: Rows | undefined;
+  /** Undefined if no loop was generated because there were no rows. */
+  rows: Rows | undefined;
 
   constructor(make: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows, memory: MemoryTracker) {
     this.#createRowBuffer = make;
     this.#memory = memory;
   }
 
-  /** Undefined if no loop was generated because there were no rows. */
-  get rows(): Rows | undefined {
-    return this.#rows;
-  }
-
   rowsFor(shapes: readonly ColumnShape[]): Rows {
-    this.#rows ??= this.#createRowBuffer(shapes, this.#memory);
-    assert(this.#rows.shapes.length === shapes.length, 'all loops of a pipeline write the same columns');
-    return this.#rows;
+    this.rows ??= this.#createRowBuffer(shapes, this.#memory);
+    assert(this.rows.shapes.length === shapes.length, 'all loops of a pipeline write the same columns');
+    return this.rows;
   }
 
   /** The sink that appends all columns. */

@@ -67,14 +67,8 @@ export class RuntimeFilter {
       last = Math.max(last, part.greatest, ...zero);
     }
     const size = last - first + 1;
-    if (
-      !(
-        size >= 1 &&
-        size <=
-          Math.min(flag === 1 ? MAX_LOOKUP_TABLE_SIZE : MAX_EXCLUSION_LOOKUP_SIZE, this.#rows * LOOKUP_ENTRIES_PER_ROW)
-      )
-    )
-      return;
+    const maxSize = flag === 1 ? MAX_LOOKUP_TABLE_SIZE : MAX_EXCLUSION_LOOKUP_SIZE;
+    if (!(size >= 1 && size <= Math.min(maxSize, this.#rows * LOOKUP_ENTRIES_PER_ROW))) return;
     const flags = new Uint8Array(size);
     if (flag === 0) flags.fill(1);
     for (let i = 0; i < count; i++) {
@@ -120,10 +114,11 @@ export class RuntimeFilter {
       if (values === undefined) continue;
       if (this.#selectedRows.length < block.length) this.#selectedRows = new Int32Array(block.length);
       const chosen = this.#selectedRows;
-      const count =
-        left === undefined
-          ? selectPassingRows(filter, values, from, to, chosen)
-          : refineSelection(filter, values, left, chosen);
+      let count: number;
+      if (left !== undefined) count = refineSelection(filter, values, left, chosen);
+      else if (filter.kind === 'flags')
+        count = selectRowsByLookup(values, from, to, filter.first, filter.flags, chosen);
+      else count = selectRowsInRange(values, from, to, filter.least, filter.greatest, chosen);
       left = chosen.subarray(0, count);
     }
     return left;
@@ -156,18 +151,6 @@ function valuesOf(filter: ColumnFilter, block: BlockView): Int32Array | undefine
   if (part?.kind !== (filter.kind === 'flags' ? filter.of : 'numbers')) return undefined;
   if (part.kind === 'codes') return part.codes;
   return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;
-}
-
-function selectPassingRows(
-  filter: ColumnFilter,
-  values: Int32Array,
-  from: number,
-  to: number,
-  chosen: Int32Array,
-): number {
-  return filter.kind === 'between'
-    ? selectRowsInRange(values, from, to, filter.least, filter.greatest, chosen)
-    : selectRowsByLookup(values, from, to, filter.first, filter.flags, chosen);
 }
 
 function refineSelection(filter: ColumnFilter, values: Int32Array, selection: Int32Array, chosen: Int32Array): number {

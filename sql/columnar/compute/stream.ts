@@ -17,10 +17,8 @@ import type { SortKey } from './sort/sort-words.ts';
 import { type ComputedRows, RowsSource, type Source } from './source.ts';
 import { type Columns, type CompiledTerm, TermWriter } from './term.ts';
 
-/**
- * Generates the code of one step. It ends by calling `next` with its output columns.
- */
-export type Step = (writer: KernelWriter, columns: Columns, next: (columns: Columns) => void) => void;
+/** Generates the code of one step, and returns its output columns. */
+export type Step = (writer: KernelWriter, columns: Columns) => Columns;
 
 export interface Stream {
   readonly source: Source;
@@ -58,13 +56,13 @@ export function newSlotScope(): string {
 
 export function filterStep(conditions: readonly Expression[], evaluation: EvaluationContext): Step {
   const scope = newSlotScope();
-  return (writer, columns, next) => {
+  return (writer, columns) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     for (const condition of conditions.flatMap(conjuncts)) {
       const truth = terms.truth(condition);
       writer.line(`if (!(${truth})) continue;`);
     }
-    next(columns);
+    return columns;
   };
 }
 
@@ -76,20 +74,18 @@ export function isLazilyEvaluated(expression: Expression): boolean {
 /** `isOutput` means that the values are final output, which no later step computes with. */
 export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isOutput = false): Step {
   const scope = newSlotScope();
-  return (writer, columns, next) => {
+  return (writer, columns) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
-    next(
-      expressions.map((expression) => {
-        if (expression.kind === 'column') return columns[expression.index]!;
-        let term: CompiledTerm | undefined;
-        const load = (): CompiledTerm => {
-          term ??= isOutput ? terms.output(expression) : terms.value(expression);
-          return term;
-        };
-        if (!isLazilyEvaluated(expression)) load();
-        return load;
-      }),
-    );
+    return expressions.map((expression) => {
+      if (expression.kind === 'column') return columns[expression.index]!;
+      let term: CompiledTerm | undefined;
+      const load = (): CompiledTerm => {
+        term ??= isOutput ? terms.output(expression) : terms.value(expression);
+        return term;
+      };
+      if (!isLazilyEvaluated(expression)) load();
+      return load;
+    });
   };
 }
 
@@ -109,13 +105,7 @@ export interface LoopYieldContext {
 
 /** Generates the stream's source and steps for one layout, and returns the columns after them. */
 export function emitPipelineSteps(writer: KernelWriter, { source, steps }: Stream, layout: string): Columns {
-  let columns = source.columns(writer, layout);
-  for (const step of steps) {
-    step(writer, columns, (next) => {
-      columns = next;
-    });
-  }
-  return columns;
+  return steps.reduce((columns, step) => step(writer, columns), source.columns(writer, layout));
 }
 
 /** Runs the stream over all its rows. The generator yields after each call of a loop. */

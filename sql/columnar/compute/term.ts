@@ -173,8 +173,7 @@ class TermCompiler implements TermContext {
   }
 
   shared<T>(owner: unknown, purpose: string, make: () => T): T {
-    const { state } = this.writer;
-    return state.slots[state.slot(owner, `${purpose} ${this.#slotScope}`, make)] as T;
+    return this.writer.state.value(owner, `${purpose} ${this.#slotScope}`, make);
   }
 
   constant(owner: unknown, purpose: string, make: () => unknown): string {
@@ -303,13 +302,8 @@ class TermCompiler implements TermContext {
     if (value === null) return { ...NULL_TERM, form };
     const number = toNumber(form, value);
     if (number === undefined) return undefined;
-    return {
-      code: this.constant(expression, 'value', () => number),
-      form,
-      nullable: false,
-      least: number,
-      greatest: number,
-    };
+    const code = this.constant(expression, 'value', () => number);
+    return { code, form, nullable: false, least: number, greatest: number };
   }
 
   #compileWideConstant(expression: Expression): WideNumberTerm | undefined {

@@ -34,8 +34,10 @@ export interface RunningMinMax {
   bound(): number;
 }
 
+type ColumnMinMax = RunningMinMax & { readonly column: ColumnInfo | undefined };
+
 export class ZoneMapFilter {
-  #runningMinMaxes: readonly (RunningMinMax & { readonly column: ColumnInfo | undefined })[] | undefined;
+  #runningMinMaxes: readonly ColumnMinMax[] | undefined;
   readonly #keys: JoinKeys[] = [];
   readonly #predicates: readonly ZoneMapPredicate[];
   /** The number of packs in all blocks examined so far. */
@@ -64,7 +66,7 @@ export class ZoneMapFilter {
     const found: { from: number; to: number }[] = [];
     for (let pack = 0; pack < count; pack++) {
       const mayPass =
-        this.#runningMinMaxes?.some((extreme) => mayImproveMinMax(block, pack, extreme.column, extreme)) !== false &&
+        this.#runningMinMaxes?.some((extreme) => mayImproveMinMax(block, pack, extreme)) !== false &&
         this.#predicates.every((predicate) => zoneMayMatch(block, pack, predicate)) &&
         this.#keys.every((keys) => mayHaveKey(block, pack, keys));
       if (!mayPass) {
@@ -81,12 +83,7 @@ export class ZoneMapFilter {
   }
 }
 
-function mayImproveMinMax(
-  block: BlockView,
-  pack: number,
-  column: ColumnInfo | undefined,
-  { isMax, bound }: RunningMinMax,
-): boolean {
+function mayImproveMinMax(block: BlockView, pack: number, { column, isMax, bound }: ColumnMinMax): boolean {
   const summary = column && block.summary(column.id);
   if (summary?.kind !== 'numbers' && summary?.kind !== 'wide') return true;
   return isMax ? !(summary.packs[2 * pack + 1]! <= bound()) : !(summary.packs[2 * pack]! >= bound());

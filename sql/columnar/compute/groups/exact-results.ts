@@ -10,7 +10,7 @@ import {
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
 import { flooredInteger, NO_ID, valueDecoderFor } from '../form.ts';
-import { boundsIn, type NumberColumn } from '../number-rows.ts';
+import { boundsIn, idShape, type NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { describeDecimalDivision } from '../terms/numbers.ts';
 import { MAX_EXACT_INTEGER, magnitudeOf, UNBOUNDED_RANGE } from '../terms/term-code.ts';
@@ -65,11 +65,7 @@ export function exactColumn(
       }
     }
   }
-  return {
-    shape: { form: { kind: 'id', values: list }, nullable, least: NO_ID, greatest: count },
-    values: ids,
-    magnitude,
-  };
+  return { shape: idShape(list, nullable, count), values: ids, magnitude };
 }
 
 /** Splits a column of integers or decimals into limbs that can be summed over all its rows. A NULL becomes 0 or NaN. */

@@ -13,6 +13,7 @@ import {
   valueDecoderFor,
 } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
+import { idShape } from '../number-rows.ts';
 import { type CompiledTerm, isNull, isSameForm, MAX_EXACT_INTEGER, UNBOUNDED_RANGE } from '../terms/term-code.ts';
 import { type EquivalenceClasses, needsEquivalenceClasses, newEquivalenceClasses } from '../value-classes.ts';
 import {
@@ -62,13 +63,7 @@ export class JoinKeyEncoder {
       form.kind === 'id' && form.values instanceof WidePool
         ? this.#wideNumberIdCode(writer, term, form.values, isStored)
         : this.#equivalenceClassCode(writer, term, isStored);
-    return {
-      code,
-      form: { kind: 'id', values: EQUIVALENCE_CLASS_POOL },
-      nullable: term.nullable,
-      least: NO_ID,
-      greatest: NOT_FOUND,
-    };
+    return { code, ...idShape(EQUIVALENCE_CLASS_POOL, term.nullable, NOT_FOUND) };
   }
 
   #equivalenceClassCode(writer: KernelWriter, term: CompiledTerm, isStored: boolean): string {
@@ -98,7 +93,7 @@ export class JoinKeyEncoder {
       fits = `${top} >= ${least} && ${top} < ${least + LIMB_BASE}`;
       limbs = wide.limbs.slice(0, count).map(({ code }) => code);
     } else {
-      const scratch = writer.state.slots[writer.state.slot(this, 'limbs', () => new Int32Array(count))] as Int32Array;
+      const scratch = writer.state.value(this, 'limbs', () => new Int32Array(count));
       const write = writer.constant(this, `convert ${encodingIdentifier(writer, term.form)}`, () =>
         limbWriter(valueDecoderFor(term.form), this.#type, stored, scratch),
       );

@@ -4,6 +4,7 @@
  */
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
+import { memoized } from '../../../planning/plan/memoize.ts';
 import type { KernelWriter } from '../kernel.ts';
 
 /** The number that a lookup gives for a key that is not in the table, if it may not add it. */
@@ -70,16 +71,10 @@ function maxEntriesOf(size: number): number {
 }
 
 /** An array with `width` elements for each key of a table. The table replaces it when it grows. */
-export class KeyColumn<T extends Int32Array | Float64Array = Int32Array | Float64Array> {
+export interface KeyColumn<T extends Int32Array | Float64Array = Int32Array | Float64Array> {
   values: T;
   readonly width: number;
   readonly initial: number;
-
-  constructor(values: T, width: number, initial: number) {
-    this.values = values;
-    this.width = width;
-    this.initial = initial;
-  }
 }
 
 export class KeyTable {
@@ -108,7 +103,7 @@ export class KeyTable {
     width = 1,
     initial = 0,
   ): KeyColumn<T> {
-    const column = new KeyColumn(new kind(0), width, initial);
+    const column: KeyColumn<T> = { values: new kind(0), width, initial };
     this.#resize(column, this.#capacity);
     this.#columns.push(column);
     return column;
@@ -179,15 +174,12 @@ export class KeyTable {
 
   /** Returns the variable that holds a column's array. It must be declared before the code that adds keys is generated. */
   arrayIn(writer: KernelWriter, column: KeyColumn): string {
-    const names = this.#columnVariableNames.get(writer) ?? new Map<KeyColumn, string>();
-    this.#columnVariableNames.set(writer, names);
-    let name = names.get(column);
-    if (name === undefined) {
-      name = writer.name();
+    const names = memoized(this.#columnVariableNames, writer, () => new Map<KeyColumn, string>());
+    return memoized(names, column, () => {
+      const name = writer.name();
       writer.head(`let ${name} = ${writer.constant(column, 'column', () => column)}.values;`);
-      names.set(column, name);
-    }
-    return name;
+      return name;
+    });
   }
 
   /** Returns the statements that add a key by `call`, store its words, and put its number into the variable `number`. */
@@ -201,17 +193,13 @@ export class KeyTable {
     return `${number} = ${table}.${call}; if (${number} * ${words.length} === ${keys}.length) { ${reloads.join(' ')} } ${stores.join(' ')}`;
   }
 
-  #slots(): HashSlots {
-    this.#hash ??= new HashSlots(this.#memory);
-    return this.#hash;
-  }
-
   /**
    * Returns the statements that put the number of a key into the variable `number`. `words` are variables with 32-bit
    * integers. For a new key they run `whenNew`, and if that is undefined they give NOT_FOUND instead of adding it.
    */
   lookup(writer: KernelWriter, number: string, words: readonly string[], whenNew: string | undefined): string {
-    const index = writer.constant(this, 'slots', () => this.#slots());
+    this.#hash ??= new HashSlots(this.#memory);
+    const index = writer.constant(this, 'slots', () => this.#hash);
     const keys = this.arrayIn(writer, this.words);
     const [hash, slot, slots, shift, mask, lastNumber] = Array.from({ length: 6 }, () => writer.name());
     const last = words.map(() => writer.name());

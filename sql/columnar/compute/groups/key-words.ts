@@ -3,7 +3,7 @@
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { fitsInt32, shapeOf } from '../number-rows.ts';
+import { fitsInt32, idShape, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { type CompiledTerm, domainOf, isNull, magnitudeOf, rangeOf } from '../terms/term-code.ts';
 import { type EquivalenceClasses, newEquivalenceClasses, TextClasses } from '../value-classes.ts';
@@ -83,13 +83,7 @@ export class KeyEncoder {
       id: copy,
       decode: ({ ids }) => {
         classes.releaseIndex();
-        const shape = {
-          form: { kind: 'id', values: classes },
-          nullable: key.nullable,
-          least: NO_ID,
-          greatest: classes.count,
-        } as const;
-        return { shape, values: ids! };
+        return { shape: idShape(classes, key.nullable, classes.count), values: ids! };
       },
     };
   }
@@ -118,14 +112,8 @@ export class KeyEncoder {
       return { words, decode: (stored) => this.#decodeKeyColumn(key, stored, decodeIntegerKey) };
     }
     // NULL is the number after the greatest one.
-    const value = nullable
-      ? writer.bind(
-          orNull(
-            code,
-            writer.constant(this, 'null', () => greatest + 1),
-          ),
-        )
-      : code;
+    const nullCode = nullable ? writer.constant(this, 'null', () => greatest + 1) : undefined;
+    const value = nullCode === undefined ? code : writer.bind(orNull(code, nullCode));
     const size = greatest - least + (nullable ? 2 : 1);
     const valueAt = (words: Int32Array, at: number): number => {
       const number = least + ((words[at]! - least) >>> 0);
@@ -168,11 +156,7 @@ export class KeyEncoder {
         for (let group = 0; group < count; group++) {
           ids[group] = nullable && stored.words[group * stride + offset + words.length] === 1 ? NO_ID : group;
         }
-        const values = new WideNumberKeys(shapeOfWide(wide), stored);
-        return {
-          shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: count },
-          values: ids,
-        };
+        return { shape: idShape(new WideNumberKeys(shapeOfWide(wide), stored), nullable, count), values: ids };
       },
     };
   }

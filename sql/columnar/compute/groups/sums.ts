@@ -56,14 +56,8 @@ function splitConstantAddend(
   const [base, constant] = arg.args as [Expression, Expression];
   if (arg.type.class === 'real' || base.kind !== 'column' || !isExecutionConstant(constant)) return undefined;
   const [whole, value, added] = [arg, base, constant].map((expression) => terms.tryTerm(expression));
-  if (
-    whole === undefined ||
-    value === undefined ||
-    added === undefined ||
-    added.nullable ||
-    added.least !== added.greatest
-  )
-    return undefined;
+  if (whole === undefined || value === undefined || added === undefined) return undefined;
+  if (added.nullable || added.least !== added.greatest) return undefined;
   if (!isSameForm(whole.form, value.form) || !isSameForm(whole.form, added.form)) return undefined;
   return { base, offset: arg.name === '+' ? added.least : -added.least };
 }

@@ -2,21 +2,16 @@
 
 import { columnOf, expressionsOf } from '../../plan-properties.ts';
 import { CompiledHashAggregation } from '../group-step.ts';
-import { type Stream, streamOf } from '../stream.ts';
+import { streamOf } from '../stream.ts';
 import { columnsIn } from '../wanted-columns.ts';
-import type { PipelineBuilder, StreamRequirements } from './builder.ts';
-import type { PlanOf } from './fusable.ts';
+import type { OperatorStream } from './builder.ts';
 import { mapFiltersToInput, withProbes } from './key-filter.ts';
 
 /**
  * A filter on group keys also applies to the aggregation's input (semi-join reduction). That saves most of the work of
  * `x > (SELECT AVG(x) … WHERE key = outer.key)` if few keys are needed.
  */
-export async function aggregateStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'aggregate'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const aggregateStream: OperatorStream<'aggregate'> = async (builder, plan, demand) => {
   const { groupBy, child } = plan;
   const groups = new CompiledHashAggregation(plan, builder.evaluation, builder.memory);
   const wanted = columnsIn(expressionsOf(plan)!);
@@ -27,4 +22,4 @@ export async function aggregateStream(
     groups.sink,
   );
   return streamOf(await builder.paced(groups.finish()));
-}
+};

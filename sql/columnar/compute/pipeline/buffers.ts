@@ -50,5 +50,5 @@ export function storedStream(rows: ComputedRows, storage: StoredOutputLayout): S
 
 /** Returns the stream of the output columns among those of the source. */
 export function outputColumnStream(source: Source, { skipped, wanted, width }: StoredOutputLayout): Stream {
-  return { source, steps: [(_, columns, next) => next(atOriginalPositions(columns.slice(skipped), wanted, width))] };
+  return { source, steps: [(_, columns) => atOriginalPositions(columns.slice(skipped), wanted, width)] };
 }

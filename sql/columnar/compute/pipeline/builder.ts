@@ -16,7 +16,7 @@ import type { RunningMinMax } from '../zone-map-filter.ts';
 import type { FusedExecutionAttempt, FusedStatementContext } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import { fallbackOf, noteFallback } from './fallback.ts';
-import { type FusedPlan, isFused } from './fusable.ts';
+import { type FusedPlan, isFused, type PlanOf } from './fusable.ts';
 import { ScopedMemoryTracker } from './held-memory.ts';
 import type { KeyFilter } from './key-filter.ts';
 import { encodeRows } from './operator-rows.ts';
@@ -45,16 +45,19 @@ export interface StreamRequirements {
   readonly isSortedAgain?: boolean | undefined;
 }
 
+/** Builds the stream of one kind of operator. */
+export type OperatorStream<Kind extends FusedPlan['kind'] = FusedPlan['kind']> = (
+  builder: PipelineBuilder,
+  plan: PlanOf<Kind>,
+  demand: StreamRequirements,
+) => Promise<Stream> | Stream;
+
 /** What all pipelines of one execution of a fused plan share. */
 export interface FusedExecution extends FusedStatementContext {
   readonly root: PhysicalPlan;
   readonly attempt: FusedExecutionAttempt;
   /** Builds the stream of the plan's top operator, which asks the builder for those of its inputs. */
-  readonly operatorStream: (
-    builder: PipelineBuilder,
-    plan: FusedPlan,
-    demand: StreamRequirements,
-  ) => Promise<Stream> | Stream;
+  readonly operatorStream: OperatorStream;
 }
 
 /** A runtime filter counts as selective if it has fewer keys than this share of the rows that it filters. */

@@ -17,6 +17,7 @@ import { columnOf } from '../../plan-properties.ts';
 import { NO_ID, Unsupported } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
+import { idShape } from '../number-rows.ts';
 import { SortedValuePool } from '../sort/id-order.ts';
 import type { ComputedRows } from '../source.ts';
 import { NO_ROWS, newSlotScope, type Stream, streamOf, withStep } from '../stream.ts';
@@ -24,18 +25,14 @@ import { type CompiledTerm, NULL_TERM, TermWriter } from '../term.ts';
 import { sortRanksOf } from '../text/ranks.ts';
 import { allColumnPositions, columnsIn } from '../wanted-columns.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
-import type { PipelineBuilder, StreamRequirements } from './builder.ts';
+import type { OperatorStream, PipelineBuilder, StreamRequirements } from './builder.ts';
 import { isFused, type PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
 import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 /** The output is the input's columns, the keys, and the number of the set. */
-export async function expandStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'expand'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const expandStream: OperatorStream<'expand'> = async (builder, plan, demand) => {
   const { evaluation } = builder;
   const { groups, sets, child } = plan;
   const width = child.columns.length;
@@ -45,7 +42,7 @@ export async function expandStream(
   );
   const input = await builder.stream(child, { wanted, filters: pushableFilters(below, groups, evaluation) });
   const scope = newSlotScope();
-  return withStep(input, (writer, columns, next) => {
+  return withStep(input, (writer, columns) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     const keys = groups.map((group) => terms.value(group));
     const level = writer.name();
@@ -56,9 +53,9 @@ export async function expandStream(
       return { ...key, nullable: true, code: writer.bind(`(${isIn}[${level}] === 1 ? ${key.code} : ${missing})`) };
     });
     const all = [...masked, { ...groupingSetNumberShape(plan), code: level }];
-    next([...columns, ...all.map((term) => () => term)]);
+    return [...columns, ...all.map((term) => () => term)];
   });
-}
+};
 
 function groupingSetNumberShape({ sets }: PlanOf<'expand'>): ColumnShape {
   return { form: { kind: 'int' }, nullable: false, least: 0, greatest: sets.length - 1 };
@@ -145,7 +142,7 @@ export async function groupingSetsStream(
     const level = levels.get(set)!;
     const stored = [...level.keys.values(), ...groupingSetResults(level, plan, builder)];
     const order = [...level.keys.keys()];
-    return withStep(streamOf(rowsOfColumns(stored, level.count)), (writer, own, next) => {
+    return withStep(streamOf(rowsOfColumns(stored, level.count)), (writer, own) => {
       const keyColumns = plan.groupBy.map(keyOf).map((k) => {
         if (k < groups.length) return own[order.indexOf(k)] ?? (() => NULL_TERM);
         return () => ({
@@ -153,7 +150,7 @@ export async function groupingSetsStream(
           code: writer.constant(set, `level ${number}`, () => number),
         });
       });
-      next([...keyColumns, ...own.slice(order.length)]);
+      return [...keyColumns, ...own.slice(order.length)];
     });
   });
   return unionOf(branches, demand.wanted ?? allColumnPositions(plan.columns));
@@ -174,8 +171,7 @@ function canonicalizeColumn(
   if (type.class === 'string' && ranks.some((rank, row) => rank >= 0 && !ranked.isRepresentative(values[row]!, rank))) {
     throw new Unsupported('a grouping key has several spellings');
   }
-  const form = { kind: 'id', values: ranked } as const;
-  return { shape: { form, nullable: true, least: NO_ID, greatest: ranked.size }, values: ranks };
+  return { shape: idShape(ranked, true, ranked.size), values: ranks };
 }
 
 /** Merges the groups of a finer set. Canonical ids are grouped as plain integers. */

@@ -1,12 +1,7 @@
 /** The pipelines of hash joins, and the runtime filters that pass through them. */
 
 import { bigintType, type Expression, type MemoryTracker, withNullable } from '../../../../engine/index.ts';
-import {
-  type PhysicalHashJoin,
-  type PhysicalLoopJoin,
-  type PhysicalPlan,
-  physicalChildren,
-} from '../../../planning/plan/physical-plan.ts';
+import { type PhysicalHashJoin, type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
 import { columnOf } from '../../plan-properties.ts';
 import { bloomFilterOf } from '../bloom-filter.ts';
 import { RightBuildHashJoin, withoutDuplicateKeys } from '../join-step.ts';
@@ -17,7 +12,7 @@ import { SpilledJoinSource } from '../spill/spilled-join.ts';
 import { NO_ROWS, type Stream, withStep } from '../stream.ts';
 import { columnsIn, requiredJoinColumns, withColumnsIn } from '../wanted-columns.ts';
 import { type BufferedStream, materializeStream } from './buffered-stream.ts';
-import type { PipelineBuilder, StreamRequirements } from './builder.ts';
+import type { OperatorStream, PipelineBuilder, StreamRequirements } from './builder.ts';
 import { type JoinKeys, type KeyFilter, mapFiltersToInput, pushableFilters, withProbes } from './key-filter.ts';
 
 export async function hashJoinStream(
@@ -123,14 +118,10 @@ function joinKeysOfRows(
 const CONSTANT_JOIN_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };
 
 /** A join without keys is a hash join in which all rows have the same key. */
-export function loopJoinStream(
-  builder: PipelineBuilder,
-  plan: PhysicalLoopJoin,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const loopJoinStream: OperatorStream<'loop-join'> = (builder, plan, demand) => {
   const keys = { leftKeys: [CONSTANT_JOIN_KEY], rightKeys: [{ ...CONSTANT_JOIN_KEY }], nullSafe: [false] };
   return hashJoinStream(builder, { ...plan, kind: 'hash-join', ...keys }, demand, plan);
-}
+};
 
 /** Returns the left column that equals an output column in every output row. */
 function leftSourceColumn({ left, type, leftKeys, rightKeys }: PhysicalHashJoin, column: number): number | undefined {

@@ -2,8 +2,8 @@
 
 import { assert, defined } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
-import { encodingOfType, type Form, hasEncoding, NO_ID, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
-import { type ColumnShape, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
+import { encodingOfType, type Form, hasEncoding, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
+import { type ColumnShape, idShape, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import type { ComputedRows } from '../source.ts';
 import type { LoopYieldContext } from '../stream.ts';
 
@@ -51,11 +51,7 @@ function convertToValueList(
   memory: MemoryTracker,
 ): (value: Datum) => number {
   const box = valueDecoderFor(shape.form);
-  Object.assign(shape, {
-    form: { kind: 'id', values: new ValueList(false, memory) },
-    least: NO_ID,
-    greatest: count,
-  });
+  Object.assign(shape, idShape(new ValueList(false, memory), true, count));
   const idOf = valueEncoderFor(shape.form);
   for (let row = 0; row < count; row++) column[row] = idOf(box(column[row]!));
   return idOf;

@@ -7,18 +7,13 @@ import { type ColumnPredicate, columnAt, type RangeEndpoint, scanPredicatesOf } 
 import { raisesNoWarnings } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
-import { filterStep, isLazilyEvaluated, projectStep, type Stream, withStep } from '../stream.ts';
+import { filterStep, isLazilyEvaluated, projectStep, withStep } from '../stream.ts';
 import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
-import type { PipelineBuilder, StreamRequirements, TopNCutoff } from './builder.ts';
-import type { PlanOf } from './fusable.ts';
+import type { OperatorStream, TopNCutoff } from './builder.ts';
 import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 
-export function scanStream(
-  { run, evaluation }: PipelineBuilder,
-  plan: PlanOf<'scan'>,
-  demand: StreamRequirements,
-): Stream {
+export const scanStream: OperatorStream<'scan'> = ({ run, evaluation }, plan, demand) => {
   const { conditions } = plan;
   const view = run.viewOf(plan, run.context.evaluation);
   const { forRows, forPacks } = scanPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], view, evaluation);
@@ -50,7 +45,7 @@ export function scanStream(
     );
   }
   return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)] };
-}
+};
 
 function pushableTopNCutoff(
   cutoff: TopNCutoff | undefined,
@@ -102,11 +97,7 @@ function blockWithMinOrMax({ blocks }: TableView, column: ColumnInfo | undefined
   return best;
 }
 
-export async function filterStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'filter'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const filterStream: OperatorStream<'filter'> = async (builder, plan, demand) => {
   const { conditions } = plan;
   const { evaluation } = builder;
   const wanted = withColumnsIn(demand.wanted, conditions);
@@ -119,13 +110,9 @@ export async function filterStream(
     isSortedAgain: demand.isSortedAgain,
   });
   return withStep(input, filterStep(conditions, evaluation));
-}
+};
 
-export async function projectStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'project'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const projectStream: OperatorStream<'project'> = async (builder, plan, demand) => {
   const { expressions } = plan;
   const { evaluation } = builder;
   const below = mapFiltersToInput(demand.filters ?? [], (column) => columnOf(expressions[column]));
@@ -139,4 +126,4 @@ export async function projectStream(
     column === undefined ? undefined : pushableTopNCutoff({ ...demand.cutoff!, column }, expressions, evaluation);
   const input = await builder.stream(plan.child, { wanted, filters, cutoff, isSortedAgain: demand.isSortedAgain });
   return withStep(input, projectStep(expressions, evaluation, demand.isOutput));
-}
+};

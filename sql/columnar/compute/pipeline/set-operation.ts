@@ -5,30 +5,21 @@ import { typesOf } from '../../plan-properties.ts';
 import { type Stream, streamOf, withStep } from '../stream.ts';
 import type { CompiledTerm } from '../term.ts';
 import { allColumnPositions } from '../wanted-columns.ts';
-import type { PipelineBuilder, StreamRequirements } from './builder.ts';
-import type { PlanOf } from './fusable.ts';
+import type { OperatorStream, PipelineBuilder } from './builder.ts';
 import { columnExpression, groupRows } from './grouping.ts';
 import { withProbes } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 const BRANCH_COLUMN_TYPE = withNullable(bigintType(), false);
 
-export async function distinctStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'distinct'>,
-  { filters = [] }: StreamRequirements,
-): Promise<Stream> {
+export const distinctStream: OperatorStream<'distinct'> = async (builder, plan, { filters = [] }) => {
   const input = async (inner: PipelineBuilder): Promise<Stream> =>
     withProbes(await inner.stream(plan.child, { filters }), filters);
   const groupBy = typesOf(plan).map(columnExpression);
   return streamOf(await groupRows(builder, { groupBy, aggregates: [], input: plan.child }, input));
-}
+};
 
-export async function setOperationStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'set-operation'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const setOperationStream: OperatorStream<'set-operation'> = async (builder, plan, demand) => {
   const { filters = [] } = demand;
   const { children, operator } = plan;
   const union = async (inner: PipelineBuilder, wanted: ReadonlySet<number>): Promise<Stream> => {
@@ -52,21 +43,19 @@ export async function setOperationStream(
     const branches: Stream[] = [];
     for (const [b, child] of children.entries()) {
       const flags = children.map((_, other) => () => flagTerm(other === b));
-      branches.push(
-        withStep(await inner.stream(child, { filters }), (_, columns, next) => next([...columns, ...flags])),
-      );
+      branches.push(withStep(await inner.stream(child, { filters }), (_, columns) => [...columns, ...flags]));
     }
     return unionOf(branches, allColumnPositions([...groupBy, ...aggregates]));
   };
   const groups = await groupRows(builder, { groupBy, aggregates, input: plan }, flagged);
-  return withStep(streamOf(groups), (writer, columns, next) => {
+  return withStep(streamOf(groups), (writer, columns) => {
     const flags = columns
       .slice(width)
       .map((flag, b) => `${flag().code} === ${b === 0 || operator === 'intersect' ? 1 : 0}`);
     writer.line(`if (!(${flags.join(' && ')})) continue;`);
-    next(columns.slice(0, width));
+    return columns.slice(0, width);
   });
-}
+};
 
 function flagTerm(isSet: boolean): CompiledTerm {
   return { code: isSet ? '1' : '0', form: { kind: 'int' }, nullable: false, least: 0, greatest: 1 };

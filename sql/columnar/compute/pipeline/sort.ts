@@ -15,7 +15,7 @@ import { NO_ROWS, newSlotScope, runPipeline, type Sink, type Stream, withStep } 
 import { type CompiledTerm, TermWriter } from '../term.ts';
 import { allColumnPositions, keptColumns, withColumnsIn } from '../wanted-columns.ts';
 import { outputColumnStream, storedStream } from './buffers.ts';
-import type { PipelineBuilder, StreamRequirements, TopNCutoff } from './builder.ts';
+import type { OperatorStream, PipelineBuilder, StreamRequirements, TopNCutoff } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { pushableFilters } from './key-filter.ts';
 
@@ -39,20 +39,16 @@ async function streamWithSortKeys(
   });
   const scope = newSlotScope();
   let terms: readonly CompiledTerm[] = [];
-  const keyed = withStep(input, (writer, columns, next) => {
+  const keyed = withStep(input, (writer, columns) => {
     const writing = new TermWriter(writer, columns, evaluation, scope);
     terms = [...expressions.map((expression) => writing.term(expression)), ...(input.pendingOrder?.terms() ?? [])];
-    next(columns);
+    return columns;
   });
   const own = plan.items.map(({ expression, descending }): SortKey => ({ type: expression.type, descending }));
   return { ...keyed, pendingOrder: { keys: [...own, ...(input.pendingOrder?.keys ?? [])], terms: () => terms } };
 }
 
-export async function sortStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'sort'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const sortStream: OperatorStream<'sort'> = async (builder, plan, demand) => {
   // The sort above is stable, so these keys only break its ties.
   if (demand.isSortedAgain === true) return streamWithSortKeys(builder, plan, demand);
   const wanted = demand.wanted ?? allColumnPositions(plan.columns);
@@ -81,55 +77,40 @@ export async function sortStream(
   rows.release();
   builder.noteSpills(plan, runs.count);
   return outputColumnStream(runs.merged(), storage);
-}
+};
 
-export async function topNStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'top-n'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const topNStream: OperatorStream<'top-n'> = async (builder, plan, demand) => {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
   const wanted = demand.wanted ?? allColumnPositions(plan.columns);
   const keep = count + offset;
-  const { rows, keys } =
-    count === 0
-      ? EMPTY_SORT_INPUT
-      : await builder.within(async (inner) => {
-          const input = await streamWithSortKeys(
-            inner,
-            plan,
-            demand,
-            topNCutoffOf(plan, () => threshold.first, builder),
-          );
-          const threshold: TopNThreshold = new TopNThreshold(input.pendingOrder.keys);
-          const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
-          const sink: Sink = (writer, columns) => {
-            const terms = input.pendingOrder.terms();
-            threshold.write(writer, terms);
-            buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
-          };
-          for await (const _ of runPipeline(input, sink, inner.pacing)) buffer.rows?.tighten();
-          return { rows: buffer.rows, keys: threshold.keys };
-        });
+  if (count === 0) {
+    if (plan.found !== undefined) context.statement.noteFoundRows(0);
+    return NO_ROWS;
+  }
+  const column = columnOf(plan.items[0]?.expression);
+  const { rows, keys } = await builder.within(async (inner) => {
+    const hasCutoff =
+      column !== undefined && plan.items.every(({ expression }) => raisesNoWarnings(expression, inner.evaluation));
+    const cutoff: TopNCutoff | undefined = hasCutoff
+      ? { column, descending: plan.items[0]!.descending, bound: () => threshold.first }
+      : undefined;
+    const input = await streamWithSortKeys(inner, plan, demand, cutoff);
+    const threshold: TopNThreshold = new TopNThreshold(input.pendingOrder.keys);
+    const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
+    const sink: Sink = (writer, columns) => {
+      const terms = input.pendingOrder.terms();
+      threshold.write(writer, terms);
+      buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
+    };
+    for await (const _ of runPipeline(input, sink, inner.pacing)) buffer.rows?.tighten();
+    return { rows: buffer.rows, keys: threshold.keys };
+  });
   if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, keep));
   if (rows === undefined) return NO_ROWS;
   const order = (await sortBufferedRows(builder, rows, keys, keep)).subarray(offset);
   return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
-}
-
-function topNCutoffOf(
-  { items }: PlanOf<'top-n'>,
-  bound: TopNCutoff['bound'],
-  { evaluation }: PipelineBuilder,
-): TopNCutoff | undefined {
-  const column = columnOf(items[0]?.expression);
-  if (column === undefined || !items.every(({ expression }) => raisesNoWarnings(expression, evaluation)))
-    return undefined;
-  return { column, descending: items[0]!.descending, bound };
-}
-
-const EMPTY_SORT_INPUT = { rows: undefined, keys: [] };
+};
 
 async function sortBufferedRows(
   builder: PipelineBuilder,
@@ -149,11 +130,7 @@ async function sortBufferedRows(
 }
 
 /** The input of a LIMIT stops after the call of a loop that delivers the last row. */
-export async function limitStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'limit'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const limitStream: OperatorStream<'limit'> = async (builder, plan, demand) => {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
   const wanted = demand.wanted ?? allColumnPositions(plan.columns);
@@ -170,4 +147,4 @@ export async function limitStream(
   const length = Math.max(0, Math.min(count, rows.count - offset));
   const order = new Int32Array(length).map((_, i) => offset + i);
   return storedStream(rows, { skipped: 0, wanted, width: plan.columns.length, order });
-}
+};

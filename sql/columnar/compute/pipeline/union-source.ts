@@ -6,6 +6,7 @@
 import { type Form, NO_ID, Unsupported, ValueList, type ValuePool, valueDecoderFor } from '../form.ts';
 import { KernelWriter } from '../kernel.ts';
 import type { ColumnShape } from '../number-rows.ts';
+import { idShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
 import { emitPipelineSteps, type Stream } from '../stream.ts';
 import { type Columns, type CompiledTerm, isNull } from '../term.ts';
@@ -59,11 +60,7 @@ class UnionSource implements Source {
 
   columns(writer: KernelWriter, layout: string): Columns {
     const branch = Number.parseInt(layout, 10);
-    const { state } = writer;
-    const common = state.slots[state.slot(this, 'columns', () => this.#unifyBranchColumns(writer))] as Map<
-      number,
-      UnifiedColumn
-    >;
+    const common = writer.state.value(this, 'columns', () => this.#unifyBranchColumns(writer));
     const own = emitPipelineSteps(writer, this.#branches[branch]!.stream, layout.slice(layout.indexOf(':') + 1));
     return own.map((column, c) => {
       let term: CompiledTerm | undefined;
@@ -119,7 +116,7 @@ function unifyStringColumn(shapes: readonly ColumnShape[], nullable: boolean): U
   if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_VALUE_ID)) return undefined;
   const values = new CombinedStringPool(ranges);
   return {
-    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: values.starts.at(-1)! },
+    shape: idShape(values, nullable, values.starts.at(-1)!),
     convert: (writer, { code }, branch) => {
       if (isOnlyNull(shapes[branch]!)) return `${NO_ID}`;
       return `(${code} < 0 ? ${NO_ID} : ${code} + ${writer.constant(values, `start ${branch}`, () => values.starts[branch])})`;
@@ -148,7 +145,7 @@ function unifyByIdRanges(shapes: readonly ColumnShape[], nullable: boolean): Uni
     },
   };
   return {
-    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: sum(extents) },
+    shape: idShape(values, nullable, sum(extents)),
     convert: (writer, term, branch) => {
       if (isOnlyNull(shapes[branch]!)) return `${NO_ID}`;
       let { code } = term;

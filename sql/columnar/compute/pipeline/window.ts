@@ -3,25 +3,20 @@
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
 import { newNumericRowBuffer, RowsSink } from '../row-writer.ts';
-import { isLazilyEvaluated, NO_ROWS, newSlotScope, type Sink, type Stream } from '../stream.ts';
+import { isLazilyEvaluated, NO_ROWS, newSlotScope, type Sink } from '../stream.ts';
 import { TermWriter } from '../term.ts';
 import { allColumnPositions, columnsIn, keptColumns } from '../wanted-columns.ts';
 import { framesOf, markKeyBoundaries, type PerRowRanges, rangesBetween, type WindowKey } from '../window/frames.ts';
 import { dependsOnPeers, rowArgumentsOf, usesFrame, windowColumn } from '../window/functions.ts';
 import { rangeBoundaries } from '../window/range-bounds.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
-import type { PipelineBuilder, StreamRequirements } from './builder.ts';
-import type { PlanOf } from './fusable.ts';
+import type { OperatorStream } from './builder.ts';
 import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 
 /** The memory for each row's partition, peers and frame, and for the scratch arrays of one function. */
 const WINDOW_BYTES_PER_ROW = 40;
 
-export async function windowStream(
-  builder: PipelineBuilder,
-  plan: PlanOf<'window'>,
-  demand: StreamRequirements,
-): Promise<Stream> {
+export const windowStream: OperatorStream<'window'> = async (builder, plan, demand) => {
   const { evaluation, memory } = builder;
   const { child, partitionBy, calls } = plan;
   const width = child.columns.length;
@@ -86,4 +81,4 @@ export async function windowStream(
   memory.release(count * WINDOW_BYTES_PER_ROW);
   const wanted = new Set([...kept, ...calls.map((_, n) => width + n)]);
   return storedStream(rowsOfColumns(output, count), { skipped: 0, wanted, width: plan.columns.length });
-}
+};

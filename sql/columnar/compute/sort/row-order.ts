@@ -3,8 +3,9 @@
  * that tie are sorted by the next word. A later key, such as a string, therefore costs nothing unless it decides.
  */
 
+import { runToCompletion } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { isInOrder, normalizedKeyReaders, type SortColumn } from './sort-words.ts';
+import { ascendingKeyReaders, invertBits, isInOrder, type SortColumn } from './sort-words.ts';
 
 /** The memory that the sort needs for each row, beside the row itself. */
 export const SORT_BYTES_PER_ROW = 20;
@@ -36,10 +37,11 @@ export function* sortedRowNumbers(
   for (const key of keys) {
     // The sort is stable, so a last key that the input follows already, such as the primary key, changes nothing.
     if (ties.length === 0 || (key === keys.at(-1) && isInOrder(key, count))) break;
-    for (const read of normalizedKeyReaders(key, count, memory)) {
+    for (const read of ascendingKeyReaders(key, count, memory)) {
       if (ties.length === 0) break;
       const rows = rowsInRanges(order, ties);
-      ties = yield* sortTies(order, ties, { rows, words: read(rows), ...scratch }, keep);
+      const words = key.descending ? invertBits(read(rows)) : read(rows);
+      ties = yield* sortTies(order, ties, { rows, words, ...scratch }, keep);
     }
   }
   return order.subarray(0, keep);
@@ -47,11 +49,7 @@ export function* sortedRowNumbers(
 
 /** Runs a sort without pauses. */
 export function orderSync(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
-  const steps = sortedRowNumbers(keys, count, keep, memory);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+  return runToCompletion(sortedRowNumbers(keys, count, keep, memory));
 }
 
 function rowsInRanges(order: Int32Array, ranges: readonly number[]): Int32Array {

@@ -21,16 +21,6 @@ export type SortKeyWordReader = (rows: Int32Array) => Uint32Array;
 
 const UINT32_RANGE = 2 ** 32;
 
-/** Returns the readers of a key's words, the most significant first. A key with only one value has none. */
-export function normalizedKeyReaders(
-  column: SortColumn,
-  count: number,
-  memory: MemoryTracker,
-): readonly SortKeyWordReader[] {
-  const readers = ascendingKeyReaders(column, count, memory);
-  return column.descending ? readers.map((read) => (rows) => invertBits(read(rows))) : readers;
-}
-
 /** Returns true only if the first `count` values are numbers in the key's order. */
 export function isInOrder({ form, values, descending }: SortColumn, count: number): boolean {
   const sign = descending ? -1 : 1;
@@ -46,12 +36,14 @@ export function isInOrder({ form, values, descending }: SortColumn, count: numbe
   return true;
 }
 
-function invertBits(words: Uint32Array): Uint32Array {
+/** Turns the words of an ascending key into those of a descending one. */
+export function invertBits(words: Uint32Array): Uint32Array {
   for (let i = 0; i < words.length; i++) words[i] = ~words[i]!;
   return words;
 }
 
-function ascendingKeyReaders(
+/** Returns the readers of a key's words in ascending order, the most significant first. A key with one value has none. */
+export function ascendingKeyReaders(
   { form, values, type }: SortColumn,
   count: number,
   memory: MemoryTracker,
@@ -60,9 +52,7 @@ function ascendingKeyReaders(
     if (form.values instanceof WidePool) return wideNumberKeyReaders(form.values, values, count);
     return [
       (rows) => {
-        const ids = new Int32Array(rows.length);
-        for (let i = 0; i < rows.length; i++) ids[i] = values[rows[i]!]!;
-        const ranks = ranksIn(form.values, ids, type, memory);
+        const ranks = ranksIn(form.values, idsAt(values, rows), type, memory);
         const words = new Uint32Array(rows.length);
         for (let i = 0; i < words.length; i++) words[i] = ranks[i]! + 1;
         return words;
@@ -81,22 +71,23 @@ function ascendingKeyReaders(
   return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
 }
 
+function idsAt(ids: NumberColumn, rows: Int32Array): Int32Array {
+  const found = new Int32Array(rows.length);
+  for (let i = 0; i < rows.length; i++) found[i] = ids[rows[i]!]!;
+  return found;
+}
+
 function wideNumberKeyReaders(wide: WidePool, ids: NumberColumn, count: number): readonly SortKeyWordReader[] {
-  const idsOf = (rows: Int32Array): Int32Array => {
-    const found = new Int32Array(rows.length);
-    for (let i = 0; i < rows.length; i++) found[i] = ids[rows[i]!]!;
-    return found;
-  };
   const limbs = Array.from(
     { length: wide.limbCount },
     (_, n): SortKeyWordReader =>
       (rows) => {
-        const words = new Uint32Array(wide.limbsAt(idsOf(rows), wide.limbCount - 1 - n).buffer);
+        const words = new Uint32Array(wide.limbsAt(idsAt(ids, rows), wide.limbCount - 1 - n).buffer);
         if (n === 0 && !wide.isUnsigned) for (let i = 0; i < words.length; i++) words[i]! ^= 1 << 31;
         return words;
       },
   );
-  const presence: SortKeyWordReader = (rows) => Uint32Array.from(idsOf(rows), (id) => (id < 0 ? 0 : 1));
+  const presence: SortKeyWordReader = (rows) => Uint32Array.from(idsAt(ids, rows), (id) => (id < 0 ? 0 : 1));
   return boundsIn(ids, count).least < 0 ? [presence, ...limbs] : limbs;
 }
 

@@ -12,10 +12,7 @@ import { orderSync } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
 /** Returns the sort keys of rows whose first columns are the keys. */
-export function sortColumnsOf(
-  { shapes, columns }: Pick<NumericRowBuffer, 'shapes'> & { readonly columns: Readonly<NumericRowBuffer['columns']> },
-  keys: readonly SortKey[],
-): readonly SortColumn[] {
+export function sortColumnsOf({ shapes, columns }: NumericRowBuffer, keys: readonly SortKey[]): readonly SortColumn[] {
   return keys.map(({ type, descending }, k) => ({ type, descending, form: shapes[k]!.form, values: columns[k]! }));
 }
 

@@ -72,15 +72,13 @@ export class SpilledJoinSource implements Source {
       return type === 'left' ? [...left, ...build.rightColumns((shape) => nullPaddingTerm(shape))] : left;
     }
     if (type !== 'left') writer.line(`if (${flag} === 1) continue;`);
-    const mark: Step = (_, pairs, next) => {
+    const mark: Step = (_, pairs) => {
       writer.line(`${flag} = 1;`);
       const width = pairs.length - build.rightWidth;
       if (type === 'left')
-        next(pairs.map((column, c) => (c < width ? column : () => ({ ...column(), nullable: true }))));
-      else {
-        writer.line(`if (${flag} === 1) ${this.#table.finish().next === undefined ? 'continue' : 'break'};`);
-        next(pairs.slice(0, width));
-      }
+        return pairs.map((column, c) => (c < width ? column : () => ({ ...column(), nullable: true })));
+      writer.line(`if (${flag} === 1) ${this.#table.finish().next === undefined ? 'continue' : 'break'};`);
+      return pairs.slice(0, width);
     };
     return emitPipelineSteps(writer, withStep(withStep(probe, build.innerStep), mark), '');
   }

@@ -92,28 +92,27 @@ export function sourceOfBlocks(shapes: readonly ColumnShape[], blocks: () => Ite
   };
 }
 
+interface FlushPolicy {
+  mayGrow(rows: NumericRowBuffer): boolean;
+  flush(rows: NumericRowBuffer): void;
+}
+
 /** A buffer that passes its rows on when it is full and may not grow. The caller flushes the last rows. */
 export class AutoFlushRowBuffer extends NumericRowBuffer {
-  readonly #flush: (rows: NumericRowBuffer) => void;
-  readonly #mayGrow: (rows: NumericRowBuffer) => boolean;
+  readonly #policy: FlushPolicy;
 
-  constructor(
-    shapes: readonly ColumnShape[],
-    memory: MemoryTracker,
-    { mayGrow, flush }: { mayGrow(rows: NumericRowBuffer): boolean; flush(rows: NumericRowBuffer): void },
-  ) {
+  constructor(shapes: readonly ColumnShape[], memory: MemoryTracker, policy: FlushPolicy) {
     super(shapes, memory);
-    this.#mayGrow = mayGrow;
-    this.#flush = flush;
+    this.#policy = policy;
   }
 
   override makeRoom(): void {
-    if (this.#mayGrow(this)) this.grow();
+    if (this.#policy.mayGrow(this)) this.grow();
     else this.flush();
   }
 
   flush(): void {
-    if (this.count > 0) this.#flush(this);
+    if (this.count > 0) this.#policy.flush(this);
     this.count = 0;
   }
 }

@@ -2,6 +2,7 @@
 
 import { type CallExpression, computedScaleOf, type Expression, type FieldType } from '../../../../engine/index.ts';
 import { type Form, NO_ID } from '../form.ts';
+import { idShape } from '../number-rows.ts';
 import { CombinedStringPool, stringIdRangeOf } from '../text/joined-texts.ts';
 import { inFixedZone, withDigits } from '../time/time-code.ts';
 import { padToScale } from './numbers.ts';
@@ -93,12 +94,6 @@ function toCommonValuePool(
     const at = list++;
     const start = context.constant(call, `start ${at}`, () => values.starts[at]);
     const code = withValues(context.writer, [term.code], (x) => `${x} < 0 ? ${NO_ID} : ${x} + ${start}`);
-    return {
-      code,
-      form: { kind: 'id', values },
-      nullable: term.nullable,
-      least: NO_ID,
-      greatest: values.starts.at(-1)!,
-    };
+    return { code, ...idShape(values, term.nullable, values.starts.at(-1)!) };
   });
 }

@@ -7,6 +7,7 @@ import { limbCountOf } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
+import { idShape } from '../number-rows.ts';
 import { type CompiledTerm, isNull, isVariableName, rangeOf, temporary } from '../terms/term-code.ts';
 import { type WideNumberLayout, type WideNumberList, WidePool } from './wide-pool.ts';
 
@@ -263,9 +264,6 @@ export function appendToListTerm(writer: KernelWriter, wide: WideNumberTerm, lis
   const stores = limbs.map(({ code }, k) => `${name}.limbs[${id} * ${limbs.length} + ${k}] = ${code}`);
   return {
     code: after(wide, `${wide.isNull} ? ${NO_ID} : (${id} = ${name}.add(), ${stores.join(', ')}, ${id})`),
-    form: { kind: 'id', values: list },
-    nullable: wide.isNull !== 'false',
-    least: NO_ID,
-    greatest: Number.POSITIVE_INFINITY,
+    ...idShape(list, wide.isNull !== 'false', Number.POSITIVE_INFINITY),
   };
 }
