@@ -74,15 +74,12 @@ export class AutomaticReplicaPolicy {
   #trackTableUsage(table: number, nowMs: number): TableUsage {
     const known = this.#usageByTable.get(table);
     if (known !== undefined) return known;
-    if (this.#usageByTable.size >= MAX_TRACKED_TABLES) this.#evictLeastRead(nowMs);
+    const isFull = this.#usageByTable.size >= MAX_TRACKED_TABLES;
+    const evicted = isFull ? leastReadTable(this.#tablesByReplicaState(false), nowMs) : undefined;
+    if (evicted !== undefined) this.#usageByTable.delete(evicted);
     const watched = { read: 0, atMs: nowMs, hasReplica: false, refusedUntilMs: nowMs, reason: 'is read too seldom' };
     this.#usageByTable.set(table, watched);
     return watched;
-  }
-
-  #evictLeastRead(nowMs: number): void {
-    const least = leastReadTable(this.#tablesByReplicaState(false), nowMs);
-    if (least !== undefined) this.#usageByTable.delete(least);
   }
 
   /**
@@ -157,15 +154,8 @@ function decayedReads({ read, atMs }: TableUsage, nowMs: number): number {
 }
 
 function leastReadTable(tables: readonly (readonly [number, TableUsage])[], nowMs: number): number | undefined {
-  let least: number | undefined;
-  let fewest = Number.POSITIVE_INFINITY;
-  for (const [table, watched] of tables) {
-    const read = decayedReads(watched, nowMs);
-    if (read >= fewest) continue;
-    least = table;
-    fewest = read;
-  }
-  return least;
+  const reads = tables.map(([, usage]) => decayedReads(usage, nowMs));
+  return tables[reads.indexOf(Math.min(...reads))]?.[0];
 }
 
 function megabytes(bytes: number): number {

@@ -10,6 +10,7 @@ import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import type { TableRowCountLookup } from '../offload/plan-weight.ts';
 import { offloadedQueryFactory, type SelectExecution } from '../offload/relay.ts';
+import { memoized } from '../planning/plan/memoize.ts';
 import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
@@ -30,6 +31,7 @@ export class ColumnarQueries implements PlanOffload {
   readonly #tableRows: TableRowCountLookup;
   /** The estimated number of rows that each plan reads. It is computed only if automatic replicas are enabled. */
   readonly #estimatedRowsByPlan = new WeakMap<SelectPlan, number>();
+  readonly #estimateRows = ({ physical }: SelectPlan): number => rowsOf(physical, this.#tableRows);
   /** The number of queries that columnar replicas have served. */
   queries = 0;
 
@@ -51,18 +53,11 @@ export class ColumnarQueries implements PlanOffload {
       const relay =
         ts === undefined ? undefined : offloadedQueryFactory(execution, { columnsAt: ts, spread: route.spread });
       if (route.spread !== undefined && allowsRowStore(run) && scansReplicaPerOuterRow(plan.physical)) {
-        return this.#executeOnRowStore(
-          execution,
-          new ColumnsUnavailable('a part of the query is computed for each row'),
-        );
+        return this.#executeOnRowStore(execution, 'a part of the query is computed for each row');
       }
-      if (ts === undefined || relay === undefined) {
-        const reason =
-          ts === undefined
-            ? 'the transaction has written or locks its reads'
-            : 'the query depends on state in the SQL server';
-        return this.#executeOnRowStore(execution, new ColumnsUnavailable(reason));
-      }
+      if (ts === undefined) return this.#executeOnRowStore(execution, 'the transaction has written or locks its reads');
+      if (relay === undefined)
+        return this.#executeOnRowStore(execution, 'the query depends on state in the SQL server');
       const query = new ColumnarQuery(plan, {
         start: async () => {
           const limitMs = allowsRowStore(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
@@ -98,19 +93,15 @@ export class ColumnarQueries implements PlanOffload {
   /** Reports a large read to the policy for automatic replicas. */
   #recordRowReads(plan: SelectPlan): void {
     if (plan.readTables === undefined) return;
-    let rows = this.#estimatedRowsByPlan.get(plan);
-    if (rows === undefined) {
-      rows = rowsOf(plan.physical, this.#tableRows);
-      this.#estimatedRowsByPlan.set(plan, rows);
-    }
+    const rows = memoized(this.#estimatedRowsByPlan, plan, this.#estimateRows);
     if (rows >= MIN_COLUMNAR_ROWS) this.#columnarRouter.note(plan.readTables, rows);
   }
 
   #executeOnRowStore(
     { plan, run, session, writer }: SelectExecution,
-    reason: ColumnsUnavailable,
+    reason: string,
   ): ValueOrPromise<StatementOutcome> {
-    if (!allowsRowStore(run)) throw sqlErrors.noColumnarAccess(reason.message);
+    if (!allowsRowStore(run)) throw sqlErrors.noColumnarAccess(reason);
     return this.#rowStoreOffload?.execute(plan.onRowStore, run, session, writer) ?? plan.execute(run);
   }
 }
@@ -123,21 +114,19 @@ interface ColumnarAndRowEngines {
   /** Rejects with ColumnsUnavailable. */
   start(): Promise<Operator>;
   /** Runs the query on the row store. Throws if the session forbids that. */
-  rows(reason: ColumnsUnavailable): ValueOrPromise<StatementOutcome>;
+  rows(reason: string): ValueOrPromise<StatementOutcome>;
   /** Called when the replicas return their first result. */
   begun(): void;
 }
 
 class ColumnarQuery implements Operator {
   readonly output: readonly FieldType[];
-  readonly #plan: SelectPlan;
   readonly #engines: ColumnarAndRowEngines;
   #source: Operator | undefined;
   #hasReturnedRows = false;
 
   constructor(plan: SelectPlan, engines: ColumnarAndRowEngines) {
     this.output = plan.columns.map(({ type }) => type);
-    this.#plan = plan;
     this.#engines = engines;
   }
 
@@ -152,7 +141,7 @@ class ColumnarQuery implements Operator {
 
   async next(): Promise<Batch | null> {
     try {
-      const batch = await this.#requireOpenSource().next();
+      const batch = await defined(this.#source, 'the query is open').next();
       if (!this.#hasReturnedRows) this.#engines.begun();
       this.#hasReturnedRows = true;
       return batch;
@@ -163,18 +152,13 @@ class ColumnarQuery implements Operator {
     }
   }
 
-  #requireOpenSource(): Operator {
-    return defined(this.#source, 'the query is open');
-  }
-
   /** Falls back to the row store after ColumnsUnavailable. Rethrows any other error. */
   async #fallBackToRowStore(error: unknown): Promise<void> {
     if (!(error instanceof ColumnsUnavailable)) throw error;
     await this.#source?.close();
     this.#source = undefined;
-    const outcome = await this.#engines.rows(error);
-    if (outcome.kind !== 'rows')
-      throw new Error(`a query with ${this.#plan.columns.length} columns returned no result set`);
+    const outcome = await this.#engines.rows(error.message);
+    if (outcome.kind !== 'rows') throw new Error(`a query with ${this.output.length} columns returned no result set`);
     this.#source = outcome.source;
     this.#hasReturnedRows = true;
     await outcome.source.open();

@@ -21,6 +21,7 @@ import { ColumnsUnavailable } from '../offload/failure.ts';
 import { HelperHost } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
+import { allTables } from '../schema/catalog/catalog-snapshot.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
@@ -88,7 +89,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** The receivers of acknowledgements, by replica number. */
   readonly #ackHandlers = new Map<number, (ack: ReplicaAck) => void>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
-  readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
+  readonly #failures = new Map<number, TimerHandle>();
   /** The policy for automatic replicas, or undefined if they are disabled. */
   readonly #automaticPolicy: AutomaticReplicaPolicy | undefined;
   readonly #evictionTask: PeriodicTask;
@@ -119,16 +120,6 @@ export class ColumnarReplicas implements ColumnarStatus {
     catalog.onChange = () => this.#reconcileReplicas();
     this.#reconcileReplicas();
     void this.#removeOldFiles();
-  }
-
-  /** Returns the tables that should have a replica, by id. */
-  #tablesToReplicate(): Map<number, TableInfo> {
-    const wanted = new Map<number, TableInfo>();
-    if (this.#isSuspended) return wanted;
-    for (const { tables } of this.#catalog.snapshot().databases.values()) {
-      for (const table of tables.values()) if (this.#needsReplica(table)) wanted.set(table.id, table);
-    }
-    return wanted;
   }
 
   /** Returns the table that stores rows under a physical table id. */
@@ -170,13 +161,15 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** Creates and drops replicas to match the schema. */
   #reconcileReplicas(): void {
     if (this.#isClosed) return;
-    const wanted = this.#tablesToReplicate();
+    const tables = this.#isSuspended ? [] : allTables(this.#catalog.snapshot().databases);
+    const wanted = new Map<number, TableInfo>();
+    for (const table of tables) if (this.#needsReplica(table)) wanted.set(table.id, table);
     for (const [id, replica] of this.#replicas) {
       const table = wanted.get(id);
       if (table !== undefined) replica.define(table, this.#keepsFiles);
       else this.#dropReplica(id, this.#keepsFiles);
     }
-    for (const [id, { timer }] of this.#failures) {
+    for (const [id, timer] of this.#failures) {
       if (wanted.has(id)) continue;
       timer.cancel();
       this.#failures.delete(id);
@@ -235,7 +228,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       if (now !== undefined && this.#needsReplica(now)) this.#createReplica(now, failures + 1);
     });
     // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
-    this.#failures.set(table.id, { count: failures + 1, timer });
+    this.#failures.set(table.id, timer);
     const nowMs = this.#env.clock.monotonicMs();
     if (needsColumnarReplica(table)) this.#updateAutomaticPolicy((automatic) => automatic.evictLeastRead(nowMs));
     else this.#updateAutomaticPolicy((automatic) => automatic.end(table.id, reason, nowMs));
@@ -364,10 +357,8 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** The timestamp up to which all ready replicas have every commit, or undefined if none is ready. */
   get reachedTs(): Ts | undefined {
     let reached: Ts | undefined;
-    for (const replica of this.#replicas.values()) {
-      const { reachedTs } = replica;
-      if (replica.isReady && reachedTs !== undefined)
-        reached = reached === undefined || reachedTs < reached ? reachedTs : reached;
+    for (const { isReady, reachedTs } of this.#replicas.values()) {
+      if (isReady && reachedTs !== undefined && (reached === undefined || reachedTs < reached)) reached = reachedTs;
     }
     return reached;
   }
@@ -378,8 +369,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       id,
       isAvailable: replica.isReady,
       loadedRows: replica.loadedRows,
-      memoryBytes: replica.size.memoryBytes,
-      diskBytes: replica.size.diskBytes,
+      ...replica.size,
       vectorIndexes: replica.vectorIndexes,
     }));
   }
@@ -390,22 +380,18 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
     const replica = this.#replicas.get(table.id);
+    const rows = this.#catalog.statistics.rows(table.id) ?? 0;
     const { memoryBytes = 0, diskBytes = 0 } = replica?.size ?? {};
     const reason = needsColumnarReplica(table) ? undefined : this.#automaticPolicy?.reasonOf(table.id);
     return {
       isAvailable: replica?.isReady === true,
-      progress: replica === undefined ? 0 : this.#loadProgressOf(replica),
+      progress: replica?.isReady === true ? 1 : Math.min(0.99, (replica?.loadedRows ?? 0) / Math.max(1, rows)),
       isAutomatic: this.isAutomatic(table.id),
       reason,
       memoryBytes,
       diskBytes,
       vectorIndexes: replica?.vectorIndexes,
     };
-  }
-
-  #loadProgressOf({ isReady, loadedRows, table }: ReplicaFeeder): number {
-    const rows = this.#catalog.statistics.rows(table.id) ?? 0;
-    return isReady ? 1 : Math.min(0.99, loadedRows / Math.max(1, rows));
   }
 
   /**
@@ -438,7 +424,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#evictionTask.close();
     this.#releaseHistory?.();
     this.#catalog.onChange = undefined;
-    for (const { timer } of this.#failures.values()) timer.cancel();
+    for (const timer of this.#failures.values()) timer.cancel();
     for (const id of [...this.#replicas.keys()]) this.#dropReplica(id);
     this.#stopWorkerProcess();
   }

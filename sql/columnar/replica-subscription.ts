@@ -3,7 +3,15 @@
  * have thousands of partitions, so only those that have changed are sent every resolved timestamp.
  */
 
-import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
+import {
+  appendTo,
+  type Clock,
+  type KeyRange,
+  MAX_TS,
+  type TableId,
+  type TemporaryFiles,
+  type Ts,
+} from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
 import { type ChangeFeed, type CommittedChange, type FeedSubscription, isOrderRecord } from '../../tikv-lite/index.ts';
 import { IDLE_RESOLVED_TS_INTERVAL_MS, INDEX_BUILD_POLL_MS } from './limits.ts';
@@ -52,9 +60,7 @@ export class ReplicaSubscription {
       const isRow = isRecordKey(change.key) && !isOrderRecord(change.key);
       const replica = isRow ? this.replicas.get(tableIdOfKey(change.key) as TableId) : undefined;
       if (replica === undefined || change.commitTs <= replica.resolvedTs) continue;
-      const own = routed.get(replica);
-      if (own === undefined) routed.set(replica, [change]);
-      else own.push(change);
+      appendTo(routed, replica, change);
     }
     for (const [replica, own] of routed) {
       let newest = this.#unresolvedCommitTsByReplica.get(replica) ?? replica.resolvedTs;

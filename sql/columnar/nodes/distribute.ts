@@ -7,6 +7,7 @@ import type { Expression } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import { outputRows } from '../../planning/optimizer/physical-cost.ts';
 import { isVolatile } from '../../planning/plan/expressions.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import {
   mapPhysicalChildren,
   type PhysicalExchange,
@@ -48,9 +49,7 @@ class NodePlanner extends ExchangePlanner {
   }
 
   gather(plan: PhysicalPlan): GatheredSubplan {
-    const gathered = this.#gathered.get(plan) ?? this.#choosePlacement(plan);
-    this.#gathered.set(plan, gathered);
-    return gathered;
+    return memoized(this.#gathered, plan, () => this.#choosePlacement(plan));
   }
 
   #choosePlacement(plan: PhysicalPlan): GatheredSubplan {

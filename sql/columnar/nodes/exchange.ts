@@ -13,13 +13,7 @@ import { localScansOf } from '../plan-properties.ts';
 
 /** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
-  const tables = [...new Set(localScansOf(plan.child).map(({ table }) => table.id))];
-  return (context) => new Exchange(plan, tables, { nodes, own }, context);
-}
-
-interface ExchangeLocation {
-  readonly nodes: NodeCalls;
-  readonly own: number | undefined;
+  return (context) => new Exchange(plan, nodes, own, context);
 }
 
 /** The last fragment number that each query has used. */
@@ -34,8 +28,8 @@ function nextFragmentNumber(nodes: NodeCalls): number {
 class Exchange implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalExchange;
-  readonly #tables: readonly number[];
-  readonly #location: ExchangeLocation;
+  readonly #nodes: NodeCalls;
+  readonly #ownNode: number | undefined;
   readonly #context: ExecutionContext;
   /** The fragments that have not finished. */
   readonly #unfinishedFragments = new Set<number>();
@@ -44,29 +38,30 @@ class Exchange implements Operator {
   #failure: { readonly error: unknown } | undefined;
   #wakeConsumer: (() => void) | undefined;
 
-  constructor(plan: PhysicalExchange, tables: readonly number[], site: ExchangeLocation, context: ExecutionContext) {
+  constructor(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined, context: ExecutionContext) {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
-    this.#tables = tables;
-    this.#location = site;
+    this.#nodes = nodes;
+    this.#ownNode = own;
     this.#context = context;
   }
 
   open(): void {
     this.close();
-    const { nodes } = this.#location;
+    const nodes = this.#nodes;
+    const tables = [...new Set(localScansOf(this.#plan.child).map(({ table }) => table.id))];
     const query = this.#serializeFragment();
     const ts = nodes.task.columnsAt!;
     for (let node = 0; node < nodes.nodes; node++) {
       const part = nextFragmentNumber(nodes);
       this.#unfinishedFragments.add(part);
-      this.#requestRows(part, { node, tables: this.#tables, ts, query });
+      this.#requestRows(part, { node, tables, ts, query });
     }
   }
 
   #serializeFragment(): Buffer {
     const { child, key } = this.#plan;
-    const { nodes, own } = this.#location;
+    const [nodes, own] = [this.#nodes, this.#ownNode];
     const { parameters } = this.#context;
     const query: SerializableQuery = {
       plan: { plan: child, initial: [], slotCount: parameters.length },
@@ -85,20 +80,15 @@ class Exchange implements Operator {
   }
 
   #requestRows(part: number, first?: StartFragmentRequest): void {
-    const wake = (): void => {
-      const waiting = this.#wakeConsumer;
-      this.#wakeConsumer = undefined;
-      waiting?.();
-    };
-    this.#location.nodes.call({ kind: 'part', part, first }).then(
+    this.#nodes.call({ kind: 'part', part, first }).then(
       (message) => {
         if (!this.#unfinishedFragments.has(part)) return;
         this.#receivedMessages.push({ part, message });
-        wake();
+        this.#wakeConsumer?.();
       },
       (error: unknown) => {
         if (this.#unfinishedFragments.has(part)) this.#failure ??= { error };
-        wake();
+        this.#wakeConsumer?.();
       },
     );
   }
@@ -115,7 +105,8 @@ class Exchange implements Operator {
           return decodeBatch(message.subarray(1), this.output);
         }
         this.#unfinishedFragments.delete(part);
-        this.#recordFragmentWarnings(unpack<TaskResult>(message.subarray(1)));
+        // All nodes that request the same fragment get the same warnings, so only the first node reports them.
+        if ((this.#ownNode ?? 0) === 0) this.#nodes.keep(unpack<TaskResult>(message.subarray(1)));
         continue;
       }
       if (this.#unfinishedFragments.size === 0) return null;
@@ -125,18 +116,8 @@ class Exchange implements Operator {
     }
   }
 
-  /**
-   * Keeps a fragment's warnings. All nodes that request the same fragment get the same warnings, so only the first node
-   * reports them.
-   */
-  #recordFragmentWarnings(result: TaskResult): void {
-    const { nodes, own = 0 } = this.#location;
-    if (own === 0) nodes.keep(result);
-  }
-
   close(): void {
-    for (const part of this.#unfinishedFragments)
-      this.#location.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
+    for (const part of this.#unfinishedFragments) this.#nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
     this.#unfinishedFragments.clear();
     this.#receivedMessages.length = 0;
     this.#failure = undefined;

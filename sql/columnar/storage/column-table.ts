@@ -33,7 +33,7 @@ import type { SavedBlock, SavedTable, TableStorage } from './saved-table.ts';
 import { CacheSlot } from './segments/part-cache.ts';
 import { type EncodedSegment, encodeOpenBlock, Segment } from './segments/segment.ts';
 import { TableDictionaries } from './table-dictionaries.ts';
-import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
+import { type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
 import { TableIndexes } from './vector-index/table-indexes.ts';
 
 /** The replica cannot apply further changes and has to be rebuilt. */
@@ -382,11 +382,19 @@ export class ColumnTable {
   view(ts: Ts): ReplicaView | undefined {
     const time = this.#offsetFromBaseTs(ts);
     if (time < this.#oldestReadableTime || ts > this.#resolvedTs) return undefined;
-    const states = this.#sealedBlocks.map((block) =>
-      stateOf(block, block.segment, block.removals, this.vectorIndexes.of(block.segment)),
-    );
-    const open = this.#openBlock;
-    if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
+    const states: BlockState[] = [];
+    for (const { id, segment: contents, removals, visible } of this.#sealedBlocks)
+      states.push({
+        id,
+        contents,
+        removed: removals.snapshot,
+        visible,
+        vectorIndexes: this.vectorIndexes.of(contents),
+      });
+    if (this.#openBlock !== undefined) {
+      const { id, block, visible } = this.#openBlock;
+      states.push({ id, contents: block.contents, removed: block.removals.snapshot, visible, vectorIndexes: [] });
+    }
     const { columns, nextColumnId } = this.#table;
     const hasDropped = (column: ColumnId): boolean => column < nextColumnId && !columns.some(({ id }) => id === column);
     return Object.assign(new ReplicaView(this.#storage, time, states, this.#storage.cache), { hasDropped });
@@ -440,15 +448,6 @@ export class ColumnTable {
     segment.retire();
     this.#storage.cache.drop(visible);
   }
-}
-
-function stateOf(
-  { id, visible }: BlockIdentity,
-  contents: BlockContents,
-  removals: DeletedRowTracker,
-  vectorIndexes: BlockState['vectorIndexes'] = [],
-): BlockState {
-  return { id, contents, removed: removals.snapshot, visible, vectorIndexes };
 }
 
 /** Returns the greatest column id in the row. */

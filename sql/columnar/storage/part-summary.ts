@@ -1,9 +1,8 @@
 /** What is known about one column of one block without reading its values. */
 
-import type { ColumnChunk } from './column.ts';
+import type { ColumnChunk, NumericChunk, WideNumberChunk } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
 import { resizedLimbs } from './limbs.ts';
-import type { NumberForm } from './number-form.ts';
 
 interface CommonSummary {
   /** False only if no row is NULL. */
@@ -12,26 +11,15 @@ interface CommonSummary {
   readonly bytes: number;
 }
 
-export interface NumbersSummary extends CommonSummary {
-  readonly kind: 'numbers';
-  readonly form: NumberForm;
+/** The fields that a summary of numbers copies from its chunk, among them the bounds and the zone map. */
+type NumberFields = 'kind' | 'form' | 'least' | 'greatest' | 'packs';
+
+export interface NumbersSummary extends CommonSummary, Pick<NumericChunk, NumberFields> {
   /** True if the values are in an Int32Array. */
   readonly isNarrow: boolean;
-  readonly least: number;
-  readonly greatest: number;
-  /** The zone map, as in `NumericChunk`. */
-  readonly packs: Float64Array;
 }
 
-export interface WideNumberSummary extends CommonSummary {
-  readonly kind: 'wide';
-  readonly form: NumberForm;
-  readonly limbCount: number;
-  /** The bounds and the zone map, which are rounded as in `WideNumberChunk`. */
-  readonly least: number;
-  readonly greatest: number;
-  readonly packs: Float64Array;
-}
+export type WideNumberSummary = CommonSummary & Pick<WideNumberChunk, NumberFields | 'limbCount'>;
 
 export interface DictionaryCodesSummary extends CommonSummary {
   readonly kind: 'codes';

@@ -161,12 +161,10 @@ export class DeletedRowTracker {
     const before = this.snapshot;
     this.#oldRemovalsBitmap = new Uint8Array(this.#oldRemovalsBitmap);
     [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [NONE.places, NONE.times, NONE.ends];
-    [this.#recentRemovalCount, this.#sameTimeGroupCount, this.#firstRemovalTime, this.#snapshot] = [
-      0,
-      0,
-      INFINITE_TIME,
-      undefined,
-    ];
+    this.#recentRemovalCount = 0;
+    this.#sameTimeGroupCount = 0;
+    this.#firstRemovalTime = INFINITE_TIME;
+    this.#snapshot = undefined;
     forEachRemoval(before, (row, removedAt) => {
       if (removedAt > time) this.#recordRecentRemoval(row, removedAt);
       else this.#oldRemovalsBitmap = withBit(this.#oldRemovalsBitmap, row);

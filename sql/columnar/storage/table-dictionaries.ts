@@ -1,6 +1,7 @@
 /** The shared dictionaries of a replica. They stay in memory, so the quota limits their growth. */
 
 import type { ColumnId } from '../../../base/index.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import { Dictionary } from './dictionary.ts';
 import { MAX_DICTIONARY_ENTRIES } from './limits.ts';
 import type { SavedDictionary, TableStorage } from './saved-table.ts';
@@ -33,17 +34,12 @@ export class TableDictionaries {
     this.#storage = storage;
   }
 
-  readonly of = (column: ColumnId): Dictionary => this.#getOrCreateDictionary(column);
-
-  #getOrCreateDictionary(column: ColumnId): BoundedDictionary {
-    let dictionary = this.#dictionaries.get(column);
-    if (dictionary === undefined) {
-      dictionary = new BoundedDictionary();
+  readonly of = (column: ColumnId): BoundedDictionary =>
+    memoized(this.#dictionaries, column, () => {
+      const dictionary = new BoundedDictionary();
       dictionary.limitBytes = this.#storage.dictionaryLimit();
-      this.#dictionaries.set(column, dictionary);
-    }
-    return dictionary;
-  }
+      return dictionary;
+    });
 
   get bytes(): number {
     let bytes = 0;
@@ -76,7 +72,7 @@ export class TableDictionaries {
   /** Throws SegmentDamaged. */
   restore(saved: SavedDictionary): void {
     const packed = decodeArray(readChunk(saved.file, saved.extent, this.#storage)) as Buffer;
-    this.#getOrCreateDictionary(saved.column).restore(this.#storage.values.unpack(packed) as string[]);
+    this.of(saved.column).restore(this.#storage.values.unpack(packed) as string[]);
     this.#saved.set(saved.column, saved);
   }
 }

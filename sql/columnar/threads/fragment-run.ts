@@ -6,6 +6,7 @@ import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
 import { OperatorProfiler, type OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
 import type { TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import { type TaskRunOptions, WorkerTaskExecution } from '../../offload/task-run.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { ScanPartitioning } from '../exchange-planner.ts';
 import { typesOf } from '../plan-properties.ts';
@@ -71,15 +72,12 @@ function tableViewsForThread(
     if (evaluation === undefined) return { blocks: [] };
     const split = splits.get(at);
     if (split === undefined) return whole(scan, evaluation);
-    let view = views.get(scan);
-    if (view === undefined) {
+    return memoized(views, scan, () => {
       const all = whole(scan, evaluation);
-      if (split.kind === 'morsels') view = morselView(all, owners.get(at)!, share);
-      else if (stripes !== undefined) view = stripedView(all, columnIdAt(scan, split.column), stripes, share);
-      else view = hashedView(all, columnIdAt(scan, split.column), scan.columns[split.column]!.type, share);
-      views.set(scan, view);
-    }
-    return view;
+      if (split.kind === 'morsels') return morselView(all, owners.get(at)!, share);
+      if (stripes !== undefined) return stripedView(all, columnIdAt(scan, split.column), stripes, share);
+      return hashedView(all, columnIdAt(scan, split.column), scan.columns[split.column]!.type, share);
+    });
   };
 }
 

@@ -142,26 +142,15 @@ export class ParallelPlanner extends ExchangePlanner {
   /** Every thread repeats a subplan of scans, filters and joins. Any other subplan is computed once beforehand. */
   #replicate(plan: PhysicalPlan): Fragment {
     const { isQuiet } = this.#options;
-    if (
-      !(
-        REPLICABLE_OPERATORS.has(plan.kind) &&
-        this.supports(plan) &&
-        isDeterministic(plan) &&
-        expressionsOf(plan)!.every(isQuiet)
-      )
-    ) {
+    const isReplicable = REPLICABLE_OPERATORS.has(plan.kind) && this.supports(plan) && isDeterministic(plan);
+    if (!isReplicable || !expressionsOf(plan)!.every(isQuiet)) {
       const cost = this.#chooseFastestPlan(plan).time + sendingCost(plan);
       return { plan: placeholder(plan), original: plan, role: 'input', children: [], cost };
     }
     const children = physicalChildren(plan).map((child) => this.#replicate(child));
     const own = plan.kind === 'scan' ? this.#scanTime(plan) : operatorCost(plan);
-    return {
-      plan,
-      original: plan,
-      role: 'replicated',
-      children,
-      cost: children.reduce((sum, { cost }) => sum + cost, own),
-    };
+    const cost = children.reduce((sum, child) => sum + child.cost, own);
+    return { plan, original: plan, role: 'replicated', children, cost };
   }
 
   protected partitionScan(original: PhysicalScan, by: number | undefined): Fragment | undefined {

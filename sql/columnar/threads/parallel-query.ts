@@ -7,7 +7,7 @@ import type { ExecutionContext, OperatorFactory } from '../../execution/executor
 import type { OperatorProfiler } from '../../execution/executor/instrumented-operator.ts';
 import type { WorkerStatementContext } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { columnAt } from '../compute/column-predicates.ts';
 import { raisesNoWarnings } from '../compute/fixed.ts';
 import { Unsupported } from '../compute/form.ts';
@@ -189,9 +189,12 @@ export class ParallelQuery implements ParallelExecutor {
     nodes: readonly FragmentNode[],
     evaluation: EvaluationContext,
   ): Pick<SharedFragmentData, 'splits' | 'owners'> & { readonly tables: ReadonlyMap<TableId, TableRead> } {
-    const { viewAt, viewOf, statement } = this.#options;
+    const { viewAt, statement } = this.#options;
     const tables = new Map<TableId, TableRead>();
-    const noteReads = (scan: PhysicalScan): void => {
+    const splits = new Map(nodes.flatMap(({ split }, at) => (split === undefined ? [] : [[at, split] as const])));
+    const owners = new Map<number, Int32Array>();
+    for (const [at, { plan: scan, split }] of nodes.entries()) {
+      if (scan.kind !== 'scan') continue;
       const read = scan.offsets.map((offset) => scan.table.columns[offset]?.id);
       const noting = (id: TableId): ReplicaView | undefined => {
         const view = viewAt(id);
@@ -199,15 +202,8 @@ export class ParallelQuery implements ParallelExecutor {
           tables.set(id, { view, columns: [...new Set([...read, ...(tables.get(id)?.columns ?? [])])] });
         return view;
       };
-      scanViewLookupAt(noting, statement.task.columnsAt!)(scan, evaluation);
-    };
-    const splits = new Map(nodes.flatMap(({ split }, at) => (split === undefined ? [] : [[at, split] as const])));
-    const owners = new Map<number, Int32Array>();
-    for (const [at, { plan, split }] of nodes.entries()) {
-      if (plan.kind !== 'scan') continue;
-      noteReads(plan);
-      if (split?.kind === 'morsels')
-        owners.set(at, new Int32Array(sharedMemory(4 * viewOf(plan, evaluation).blocks.length)));
+      const { blocks } = scanViewLookupAt(noting, statement.task.columnsAt!)(scan, evaluation);
+      if (split?.kind === 'morsels') owners.set(at, new Int32Array(sharedMemory(4 * blocks.length)));
     }
     return { tables, splits, owners };
   }

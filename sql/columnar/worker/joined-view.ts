@@ -4,6 +4,7 @@
  */
 
 import type { ColumnId } from '../../../base/index.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import { type ColumnChunk, NO_TEXT } from '../storage/column.ts';
 import { Dictionary } from '../storage/dictionary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
@@ -78,12 +79,10 @@ export function combinePartitionViews(views: readonly TableView[]): TableView {
       const part = block.part(column);
       const dictionary = part?.kind === 'codes' ? dictionaryOf(column) : undefined;
       if (part?.kind !== 'codes' || dictionary === undefined) return part;
-      const known = translations.get(part);
-      if (known !== undefined) return known;
-      const codes = remapDictionaryCodes(part.codes, block.length, dictionary.translationOf(part.dictionary));
-      const merged = { ...part, dictionary, codes };
-      translations.set(part, merged);
-      return merged;
+      return memoized(translations, part, () => {
+        const codes = remapDictionaryCodes(part.codes, block.length, dictionary.translationOf(part.dictionary));
+        return { ...part, dictionary, codes };
+      });
     },
   });
   const total = (count: 'hits' | 'misses' | 'bytes'): number =>

@@ -47,17 +47,8 @@ function sumOf(usage: Usage): number {
 function usageOf({ table, files, fileBytes, indexBuildBytes }: Replica): Usage {
   const inMemory = files?.unwrittenBytes ?? fileBytes;
   const isWriting = files !== undefined && files.failure === undefined;
-  const { buffers, history, dictionaries, footers } = table.memory;
   const unwritten = isWriting ? inMemory : 0;
-  return {
-    buffers,
-    history,
-    dictionaries,
-    footers,
-    unwritten,
-    stranded: inMemory - unwritten,
-    building: indexBuildBytes,
-  };
+  return { ...table.memory, unwritten, stranded: inMemory - unwritten, building: indexBuildBytes };
 }
 
 export class ReplicaMemory {

@@ -152,15 +152,10 @@ export class ReplicaSet {
   /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
   #acquireTableFiles(tableId: TableId, number: number): TableFileOwnership {
     const { env, directory, isTemporary } = this.#options;
-    const files = (): ReplicaFiles | undefined =>
-      directory === undefined
-        ? undefined
-        : new ReplicaFiles({
-            disk: env.disk,
-            directory: join(directory, directoryOfTable(tableId)),
-            isDurable: !isTemporary,
-          });
-    const home = this.#fileOwnershipByTable.get(tableId) ?? { files: files(), number, replica: undefined };
+    const newFiles = (root: string): ReplicaFiles =>
+      new ReplicaFiles({ disk: env.disk, directory: join(root, directoryOfTable(tableId)), isDurable: !isTemporary });
+    let home = this.#fileOwnershipByTable.get(tableId);
+    home ??= { files: directory === undefined ? undefined : newFiles(directory), number, replica: undefined };
     this.#fileOwnershipByTable.set(tableId, home);
     home.number = number;
     this.#releaseTableFiles(home);

@@ -4,6 +4,7 @@ import type { TableId, Ts } from '../../../base/index.ts';
 import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
 import { compilePartitions, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { combinePartitionViews } from './joined-view.ts';
@@ -38,9 +39,7 @@ export function scanViewLookupAt(viewAt: (id: TableId) => TableView | undefined,
     const ids = storedIds(table);
     let chosen = partitions?.named;
     if (partitions !== undefined && evaluation !== undefined) {
-      const choice = choices.get(scan) ?? compilePartitions(table, partitions);
-      choices.set(scan, choice);
-      chosen = choice(evaluation);
+      chosen = memoized(choices, scan, () => compilePartitions(table, partitions))(evaluation);
     }
     return combinePartitionViews((chosen?.map((at) => ids[at] as TableId) ?? ids).map(physical));
   };

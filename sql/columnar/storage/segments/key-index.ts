@@ -11,7 +11,14 @@ import { decodeArray, encodeArray } from './array-codec.ts';
 import type { ChunkReader } from './chunk-reader.ts';
 import { decodeIntegers, encodeIntegers } from './integer-codec.ts';
 import { CacheSlot } from './part-cache.ts';
-import { type ChunkWriter, type Extent, readChunk, type SegmentAccess, type SegmentFile } from './segment-file.ts';
+import {
+  type ChunkWriter,
+  type Extent,
+  extentAt,
+  readChunk,
+  type SegmentAccess,
+  type SegmentFile,
+} from './segment-file.ts';
 import type { WordWriter } from './word-writer.ts';
 
 const BLOOM_BITS_PER_KEY = 12;
@@ -216,9 +223,7 @@ export class KeyIndex {
   }
 
   #readPage({ extents }: PageDirectory, number: number): Page {
-    const at = 3 * number;
-    const extent = { offset: extents[at]!, length: extents[at + 1]!, checksum: extents[at + 2]! };
-    const reader = readChunk(this.#file, extent, this.#access);
+    const reader = readChunk(this.#file, extentAt(extents, number), this.#access);
     return { keys: decodeKeys(reader), rows: decodeArray(reader) as Int32Array };
   }
 }

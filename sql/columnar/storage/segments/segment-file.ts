@@ -21,6 +21,11 @@ export interface Extent {
   readonly checksum: number;
 }
 
+/** Reads from a list that has the offset, length and checksum of each chunk. */
+export function extentAt(extents: Int32Array, chunk: number): Extent {
+  return { offset: extents[3 * chunk]!, length: extents[3 * chunk + 1]!, checksum: extents[3 * chunk + 2]! };
+}
+
 /** A file is in memory until it has been written. Without a disk, it stays there. */
 export interface SegmentFile {
   readonly size: number;

@@ -2,7 +2,7 @@
 
 import type { ChunkReader } from '../segments/chunk-reader.ts';
 import { CacheSlot } from '../segments/part-cache.ts';
-import { type Extent, readChunk, type SegmentAccess } from '../segments/segment-file.ts';
+import { type Extent, extentAt, readChunk, type SegmentAccess } from '../segments/segment-file.ts';
 import {
   type ClusterDirectory,
   type CodeChunk,
@@ -51,14 +51,14 @@ export class SegmentIndex {
   /** Returns the stored words of a cluster's SIGN_BIT_CHUNK_LAYOUT. */
   signs(directory: ClusterDirectory, cluster: number): Int32Array {
     const number = 2 * cluster;
-    return this.#cached(number) ?? this.#read(number, extentAt(directory, number), readWords);
+    return this.#cached(number) ?? this.#read(number, extentAt(directory.extents, number), readWords);
   }
 
   codes(directory: ClusterDirectory, cluster: number): CodeChunk {
     const number = 2 * cluster + 1;
     return (
       this.#cached(number) ??
-      this.#read(number, extentAt(directory, number), (reader) => readArrays(reader, QUANTIZED_CHUNK_LAYOUT))
+      this.#read(number, extentAt(directory.extents, number), (reader) => readArrays(reader, QUANTIZED_CHUNK_LAYOUT))
     );
   }
 
@@ -77,8 +77,4 @@ export class SegmentIndex {
     this.#isRetired = true;
     for (const slot of this.#slots) this.#access.cache.drop(slot);
   }
-}
-
-function extentAt({ extents }: ClusterDirectory, chunk: number): Extent {
-  return { offset: extents[3 * chunk]!, length: extents[3 * chunk + 1]!, checksum: extents[3 * chunk + 2]! };
 }
