@@ -25,9 +25,11 @@ import {
   hasAllDigits,
   INT,
   magnitudeOf,
+  multiplied,
   outOfRange,
   REAL,
   rangeOf,
+  scaleOf,
   type TermContext,
   UNBOUNDED_RANGE,
   withValues,
@@ -37,6 +39,8 @@ import {
 const MAX_EXACT_POWER_OF_TEN = 22;
 /** The remainder of a wide number is computed limb by limb, so the divisor times 2^32 must be a safe integer. */
 const MAX_WIDE_DIVISOR = 2 ** 20;
+
+type Operands = readonly [CompiledTerm, CompiledTerm];
 
 export function numericCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   switch (call.name) {
@@ -76,14 +80,8 @@ export function padToScale(term: CompiledTerm, scale: number): CompiledTerm | un
   const { form } = term;
   if (form.kind !== 'decimal' || form.scale > scale) return undefined;
   if (form.scale === scale) return term;
-  const factor = 10 ** (scale - form.scale);
   if (scale - form.scale > MAX_EXACT_POWER_OF_TEN) return undefined;
-  return exactTerm(
-    `${term.code} * ${factor}`,
-    decimalEncoding(scale),
-    term.nullable,
-    rangeOf(term).map((bound) => bound * factor),
-  );
+  return multiplied(term, 10 ** (scale - form.scale), decimalEncoding(scale));
 }
 
 /** Brings a decimal to any scale. `method` is `round` for half away from zero, or the name of a function of Math. */
@@ -111,7 +109,7 @@ function rescaled(
   ]);
 }
 
-function operandsOf(context: TermContext, { args }: CallExpression): readonly [CompiledTerm, CompiledTerm] | undefined {
+function operandsOf(context: TermContext, { args }: CallExpression): Operands | undefined {
   const [left, right] = args.map((arg) => context.operand(arg));
   if (left === undefined || right === undefined || left.form.kind !== right.form.kind) return undefined;
   return left.form.kind === 'id' ? undefined : [left, right];
@@ -151,7 +149,7 @@ function compileArithmetic(context: TermContext, call: CallExpression): Compiled
 /** Returns code for `use`, or for NULL and a warning if the divisor is zero. */
 export function guardZeroDivisor(
   context: TermContext,
-  [left, right]: readonly [CompiledTerm, CompiledTerm],
+  [left, right]: Operands,
   use: (x: string, y: string) => string,
 ): string {
   const { evaluation, writer } = context;
@@ -183,9 +181,7 @@ export function describeDecimalDivision(
 export function decimalDivision(
   context: TermContext,
   call: CallExpression,
-):
-  | ({ readonly operands: readonly [CompiledTerm, CompiledTerm] } & ReturnType<typeof describeDecimalDivision>)
-  | undefined {
+): ({ readonly operands: Operands } & ReturnType<typeof describeDecimalDivision>) | undefined {
   const operands = call.args.every(hasAllDigits) ? operandsOf(context, call) : undefined;
   const [a, b] = operands?.map(({ form }) => form) ?? [];
   if (operands === undefined || a?.kind !== 'decimal' || b?.kind !== 'decimal') return undefined;
@@ -195,14 +191,9 @@ export function decimalDivision(
 function compileDivision(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   if (call.type.class === 'real') {
     const operands = operandsOf(context, call);
-    return (
-      operands &&
-      finiteTerm(
-        context,
-        guardZeroDivisor(context, operands, (x, y) => `${x} / ${y}`),
-        true,
-      )
-    );
+    if (operands === undefined) return undefined;
+    const code = guardZeroDivisor(context, operands, (x, y) => `${x} / ${y}`);
+    return finiteTerm(context, code, true);
   }
   const division = decimalDivision(context, call);
   if (division === undefined || division.shift < 0 || division.shift > MAX_EXACT_POWER_OF_TEN) return undefined;
@@ -215,7 +206,7 @@ function compileDivision(context: TermContext, call: CallExpression): CompiledTe
 }
 
 /** `most` is the greatest magnitude of the dividend. */
-function quotientBounds([left, right]: readonly [CompiledTerm, CompiledTerm], most: number): readonly number[] {
+function quotientBounds([left, right]: Operands, most: number): readonly number[] {
   const size = Math.ceil(most / Math.max(1, right.least, -right.greatest) || 0);
   return [left.least >= 0 && right.least >= 0 ? 0 : -size, size];
 }
@@ -230,10 +221,6 @@ export function exactDecimal(context: TermContext, value: Expression): CompiledT
   return scale >= 0 && scale <= value.type.scale
     ? { ...dividend, form: decimalEncoding(scale) }
     : context.operand(value);
-}
-
-function scaleOf({ form }: CompiledTerm): number {
-  return form.kind === 'decimal' ? form.scale : 0;
 }
 
 /** Rounds a decimal quotient without computing all of its digits, which seldom fit into a safe integer. */
@@ -261,10 +248,7 @@ function roundedQuotient(
 }
 
 /** Returns two integers, or two decimals at one scale. */
-function alignedOperands(
-  context: TermContext,
-  call: CallExpression,
-): readonly [CompiledTerm, CompiledTerm] | undefined {
+function alignedOperands(context: TermContext, call: CallExpression): Operands | undefined {
   const operands = operandsOf(context, call);
   if (operands === undefined || operands[0].form.kind === 'int') return operands;
   const scale = Math.max(...operands.map(scaleOf));
@@ -386,7 +370,7 @@ function compileNumericCast(
     };
   }
   const { form } = term;
-  const scale = form.kind === 'decimal' ? form.scale : 0;
+  const scale = scaleOf(term);
   if (type.name === 'double' && scale <= MAX_EXACT_POWER_OF_TEN) {
     const code = form.kind === 'real' ? term.code : `(${term.code} / ${10 ** scale} + 0)`;
     return { code, form: REAL, nullable: term.nullable, ...UNBOUNDED_RANGE };

@@ -9,6 +9,7 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../../engine/index.ts';
+import { memoized } from '../../../planning/plan/memoize.ts';
 import { type Form, NO_ID, Unsupported } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { WideNumberTerm } from '../wide/limb-code.ts';
@@ -113,6 +114,16 @@ export function exactTerm(
     : undefined;
 }
 
+/** Multiplies a term by a constant. Returns undefined if the product may be too large to be exact. */
+export function multiplied(term: CompiledTerm, factor: number, form: Form): CompiledTerm | undefined {
+  const bounds = rangeOf(term).map((bound) => bound * factor);
+  return exactTerm(`${term.code} * ${factor}`, form, term.nullable, bounds);
+}
+
+export function scaleOf({ form }: Pick<CompiledTerm, 'form'>): number {
+  return form.kind === 'decimal' ? form.scale : 0;
+}
+
 /** Declares a variable for an intermediate result. */
 export function temporary(writer: KernelWriter): string {
   const name = writer.name();
@@ -211,10 +222,5 @@ const compiledExpressions = new WeakMap<Expression, CompiledExpression>();
 
 /** Compiles an expression with the engine, once for all the attempts and loops that ask about it. */
 export function compiledOf(expression: Expression): CompiledExpression {
-  let compiled = compiledExpressions.get(expression);
-  if (compiled === undefined) {
-    compiled = compileExpression(expression);
-    compiledExpressions.set(expression, compiled);
-  }
-  return compiled;
+  return memoized(compiledExpressions, expression, compileExpression);
 }

@@ -4,6 +4,7 @@
  */
 
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
+import { memoized } from '../../../planning/plan/memoize.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
 
@@ -31,12 +32,7 @@ const orders = new Map<Collation | undefined, TextOrder>();
 /** Returns the order of a type of class `string` or `bytes`. There is one for each collation. */
 export function textOrderOf(type: FieldType): TextOrder {
   const collation = type.class === 'string' ? type.collation : undefined;
-  let order = orders.get(collation);
-  if (order === undefined) {
-    order = new TextOrder(type);
-    orders.set(collation, order);
-  }
-  return order;
+  return memoized(orders, collation, () => new TextOrder(type));
 }
 
 export class TextOrder {

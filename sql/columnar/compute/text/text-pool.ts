@@ -1,5 +1,6 @@
 /** Lists of strings whose bytes can be read without decoding them. */
 
+import { viewOf } from '../../../../base/index.ts';
 import type { Datum, MemoryTracker } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { ID_BITS, IDS_PER_BLOCK } from '../column-reader.ts';
@@ -21,7 +22,7 @@ export class TextRun implements TextEntries {
     this.first = first;
     this.count = entries.count;
     this.bytes = entries.bytes;
-    this.words = dataViewOf(entries.bytes);
+    this.words = viewOf(entries.bytes);
     this.ends = entries.ends;
     this.encoding = entries.encoding;
     this.stored = isStored ? entries : undefined;
@@ -46,12 +47,8 @@ export class TextRun implements TextEntries {
     const bytes = Buffer.allocUnsafeSlow(size);
     this.bytes.copy(bytes, 0, 0, used);
     this.bytes = bytes;
-    this.words = dataViewOf(bytes);
+    this.words = viewOf(bytes);
   }
-}
-
-function dataViewOf(bytes: Buffer): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** Returns the number of bytes with which two entries begin alike. */

@@ -16,7 +16,9 @@ import {
   exactTerm,
   INT,
   magnitudeOf,
+  multiplied,
   rangeOf,
+  scaleOf,
   type TermContext,
 } from '../terms/term-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
@@ -67,14 +69,8 @@ function compileDateAdd(context: TermContext, call: CallExpression): CompiledTer
   const amount = start && context.operand(args[1]!);
   if (start === undefined || (amount?.form.kind !== 'int' && amount?.form.kind !== 'decimal')) return undefined;
   const unit = unitOf(context, args[2]!);
-  const scale = amount.form.kind === 'decimal' ? amount.form.scale : 0;
-  const factor = (DATE_ADD_SIGNS[name]! * (unit.months || intervalInTimeUnits(unit, digits))) / 10 ** scale;
-  const step = exactTerm(
-    `${amount.code} * ${factor}`,
-    INT,
-    true,
-    rangeOf(amount).map((bound) => bound * factor),
-  );
+  const factor = (DATE_ADD_SIGNS[name]! * (unit.months || intervalInTimeUnits(unit, digits))) / 10 ** scaleOf(amount);
+  const step = multiplied(amount, factor, INT);
   if (step === undefined || !Number.isInteger(factor) || magnitudeOf(step) > MAX_DIVIDEND / 2) return undefined;
   const add = (term: CompiledTerm): CompiledTerm => {
     const epoch = packedTimeToEpoch(writer, term);
@@ -109,15 +105,7 @@ function timestampDifference(context: TermContext, { args }: CallExpression): Co
     const most = Math.ceil(magnitudeOf(elapsed) / (SHORTEST_MONTH_DAYS * unitsPerDay(digits) * unit.months));
     return exactTerm(`Math.trunc(${months} / ${unit.months}) + 0`, INT, true, [-most, most]);
   }
-  if (unit.micros === 1) {
-    const factor = MICROS_PER_SECOND / 10 ** fractionDigitsOf(from);
-    return exactTerm(
-      `${elapsed.code} * ${factor}`,
-      INT,
-      true,
-      rangeOf(elapsed).map((bound) => bound * factor),
-    );
-  }
+  if (unit.micros === 1) return multiplied(elapsed, MICROS_PER_SECOND / 10 ** fractionDigitsOf(from), INT);
   const divisor = intervalInTimeUnits(unit, digits);
   const bounds = rangeOf(elapsed).map((bound) => Math.trunc(bound / divisor) + 0);
   return exactTerm(`Math.trunc(${elapsed.code} / ${divisor}) + 0`, INT, true, bounds);

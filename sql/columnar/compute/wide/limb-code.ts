@@ -193,15 +193,11 @@ export function productOf(
     isNull: eitherNull(one.isNull, other.isNull),
     form,
   });
-  for (const [
-    large,
-    {
-      limbs: [factor, ...more],
-    },
-  ] of [
+  for (const [large, small] of [
     [one, other],
     [other, one],
   ] as const) {
+    const [factor, ...more] = small.limbs;
     const most = MAX_LIMB / limbMagnitude(factor!);
     if (more.length === 0 && most >= LIMB_BASE)
       return result(steps.within(large.limbs, most).map((limb) => steps.multiply(limb, factor!)));

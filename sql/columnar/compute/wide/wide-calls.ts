@@ -10,7 +10,15 @@ import {
 import type { NumberForm } from '../../storage/number-form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { decimalDivision, guardZeroDivisor } from '../terms/numbers.ts';
-import { branchesOf, isSameForm, magnitudeOf, outOfRange, type TermContext, temporary } from '../terms/term-code.ts';
+import {
+  branchesOf,
+  isSameForm,
+  magnitudeOf,
+  outOfRange,
+  scaleOf,
+  type TermContext,
+  temporary,
+} from '../terms/term-code.ts';
 import {
   after,
   atScale,
@@ -62,10 +70,6 @@ function compileByFunctionName(context: TermContext, call: CallExpression): Wide
     default:
       return undefined;
   }
-}
-
-function scaleOf({ form }: WideNumberTerm): number {
-  return form.kind === 'decimal' ? form.scale : 0;
 }
 
 /** Brings two numbers to one form, or returns undefined. */
