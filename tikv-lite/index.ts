@@ -63,58 +63,34 @@ export {
   type ChangeFeed,
   ChangesCollectedError,
   type CommittedChange,
-  type FeedListener,
   type FeedStall,
   type FeedSubscription,
 } from './feed/change-feed.ts';
 export { endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
-export type { KvEngine, KvReader, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
+export type { KvEngine, KvReader, WriteOperation } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
-export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
+export { openLevelEngine } from './leveldb/level-engine.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';
 export { locksOfPage } from './mvcc/range-lock.ts';
 export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementNumberOf } from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
-export {
-  type Bootstrap,
-  type LockedDirectory,
-  lockStoreDirectory,
-  openStore,
-  readStoreIdentity,
-} from './raftstore/open-store.ts';
+export { type LockedDirectory, lockStoreDirectory, openStore, readStoreIdentity } from './raftstore/open-store.ts';
 export { regionRangeOf } from './raftstore/region-keys.ts';
-export {
-  type RegionAdmin,
-  RegionError,
-  type RegionErrorDetails,
-  type RegionErrorKind,
-  type RegionKv,
-  type RegionObserver,
-  type RegionSplit,
-} from './raftstore/region-kv.ts';
-export { SplitChecker, type SplitLimits } from './raftstore/split-checker.ts';
+export type { RegionAdmin, RegionKv, RegionObserver, RegionSplit } from './raftstore/region-kv.ts';
+export type { SplitLimits } from './raftstore/split-checker.ts';
 export type { Store } from './raftstore/store.ts';
 export { StoreError } from './raftstore/store-error.ts';
-export type { OutgoingSnapshot, RegionMessage, StoreTransport } from './raftstore/transport.ts';
+export type { RegionMessage, StoreTransport } from './raftstore/transport.ts';
 export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';
 export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
 export { retryUntilPdResponds } from './server/join-cluster.ts';
-export { openStandaloneStore, type StandaloneStore } from './server/lone-store.ts';
+export { openStandaloneStore } from './server/lone-store.ts';
 export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
 export { MemoryStore } from './server/memory-store.ts';
-export { PdWorker } from './server/pd-worker.ts';
 export { installReplacementStore } from './server/replacement.ts';
 export type { FlowListener } from './server/store-flow.ts';
 export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
 export { openStoreNode, type StoreNode } from './server/store-node.ts';
-export {
-  type KvService,
-  type RegionArguments,
-  type RegionMethod,
-  type RegionReply,
-  type RequestContext,
-  type StoreClient,
-  StoreUnreachableError,
-} from './txn/kv-service.ts';
+export type { RequestContext } from './txn/kv-service.ts';
 export { RegionHost } from './txn/region-host.ts';

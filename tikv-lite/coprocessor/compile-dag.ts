@@ -42,7 +42,6 @@ export interface PairSource {
 }
 
 export interface CompiledDag {
-  readonly output: readonly FieldType[];
   /** The operators of one call, not yet opened. */
   make(source: PairSource, evaluation: EvaluationContext): Operator;
 }
@@ -69,7 +68,6 @@ function compileUncached(dag: DagRequest): CompiledDag {
   const [first] = dag.executors;
   const wanted = first?.kind === 'limit' ? compileCount(first.count, first.offset) : undefined;
   return {
-    output: outputTypes(dag),
     make: (source, evaluation) => {
       const firstRows = wanted === undefined ? FIRST_BATCH_ROWS : Math.min(FIRST_BATCH_ROWS, wanted(evaluation));
       const scan: Operator = new PairScan({ types, append, appendPacked, source, firstRows, evaluation });

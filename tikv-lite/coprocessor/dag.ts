@@ -55,11 +55,9 @@ export interface DagSortItem {
 }
 
 /** The first `count` + `offset` rows of each response in this order. The sort is stable. */
-export interface DagTopN {
+export interface DagTopN extends Omit<DagLimit, 'kind'> {
   readonly kind: 'top-n';
   readonly items: readonly DagSortItem[];
-  readonly count: Expression;
-  readonly offset: Expression | undefined;
 }
 
 /** At most `count` + `offset` rows of each reply. */

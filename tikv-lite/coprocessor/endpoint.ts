@@ -14,35 +14,20 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
-  nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type Batch, batchBytes, bytesOfPacked, drainBatches, type Operator, SqlError } from '../../engine/index.ts';
-import type { PackedScanPage } from '../mvcc/packed-page.ts';
+import { type Batch, batchBytes, bytesOfPacked, drainBatches, SqlError } from '../../engine/index.ts';
+import { isSingleKey } from '../kv/key-tree.ts';
 import type { ScanPage } from '../mvcc/read.ts';
-import { type BatchRead, LockedRead, type ReadTs } from '../mvcc/read.ts';
+import { type BatchRead, LockedRead } from '../mvcc/read.ts';
+import type { RegionFastPaths, RegionService } from '../txn/region-service.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
 import { DagEvaluation } from './dag-evaluation.ts';
 import { LARGE_SCAN_BATCH_ROWS, ROWS_PER_YIELD, TARGET_REPLY_BYTES } from './limits.ts';
 import type { CoprocessorReply, CoprocessorRequest } from './request.ts';
 
-type BypassedLocks = CoprocessorRequest['bypass'];
-
-export interface CoprocessorRegion {
-  scan(
-    range: KeyRange,
-    at: ReadTs,
-    limit: number,
-    reverse: boolean,
-    bypass: BypassedLocks,
-  ): ValueOrPromise<ScanPage | LockedRead>;
-  scanPacked?(
-    range: KeyRange,
-    at: ReadTs,
-    limit: number,
-    bypass: BypassedLocks,
-  ): ValueOrPromise<PackedScanPage | undefined>;
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
+export interface CoprocessorRegion extends Pick<RegionService, 'scan' | 'batchGet'> {
+  readonly scanPacked?: RegionFastPaths['scanPacked'];
   /** Yields to other work of the store. */
   pause(): Promise<void>;
 }
@@ -70,20 +55,12 @@ export function runCoprocessor(
   };
   try {
     const operator = compileDag(request.dag).make(source, evaluation);
-    const done = drainOperator(operator, evaluation, keep);
+    // Every call creates its own operators, so those left open after an error are simply dropped.
+    const done = chain(operator.open(), () => chain(drainBatches(operator, evaluation, keep), () => operator.close()));
     return isPromise(done) ? done.then(reply, failed) : reply();
   } catch (error) {
     return failed(error);
   }
-}
-
-/** Every call creates its own operators, so those left open after an error are simply dropped. */
-function drainOperator(
-  operator: Operator,
-  evaluation: DagEvaluation,
-  keep: (batch: Batch) => void,
-): ValueOrPromise<void> {
-  return chain(operator.open(), () => chain(drainBatches(operator, evaluation, keep), () => operator.close()));
 }
 
 /** The pairs of a request's ranges, until the page is full or a lock is met. */
@@ -166,9 +143,9 @@ class RegionSource implements PairSource {
   #leadingPointKeys(limit: number): readonly Key[] {
     const keys: Key[] = [];
     for (let at = this.#remainingRanges.length - 1; at >= 0 && keys.length < limit; at--) {
-      const { start, end } = this.#remainingRanges[at] as KeyRange;
-      if (end === undefined || end.length !== start.length + 1 || end !== nextKey(start)) break;
-      keys.push(start);
+      const range = this.#remainingRanges[at] as KeyRange;
+      if (!isSingleKey(range)) break;
+      keys.push(range.start);
     }
     return keys;
   }

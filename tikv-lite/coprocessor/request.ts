@@ -1,6 +1,6 @@
 /** The request and response of one coprocessor call, independent of the transport. */
 
-import type { KeyRange, Ts } from '../../base/index.ts';
+import type { KeyRange } from '../../base/index.ts';
 import type { tipb } from '../../base/rpc/index.ts';
 import type {
   Batch,
@@ -12,7 +12,7 @@ import type {
   SqlWarning,
   TimeZone,
 } from '../../engine/index.ts';
-import type { ReadTs } from '../mvcc/read.ts';
+import type { BypassedLocks, ReadTs } from '../mvcc/read.ts';
 import type { DagRequest } from './dag.ts';
 
 export interface CoprocessorRequest {
@@ -21,7 +21,7 @@ export interface CoprocessorRequest {
   readonly ranges: readonly KeyRange[];
   readonly at: ReadTs;
   /** The transactions whose locks are ignored. */
-  readonly bypass: ReadonlySet<Ts> | undefined;
+  readonly bypass: BypassedLocks;
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];
   readonly settings: DagSettings;
@@ -59,6 +59,8 @@ export interface DagSettings {
   readonly omitsRepeatMarks?: true;
 }
 
+export type ScanStatistics = { readonly rows: number; readonly bytes: number };
+
 export type CoprocessorReply =
   | {
       readonly kind: 'rows';
@@ -67,7 +69,7 @@ export type CoprocessorReply =
       /** The ranges that remain to be scanned. */
       readonly rest: readonly KeyRange[];
       /** The rows and bytes examined. Older stores do not report them. */
-      readonly examined?: { readonly rows: number; readonly bytes: number } | undefined;
+      readonly examined?: ScanStatistics | undefined;
     }
   /** The store has evaluated none of the ranges, so the client must. */
   | { readonly kind: 'refused' }

@@ -39,6 +39,7 @@ interface SignatureFamily {
 }
 
 const KINDS: readonly EvalKind[] = ['int', 'real', 'decimal', 'string', 'time', 'duration'];
+const KINDS_EXCEPT_DURATION = KINDS.filter((kind) => kind !== 'duration');
 const UNLIMITED_ARGUMENTS = Number.POSITIVE_INFINITY;
 
 /** Signatures of all kinds in tipb's usual order, counted from `first`. */
@@ -70,8 +71,8 @@ const SIGNATURE_FAMILIES: readonly SignatureFamily[] = [
   signatureFamily('<>', 0, consecutiveSignatures(150), [2, 2]),
   signatureFamily('<=>', 0, consecutiveSignatures(160), [2, 2]),
   signatureFamily('in', 0, consecutiveSignatures(4001), [2, UNLIMITED_ARGUMENTS]),
-  singleSignatureFamily('and', 3101, 2),
-  singleSignatureFamily('or', 3102, 2),
+  singleSignatureFamily('and', 3101, 2, UNLIMITED_ARGUMENTS),
+  singleSignatureFamily('or', 3102, 2, UNLIMITED_ARGUMENTS),
   singleSignatureFamily('xor', 3103, 2),
   signatureFamily('not', 0, { int: 3104, real: 3146, decimal: 3147 }, [1, 1]),
   signatureFamily('is true', 0, { int: 3122, real: 3123, decimal: 3124 }, [1, 1]),
@@ -100,14 +101,8 @@ const SIGNATURE_FAMILIES: readonly SignatureFamily[] = [
   signatureFamily('if', 'result', consecutiveSignatures(4107), [3, 3]),
   signatureFamily('coalesce', 'result', consecutiveSignatures(4201), [1, UNLIMITED_ARGUMENTS]),
   signatureFamily('case', 'result', consecutiveSignatures(4208), [2, UNLIMITED_ARGUMENTS]),
-  signatureFamily('greatest', 'result', consecutiveSignatures(4215, ['int', 'real', 'decimal', 'string', 'time']), [
-    2,
-    UNLIMITED_ARGUMENTS,
-  ]),
-  signatureFamily('least', 'result', consecutiveSignatures(4220, ['int', 'real', 'decimal', 'string', 'time']), [
-    2,
-    UNLIMITED_ARGUMENTS,
-  ]),
+  signatureFamily('greatest', 'result', consecutiveSignatures(4215, KINDS_EXCEPT_DURATION), [2, UNLIMITED_ARGUMENTS]),
+  signatureFamily('least', 'result', consecutiveSignatures(4220, KINDS_EXCEPT_DURATION), [2, UNLIMITED_ARGUMENTS]),
   signatureFamily('abs', 'result', { int: 2101, real: 2103, decimal: 2104 }, [1, 1]),
   singleSignatureFamily('sign', 2140, 1),
   singleSignatureFamily('sqrt', 2141, 1),
@@ -158,10 +153,9 @@ const SIGNATURE_FAMILIES: readonly SignatureFamily[] = [
 ];
 
 /** The signature of a cast is ten times the source kind plus the target kind. */
-const CAST_KINDS: readonly EvalKind[] = ['int', 'real', 'decimal', 'string', 'time', 'duration'];
-const TIME_CAST_INDEX = CAST_KINDS.indexOf('time');
-const DURATION_CAST_INDEX = CAST_KINDS.indexOf('duration');
-const CAST_SIGNATURE_LIMIT = CAST_KINDS.length * 10;
+const TIME_CAST_INDEX = KINDS.indexOf('time');
+const DURATION_CAST_INDEX = KINDS.indexOf('duration');
+const CAST_SIGNATURE_LIMIT = KINDS.length * 10;
 export const LIKE_SIGNATURE = 4310;
 /** The implicit conversions that binding inserts, which all behave alike. */
 const CASTS: ReadonlySet<string> = new Set(['cast', 'to decimal']);
@@ -181,23 +175,17 @@ export function signatureOf(call: CallExpression): number | undefined {
   if (call.name === 'cast as') return SIMPLE_CAST_TARGETS.has(call.type.class) ? castSignature(call) : undefined;
   if (call.name === 'like') return LIKE_SIGNATURE;
   const known = byName.get(call.name);
-  if (known === undefined || !acceptsArguments(known, call)) return undefined;
+  if (known === undefined) return undefined;
+  const [fewest, most] = known.argumentCounts;
+  if (call.args.length < fewest || call.args.length > most) return undefined;
   const chosen = known.by === 'result' ? call.type : call.args[known.by]?.type;
   return chosen === undefined ? undefined : known.signatures[evalKindOf(chosen)];
 }
 
-function acceptsArguments(
-  { name, argumentCounts: [fewest, most] }: SignatureFamily,
-  { args }: CallExpression,
-): boolean {
-  if (name === 'and' || name === 'or') return args.length >= fewest;
-  return args.length >= fewest && args.length <= most;
-}
-
 function castSignature({ args: [source], type }: CallExpression): number | undefined {
   if (source === undefined || type.name === 'year' || type.name === 'float') return undefined;
-  const from = CAST_KINDS.indexOf(evalKindOf(source.type));
-  const to = CAST_KINDS.indexOf(evalKindOf(type));
+  const from = KINDS.indexOf(evalKindOf(source.type));
+  const to = KINDS.indexOf(evalKindOf(type));
   if (source.type.class === 'null' || type.class === 'enum' || type.class === 'set') return undefined;
   // A TIME becomes a DATETIME of today, which a store does not know.
   if (from < 0 || to < 0 || (from === DURATION_CAST_INDEX && to === TIME_CAST_INDEX)) return undefined;
@@ -207,8 +195,7 @@ function castSignature({ args: [source], type }: CallExpression): number | undef
 /** The function of a signature number; undefined for those that are not known here. */
 export function functionOf(signature: number): string | undefined {
   if (signature === LIKE_SIGNATURE) return 'like';
-  if (signature >= 0 && signature < CAST_SIGNATURE_LIMIT)
-    return signature % 10 < CAST_KINDS.length ? 'cast' : undefined;
+  if (signature >= 0 && signature < CAST_SIGNATURE_LIMIT) return signature % 10 < KINDS.length ? 'cast' : undefined;
   return nameBySignature.get(signature);
 }
 

@@ -13,7 +13,7 @@ export interface ClusterFeedDependencies extends Omit<FeedStores, 'regionsIn' | 
 
 const REGIONS_PER_LOOKUP = 1024;
 
-export function feedOfCluster({ pd, timers, connect, settleLocks, tikv, logger }: ClusterFeedDependencies): ChangeFeed {
+export function feedOfCluster({ pd, timers, ...others }: ClusterFeedDependencies): ChangeFeed {
   const regionsIn = async (wanted: KeyRange): Promise<readonly RegionWithLeaderStore[]> => {
     const found: RegionWithLeaderStore[] = [];
     for (let rest = regionRangeOf(wanted); ; ) {
@@ -26,6 +26,6 @@ export function feedOfCluster({ pd, timers, connect, settleLocks, tikv, logger }
     }
   };
   const gcSafePoint = async () => (await pd.getGcState()).gcSafePoint;
-  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks, tikv, logger };
+  const stores: FeedStores = { ...others, regionsIn, gcSafePoint };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

@@ -27,12 +27,11 @@ import {
   commitTsOf,
   decodeStatus,
   hasSameTimestamps,
-  isPut,
   isVersion,
   startTsOf,
   statementOrderOf,
-  valueBytesOf,
   valueOffset,
+  valueOfRecord,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
@@ -88,8 +87,8 @@ export function committedVersions(
       key: family === DATA_FAMILY_BYTE ? plainUserKey(operation.key) : userKeyOfVersionedKey(operation.key),
       startTs: startTs as Ts,
       commitTs: commitTs as Ts,
-      value: isPut(record) ? valueBytesOf(record) : undefined,
-      oldValue: old !== undefined && isPut(old) ? valueBytesOf(old) : undefined,
+      value: valueOfRecord(record),
+      oldValue: valueOfRecord(old),
       order: statementOrderOf(record),
       needsOldValue:
         family === HISTORY_FAMILY_BYTE || (before?.kind === 'delete' && isMovedToHistoryMarker(before.key)),

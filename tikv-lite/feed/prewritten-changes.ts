@@ -17,6 +17,7 @@ import {
 } from '../../base/index.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
+import type { DecidedTransaction } from './region-feed.ts';
 
 /** key length(4) length of value(4) and of old value(4), each plus one or 0 for none · order(6) plus one · key value old value */
 const CHANGE_HEADER_BYTES = 18;
@@ -91,10 +92,7 @@ function encodeChanges(changes: readonly PrewrittenChange[]): Buffer {
 }
 
 /** The returned values are views of the page. */
-function decodeChanges(
-  page: Uint8Array,
-  { startTs, commitTs }: { readonly startTs: Ts; readonly commitTs: Ts },
-): readonly CommittedChange[] {
+function decodeChanges(page: Uint8Array, { startTs, commitTs }: DecidedTransaction): readonly CommittedChange[] {
   const bytes = Buffer.from(page.buffer, page.byteOffset, page.byteLength);
   const changes: CommittedChange[] = [];
   for (let at = 0; at < bytes.length; ) {

@@ -12,7 +12,7 @@ import { LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, decodeLockedChange, forUpdateTsOf, isLargeTransactionRecord } from '../mvcc/lock.ts';
 import { fillOldValues, type OldValueRequest } from '../mvcc/older-versions.ts';
 import { fetchNewest } from '../mvcc/read.ts';
-import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
+import { commitTsOf, valueOfRecord } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 
 /** A change whose transaction may still roll back. */
@@ -115,8 +115,4 @@ class MatchingLocks {
     }
     return overtaken;
   }
-}
-
-function valueOfRecord(record: Uint8Array | undefined): Uint8Array | undefined {
-  return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }

@@ -24,6 +24,8 @@ import { WrittenSpans } from './written-spans.ts';
 const BLOCK_BYTES = 128 << 10;
 const ENTRY_OVERHEAD = 100;
 
+type ScanRequest = Pick<FeedRegistration, 'regionId' | 'range' | 'after' | 'withoutIndexes'>;
+
 interface LogEntryBlock {
   readonly entries: readonly Uint8Array[];
   readonly sizeBytes: number;
@@ -160,12 +162,7 @@ export class RecentWrites {
   }
 
   /** Returns the ranges to scan for a subscriber that the buffer cannot serve. */
-  rangesFor({
-    regionId,
-    range,
-    after,
-    withoutIndexes,
-  }: Pick<FeedRegistration, 'regionId' | 'range' | 'after' | 'withoutIndexes'>): readonly KeyRange[] {
+  rangesFor({ regionId, range, after, withoutIndexes }: ScanRequest): readonly KeyRange[] {
     if (!withoutIndexes || after < (this.#replacedAt.get(regionId) ?? NO_TS)) return [range];
     return this.#writtenKeyRanges.partsOf(range, after);
   }

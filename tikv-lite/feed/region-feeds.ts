@@ -216,24 +216,21 @@ export class RegionFeeds implements RegionObserver {
 
   lostLeadership(regionId: RegionId): void {
     const leader = this.#store?.region(regionId)?.leader;
-    this.#failRegistrations(
-      regionId,
-      new RegionError('not-leader', regionId, 'the region has another leader', { leader }),
-    );
+    this.#failRegistrations(new RegionError('not-leader', regionId, 'the region has another leader', { leader }));
   }
 
   split(parent: RegionKv, parts: readonly RegionKv[]): void {
     for (const { regionId } of parts) this.#recentWrites.inherit(regionId, parent.regionId);
     const currentRegions = parts.map(({ region }) => region);
     const error = new RegionError('epoch-not-match', parent.regionId, 'the region was split', { currentRegions });
-    this.#failRegistrations(parent.regionId, error);
+    this.#failRegistrations(error);
   }
 
   merged(source: RegionId, target: RegionKv): void {
     this.#recentWrites.inherit(target.regionId, source);
     const details = { currentRegions: [target.region] };
     for (const regionId of [source, target.regionId])
-      this.#failRegistrations(regionId, new RegionError('epoch-not-match', regionId, 'the region was merged', details));
+      this.#failRegistrations(new RegionError('epoch-not-match', regionId, 'the region was merged', details));
   }
 
   restored({ regionId }: RegionKv): void {
@@ -241,14 +238,11 @@ export class RegionFeeds implements RegionObserver {
   }
 
   removed(regionId: RegionId): void {
-    this.#failRegistrations(
-      regionId,
-      new RegionError('region-not-found', regionId, 'the region is no longer on this store'),
-    );
+    this.#failRegistrations(new RegionError('region-not-found', regionId, 'the region is no longer on this store'));
   }
 
-  #failRegistrations(regionId: RegionId, error: RegionError): void {
-    for (const registration of [...(this.#registrationsByRegion.get(regionId) ?? [])])
+  #failRegistrations(error: RegionError): void {
+    for (const registration of [...(this.#registrationsByRegion.get(error.regionId) ?? [])])
       registration.stream.fail(registration, error);
   }
 
@@ -284,9 +278,7 @@ export class RegionFeeds implements RegionObserver {
   #advanceResolvedTsTo(freshTs: Ts, only?: StoreStream): void {
     if (this.#isClosed) return;
     this.#recentWrites.note(freshTs);
-    const joining = this.#pending;
-    this.#pending = [];
-    for (const one of joining) this.#startRegistration(one, freshTs);
+    for (const one of this.#pending.splice(0)) this.#startRegistration(one, freshTs);
     this.#regionsWithoutLease = [];
     const states = new Map<RegionId, ResolvedState | undefined>();
     const stateOf = (registration: Registration): ResolvedState | undefined => {
@@ -372,8 +364,8 @@ export class RegionFeeds implements RegionObserver {
     this.#advanceResolvedTs();
   }
 
-  #rejectRegistration(stream: StoreStream, { requestId }: FeedRegistration, error: RegionError): void {
-    stream.enqueue({ kind: 'failed', requestId, error });
+  #rejectRegistration({ stream, request }: PendingRegistration, error: RegionError): void {
+    stream.enqueue({ kind: 'failed', requestId: request.requestId, error });
     stream.flush();
   }
 
@@ -386,13 +378,13 @@ export class RegionFeeds implements RegionObserver {
     if (confirmed !== undefined) {
       confirmed.then(
         () => this.#queueRegistration(joining),
-        recoverWith(() => this.#rejectRegistration(stream, request, registrationError(replica, request))),
+        recoverWith(() => this.#rejectRegistration(joining, registrationError(replica, request))),
       );
       return;
     }
     const state = replica?.hasLease === true ? this.#resolvedState(regionId, freshTs) : undefined;
     if (replica === undefined || state === undefined || !matchesEpoch(replica, request)) {
-      this.#rejectRegistration(stream, request, registrationError(replica, request));
+      this.#rejectRegistration(joining, registrationError(replica, request));
       return;
     }
     const recent = this.#recentWrites.since(regionId, after);
@@ -402,11 +394,7 @@ export class RegionFeeds implements RegionObserver {
     }
     const { engine } = this.#requireStore();
     if (recent === undefined && engine.state !== 'open' && engine.state !== 'refusing') {
-      this.#rejectRegistration(
-        stream,
-        request,
-        new RegionError('server-is-busy', regionId, `the engine is ${engine.state}`),
-      );
+      this.#rejectRegistration(joining, new RegionError('server-is-busy', regionId, `the engine is ${engine.state}`));
       return;
     }
     const { start, end } = replica.regionRange;

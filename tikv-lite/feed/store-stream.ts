@@ -81,10 +81,7 @@ export interface ResolvedState {
   readonly holder: OpenTransaction | undefined;
 }
 
-interface QueuedWrite {
-  readonly registration: Registration;
-  readonly write: AppliedWrite;
-}
+type QueuedItem = FeedEvent | { readonly registration: Registration; readonly write: AppliedWrite };
 
 export interface StoreStreamHost {
   readonly timers: Timers;
@@ -102,7 +99,7 @@ export class StoreStream {
   readonly #host: StoreStreamHost;
   readonly #subscriber: FeedSubscriber;
   readonly registrations = new Map<number, Registration>();
-  #sendQueue: (QueuedWrite | FeedEvent)[] = [];
+  #sendQueue: QueuedItem[] = [];
   #sendQueueBytes = 0;
   /** The registrations with a backlog, served round-robin. */
   readonly #registrationsWithBacklog: Registration[] = [];
@@ -116,15 +113,18 @@ export class StoreStream {
     this.#subscriber = subscriber;
   }
 
+  /** Ends a registration and discards its queued changes. */
   deregister(requestId: number): void {
     const registration = this.registrations.get(requestId);
-    if (registration !== undefined) this.end(registration);
+    if (registration === undefined) return;
+    registration.isOver = true;
+    this.#removeRegistration(registration);
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    for (const registration of [...this.registrations.values()]) this.end(registration);
+    for (const requestId of [...this.registrations.keys()]) this.deregister(requestId);
     this.#sendQueue = [];
     this.#host.closed(this);
   }
@@ -176,12 +176,6 @@ export class StoreStream {
     this.#removeRegistration(registration);
     this.enqueue({ kind: 'failed', requestId: registration.request.requestId, error });
     this.flush();
-  }
-
-  /** Ends a registration and discards its queued changes. */
-  end(registration: Registration): void {
-    registration.isOver = true;
-    this.#removeRegistration(registration);
   }
 
   #removeRegistration(registration: Registration): void {
@@ -241,7 +235,7 @@ export class StoreStream {
     let at = 0;
     let bytes = 0;
     for (; at < this.#sendQueue.length && count < MAX_BATCH_CHANGES && bytes < MAX_BATCH_BYTES; at++) {
-      const item = this.#sendQueue[at] as QueuedWrite | FeedEvent;
+      const item = this.#sendQueue[at] as QueuedItem;
       if (!('write' in item)) {
         if (item.kind === 'resolved') this.#queuedResolvedEvents--;
         if (item.kind === 'unlocked') this.registrations.get(item.requestId)?.large?.forget(item.startTs);
@@ -322,10 +316,7 @@ export class StoreStream {
 }
 
 /** Removes a registration's changes from a queued item, and also its resolved ts, which would skip those changes. */
-function withoutRegistration(
-  item: QueuedWrite | FeedEvent,
-  dropped: Registration,
-): QueuedWrite | FeedEvent | undefined {
+function withoutRegistration(item: QueuedItem, dropped: Registration): QueuedItem | undefined {
   if ('write' in item) return item.registration === dropped ? undefined : item;
   if (item.kind !== 'resolved') return item;
   return { ...item, requestIds: item.requestIds.filter((requestId) => requestId !== dropped.request.requestId) };

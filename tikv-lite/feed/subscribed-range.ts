@@ -6,13 +6,14 @@
 import {
   type Key,
   type KeyRange,
+  MAX_TS,
   NO_TS,
   type RegionId,
   type StoreId,
   type TemporaryFiles,
   type Ts,
 } from '../../base/index.ts';
-import { endOf, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, rangeContains } from '../kv/key-tree.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { DeliveredVersions, deduplicationKey } from './delivered-versions.ts';
 import type { PendingRows } from './pending-rows.ts';
@@ -46,11 +47,10 @@ export class SubscribedRange {
 
   /** Returns its intersection with `range`. */
   within(range: KeyRange): SubscribedRange | undefined {
-    const start = this.range.start > range.start ? this.range.start : range.start;
-    const end = endOf(this.range) < endOf(range) ? this.range.end : range.end;
+    const own = clipRange(this.range, range);
+    const { start, end } = own;
     if (end !== undefined && start >= end) return undefined;
     if (start === this.range.start && end === this.range.end) return this;
-    const own = { start, end };
     const part = new SubscribedRange(own, this.regionId, this.resolvedTs);
     this.delivered.copyInto(part.delivered, (key) => rangeContains(own, key));
     part.failures = this.failures;
@@ -153,7 +153,7 @@ export class RegionSubscription {
   stalledUpTo(): Ts | undefined {
     if (!this.isInitialized) return undefined;
     const last = this.#lastStallCheck;
-    const resolvedTs = this.parts.map((part) => part.resolvedTs).reduce((least, ts) => (ts < least ? ts : least));
+    const resolvedTs = leastResolvedTs(this.parts);
     this.#lastStallCheck = { resolvedTs, newestStartTs: this.pending?.newestStartTs ?? NO_TS };
     if (last?.resolvedTs !== resolvedTs) return undefined;
     // A lock on a key that the subscriber does not follow started at the resolved ts, or right after it.
@@ -218,16 +218,20 @@ export class RegionSubscription {
   resolve(ts: Ts): void {
     for (const part of this.parts) part.resolve(ts);
     const [first] = this.parts;
-    const last = this.parts.at(-1);
-    if (first === undefined || last === undefined || first === last) return;
+    if (first === undefined || this.parts.length === 1) return;
     if (this.parts.some(({ resolvedTs }) => resolvedTs !== first.resolvedTs) || !this.isInitialized) return;
-    const whole = new SubscribedRange(
-      { start: first.range.start, end: last.range.end },
-      first.regionId,
-      first.resolvedTs,
-    );
+    const whole = new SubscribedRange(joinedRange(this.parts), first.regionId, first.resolvedTs);
     for (const { delivered } of this.parts) delivered.copyInto(whole.delivered);
     if (this.pending !== undefined) whole.registered(first.regionId, true);
     this.parts = [whole];
   }
+}
+
+/** Returns the range that adjacent parts cover. There must be at least one. */
+export function joinedRange(parts: readonly SubscribedRange[]): KeyRange {
+  return { start: parts[0]!.range.start, end: parts.at(-1)!.range.end };
+}
+
+export function leastResolvedTs(parts: readonly SubscribedRange[]): Ts {
+  return parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
 }

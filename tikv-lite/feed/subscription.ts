@@ -49,7 +49,13 @@ import type {
   FeedSubscriber,
   OpenTransaction,
 } from './region-feed.ts';
-import { type BufferedChanges, RegionSubscription, SubscribedRange } from './subscribed-range.ts';
+import {
+  type BufferedChanges,
+  joinedRange,
+  leastResolvedTs,
+  RegionSubscription,
+  SubscribedRange,
+} from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
 export interface RegionWithLeaderStore {
@@ -222,7 +228,7 @@ export class Subscription implements FeedSubscription {
 
   /** Registers adjacent parts. Ranges without a leader are retried later. */
   async #locateBatch(parts: readonly SubscribedRange[]): Promise<void> {
-    const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
+    const whole = joinedRange(parts);
     const found = this.#stores.regionsIn(whole);
     const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
     if (this.#closeReason !== undefined) return;
@@ -239,7 +245,6 @@ export class Subscription implements FeedSubscription {
   }
 
   #retryLeaderlessRange(parts: readonly SubscribedRange[], range: KeyRange): void {
-    if (range.end !== undefined && range.start >= range.end) return;
     for (const part of parts) {
       const rest = part.within(range);
       if (rest !== undefined) this.#retry(rest, 'PD knows no leader');
@@ -284,8 +289,8 @@ export class Subscription implements FeedSubscription {
       requestId,
       regionId,
       epochVersion: epoch.version,
-      range: { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end },
-      after: parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS),
+      range: joinedRange(parts),
+      after: leastResolvedTs(parts),
       withoutIndexes: this.#request.withoutIndexes === true,
       aheadOfCommit: this.#request.temporaryFiles !== undefined,
     });
@@ -525,7 +530,7 @@ export class Subscription implements FeedSubscription {
 
 /** Throws ChangesCollectedError if the safe point has passed changes that one of the parts has not delivered. */
 function requireNotGarbageCollected(parts: readonly SubscribedRange[], safePoint: Ts): void {
-  const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
+  const oldest = leastResolvedTs(parts);
   if (oldest < safePoint)
     throw new ChangesCollectedError(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
 }

@@ -3,6 +3,7 @@
 import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
+import { toKeyOperations } from '../kv/sorted-batch.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, type Lock } from '../mvcc/lock.ts';
 import { readTsOf, readValue } from '../mvcc/read.ts';
@@ -53,8 +54,10 @@ export async function rowsOfWrite(
     } else
       rows.push(committedRow({ ...change, oldValue: await readValue(reader, key, readTsOf((commitTs - 1n) as Ts)) }));
   }
-  for (const [key, lock] of lockChangesOf(operations)) {
-    if (!rangeContains(range, key)) continue;
+  for (const operation of toKeyOperations(operations)) {
+    const key = plainUserKey(operation.key);
+    if (!operation.key.startsWith(LOCK_FAMILY) || !rangeContains(range, key)) continue;
+    const lock = operation.kind === 'put' ? decodeLock(operation.value) : undefined;
     const known = locks.get(key);
     if (lock === undefined) {
       if (known !== undefined) rows.push(newFeedRow('rollback', key, known.startTs));
@@ -67,18 +70,6 @@ export async function rowsOfWrite(
     }
   }
   return rows;
-}
-
-/** Yields the locks that the operations write, and undefined for those that they remove. */
-function* lockChangesOf(operations: readonly WriteOperation[]): Generator<readonly [Key, Lock | undefined]> {
-  for (const operation of operations) {
-    if (!operation.key.startsWith(LOCK_FAMILY)) continue;
-    if (operation.kind !== 'run')
-      yield [plainUserKey(operation.key), operation.kind === 'put' ? decodeLock(operation.value) : undefined];
-    else
-      for (let pair = 0; pair < operation.count; pair++)
-        yield [operation.keyAt(pair, LOCK_FAMILY.length), decodeLock(operation.valueAt(pair))];
-  }
 }
 
 async function* lockPages(view: KvReader, range: KeyRange): AsyncGenerator<readonly (readonly [Key, Lock])[]> {

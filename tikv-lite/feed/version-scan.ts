@@ -19,11 +19,10 @@ import { tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import {
   commitTsOf,
   isCommittedAfter,
-  isPut,
   isVersion,
   startTsOf,
   statementOrderOf,
-  valueBytesOf,
+  valueOfRecord,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { MAX_BATCH_CHANGES, SCAN_PAGE_SIZE } from './limits.ts';
@@ -75,8 +74,8 @@ function changeOf(key: Key, version: Uint8Array, older: Uint8Array | undefined):
     key,
     startTs: startTsOf(version),
     commitTs: commitTsOf(version),
-    value: isPut(version) ? valueBytesOf(version) : undefined,
-    oldValue: older !== undefined && isPut(older) ? valueBytesOf(older) : undefined,
+    value: valueOfRecord(version),
+    oldValue: valueOfRecord(older),
     order: statementOrderOf(version),
   };
 }

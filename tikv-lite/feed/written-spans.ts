@@ -22,9 +22,9 @@ const GROUP_PREFIX_LENGTH = DATA_FAMILY.length + HANDLE_START;
 
 /** From `first` to all keys that begin with `last`. */
 export interface WrittenSpan {
-  readonly first: Key;
-  readonly last: Key;
-  readonly newestTs: Ts;
+  first: Key;
+  last: Key;
+  newestTs: Ts;
 }
 
 export interface SpanSummary {
@@ -33,19 +33,13 @@ export interface SpanSummary {
   readonly spans: readonly WrittenSpan[];
 }
 
-/** A span of `d` keys that is still growing. */
-interface OpenSpan {
-  first: Key;
-  last: Key;
-  newestTs: Ts;
-}
-
 export class WrittenSpans {
   #completeAboveTs = MAX_TS;
   /** The newest timestamp of dropped spans and of commits that arrived by snapshot. */
   #maxUntrackedTs = NO_TS;
   readonly #closedSpans: WrittenSpan[] = [];
-  #openSpans = new Map<string, OpenSpan>();
+  /** The spans that are still growing. Their bounds are `d` keys. */
+  #openSpans = new Map<string, WrittenSpan>();
   #bytesSinceRotation = 0;
 
   /** Sets the summary of the commits before the first entry. */
@@ -111,7 +105,7 @@ export class WrittenSpans {
   }
 }
 
-function toClosedSpan({ first, last, newestTs }: OpenSpan): WrittenSpan {
+function toClosedSpan({ first, last, newestTs }: WrittenSpan): WrittenSpan {
   const bound = (key: Key): Key => key.slice(DATA_FAMILY.length, DATA_FAMILY.length + MAX_BOUND_KEY_LENGTH) as Key;
   return { first: bound(first), last: bound(last), newestTs };
 }

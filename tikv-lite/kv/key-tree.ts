@@ -10,6 +10,12 @@ const { default: BTree } = sortedBtree;
 
 export type KeyTree<V> = InstanceType<typeof BTree<Key, V>>;
 
+/** A range that has an end. */
+export interface BoundedRange {
+  readonly start: Key;
+  readonly end: Key;
+}
+
 /** Greater than every binary string: an exclusive upper bound for ranges without an end. */
 export const ABOVE_ALL_KEYS = '\u0100' as Key;
 

@@ -1,6 +1,6 @@
 /** A `KvEngine` that keeps everything in a B+ tree in memory. */
 
-import { DiskError, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
+import { bytesOfPairs, DiskError, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { toKeyOperations } from './sorted-batch.ts';
@@ -99,11 +99,7 @@ export class MemoryEngine implements KvEngine {
   }
 
   approximateSizeBytes(range: KeyRange): number {
-    let sizeBytes = 0;
-    for (const { key, value } of scanTree(this.#tree, range, Number.POSITIVE_INFINITY, false)) {
-      sizeBytes += key.length + value.byteLength;
-    }
-    return sizeBytes;
+    return bytesOfPairs(scanTree(this.#tree, range, Number.POSITIVE_INFINITY, false));
   }
 
   close(): Promise<void> {

@@ -1,15 +1,12 @@
 /** Merges a page of a scan with newer writes of the same range. */
 
-import type { Key, KvPair } from '../../base/index.ts';
+import type { KvPair } from '../../base/index.ts';
 
 /** Stands for "deleted" in overlays; recognised by identity. */
 export const TOMBSTONE: Uint8Array = new Uint8Array(0);
 
-export interface PendingPair {
-  readonly key: Key;
-  /** TOMBSTONE when deleted. */
-  readonly value: Uint8Array;
-}
+/** Its value is TOMBSTONE if the key was deleted. */
+export type PendingPair = KvPair;
 
 /** At most `limit` live pairs of `base` (a prefix of the range or all of it) under `overlay`, which hides pairs with its keys. */
 export function mergePage(

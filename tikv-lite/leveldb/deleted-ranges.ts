@@ -5,7 +5,8 @@
  */
 
 import { type Key, nextKey } from '../../base/index.ts';
-import { type CompactedRange, DeletionSample, type RangeProbe } from './deletion-sample.ts';
+import type { BoundedRange } from '../kv/key-tree.ts';
+import { DeletionSample, type RangeProbe } from './deletion-sample.ts';
 
 /** This many tombstones slow down scans, however little space they take. */
 const COMPACTION_TRIGGER_DELETIONS = 10_000;
@@ -27,7 +28,7 @@ export class DeletionTracker {
   readonly #spans = new Map<string, DeletedSpan>();
   /** The deletions since the last `take`, by column family. */
   #samples = new Map<string, DeletionSample>();
-  #destroyedRanges: CompactedRange[] = [];
+  readonly #destroyedRanges: BoundedRange[] = [];
   #destroyedBytes = 0;
 
   note(key: Key): void {
@@ -54,10 +55,10 @@ export class DeletionTracker {
   }
 
   /** Returns and forgets the ranges that are worth compacting. */
-  async take(probe: RangeProbe): Promise<readonly CompactedRange[]> {
+  async take(probe: RangeProbe): Promise<readonly BoundedRange[]> {
     const samples = this.#samples;
     this.#samples = new Map();
-    const ranges: CompactedRange[] = [];
+    const ranges: BoundedRange[] = [];
     for (const [family, sample] of samples) {
       const crowded = this.#takeDeletionHeavyRange(family, probe);
       ranges.push(...(crowded === undefined ? await sample.garbageRanges(probe) : [crowded]));
@@ -66,7 +67,7 @@ export class DeletionTracker {
   }
 
   /** Returns the range of all deletions in the family, if they are many and dense. */
-  #takeDeletionHeavyRange(family: string, probe: RangeProbe): CompactedRange | undefined {
+  #takeDeletionHeavyRange(family: string, probe: RangeProbe): BoundedRange | undefined {
     const stretch = this.#spans.get(family);
     if (stretch === undefined || stretch.count < COMPACTION_TRIGGER_DELETIONS) return undefined;
     const range = { start: stretch.first, end: nextKey(stretch.last) };
@@ -76,7 +77,7 @@ export class DeletionTracker {
   }
 
   /** Records a destroyed range that occupied `sizeBytes` in SSTables. */
-  noteDestroyed(range: CompactedRange, sizeBytes: number): void {
+  noteDestroyed(range: BoundedRange, sizeBytes: number): void {
     if (sizeBytes === 0) return;
     if (this.#destroyedRanges.length >= MAX_DESTROYED_RANGES) this.#destroyedRanges.shift();
     this.#destroyedRanges.push(range);
@@ -84,11 +85,9 @@ export class DeletionTracker {
   }
 
   /** Destroyed ranges that are worth a compaction by now. */
-  takeDestroyed(): readonly CompactedRange[] {
+  takeDestroyed(): readonly BoundedRange[] {
     if (this.#destroyedBytes < COMPACTION_TRIGGER_BYTES) return [];
-    const ranges = this.#destroyedRanges;
-    this.#destroyedRanges = [];
     this.#destroyedBytes = 0;
-    return ranges;
+    return this.#destroyedRanges.splice(0);
   }
 }

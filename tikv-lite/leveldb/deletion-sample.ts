@@ -4,17 +4,13 @@
  */
 
 import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
+import type { BoundedRange } from '../kv/key-tree.ts';
 
 /** The sample has between half as many keys and this many. */
 const MAX_SAMPLED_KEYS = 32;
 /** A range is worth compacting if it has this much garbage, and garbage is at least this share of it. */
 const MIN_GARBAGE_BYTES = 2 << 20;
 const MIN_GARBAGE_SHARE = 1 / 4;
-
-export interface CompactedRange {
-  readonly start: Key;
-  readonly end: Key;
-}
 
 /** The reads of the engine that the estimate needs. */
 export interface RangeProbe {
@@ -55,7 +51,7 @@ export class DeletionSample {
   }
 
   /** Returns the ranges that are worth compacting, in key order. */
-  async garbageRanges(probe: RangeProbe): Promise<readonly CompactedRange[]> {
+  async garbageRanges(probe: RangeProbe): Promise<readonly BoundedRange[]> {
     const sampled = this.#sampledKeys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     const [first] = sampled;
     if (first === undefined) return [];

@@ -23,6 +23,7 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
+import type { BoundedRange } from '../kv/key-tree.ts';
 import type {
   EngineMemory,
   KvEngine,
@@ -35,7 +36,7 @@ import type { PackedPage } from '../kv/packed-pairs.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { DeletionTracker } from './deleted-ranges.ts';
-import type { CompactedRange, RangeProbe } from './deletion-sample.ts';
+import type { RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
@@ -284,7 +285,7 @@ export class LevelEngine implements KvEngine {
    * LevelDB rewrites a table of the last level only if a newer table overlaps it. Deleting an absent key at each end of
    * the range makes such a table.
    */
-  async #forceBottommostCompaction(range: CompactedRange): Promise<void> {
+  async #forceBottommostCompaction(range: BoundedRange): Promise<void> {
     if (this.#state !== 'open') throw this.#unavailableError();
     const deletions = [range.start, range.end].map((bound): WriteOperation => {
       let key = bound;
@@ -296,7 +297,7 @@ export class LevelEngine implements KvEngine {
   }
 
   /** Compacts the ranges without blocking reads and writes. */
-  async #compact(ranges: readonly CompactedRange[]): Promise<void> {
+  async #compact(ranges: readonly BoundedRange[]): Promise<void> {
     try {
       // Scans would step over the deletions in the memtable until it is flushed.
       if (ranges.length > 0 && this.#state === 'open') await this.flush();

@@ -29,6 +29,7 @@ import {
   newestStatusOf,
   type StatusKind,
   statusOnlyRecord,
+  type Version,
   withoutTxnStatus,
   withTxnStatus,
 } from './version.ts';
@@ -41,12 +42,8 @@ export interface LockChange {
   readonly replaced?: Lock | undefined;
 }
 
-export interface CommittedVersion {
+export interface CommittedVersion extends Omit<Version, 'status'> {
   readonly kind: 'put' | 'delete';
-  readonly startTs: Ts;
-  readonly commitTs: Ts;
-  readonly value?: Uint8Array | undefined;
-  readonly order?: number | undefined;
 }
 
 /** The change that one commit makes to a table's row count. */
@@ -98,13 +95,13 @@ export class Changes {
 
   removeLock(key: Key, lock: Lock): void {
     this.locks.push({ key, lock: undefined });
-    if (isPersistedLock(lock)) this.#delete(lockKey(key));
+    if (isPersistedLock(lock)) this.deleteRecord(lockKey(key));
   }
 
   /** Removes a prewrite lock that is known to exist. */
   removeWrittenLock(key: Key): void {
     this.locks.push({ key, lock: undefined });
-    this.#delete(lockKey(key));
+    this.deleteRecord(lockKey(key));
   }
 
   /** Makes a version the newest one, or places it where its commit_ts belongs. `newest` is the key's `d` record. */
@@ -198,14 +195,9 @@ export class Changes {
     const kind = options.isProtected ? 'protected-rollback' : 'rollback';
     const previous = newest === undefined ? undefined : newestStatusOf(newest);
     if (options.collapse && previous?.kind === 'rollback' && previous.ts < startTs)
-      this.#delete((STATUS_FAMILY + escaped + descendingTs(previous.ts)) as Key);
+      this.deleteRecord((STATUS_FAMILY + escaped + descendingTs(previous.ts)) as Key);
     this.#putTxnStatus(escaped, startTs, kind, NO_TS);
     this.#updateNewestTxnStatus(key, newest, { kind, ts: startTs });
-  }
-
-  /** An operation that none of the above covers (garbage collection). */
-  deleteRecord(engineKey: Key): void {
-    this.#delete(engineKey);
   }
 
   /**
@@ -256,7 +248,8 @@ export class Changes {
     this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
   }
 
-  #delete(key: Key): void {
+  /** `key` is an engine key. Garbage collection calls this directly. */
+  deleteRecord(key: Key): void {
     this.operations.push({ kind: 'delete', key });
     this.sizeBytes += key.length + OPERATION_OVERHEAD;
   }

@@ -55,6 +55,11 @@ export interface Lock {
   readonly isPartlyApplied?: boolean | undefined;
 }
 
+export interface LockedKey {
+  readonly key: Key;
+  readonly lock: Lock;
+}
+
 const KINDS: readonly LockKind[] = ['put', 'delete', 'lock', 'pessimistic'];
 const ASYNC_COMMIT = 1;
 const HAS_STATEMENT_ORDER = 2;
@@ -187,14 +192,9 @@ export function forUpdateTsOf(record: Uint8Array): Ts {
 }
 
 /** A pessimistic lock as `pessimisticLock` takes it. */
-export function pessimisticLockOf(lock: {
-  readonly primary: Key;
-  readonly startTs: Ts;
-  readonly ttlMs: number;
-  readonly forUpdateTs: Ts;
-  readonly minCommitTs?: Ts;
-  readonly lockedWithConflict?: boolean;
-}): Lock {
+export function pessimisticLockOf(
+  lock: Pick<Lock, 'primary' | 'startTs' | 'ttlMs' | 'forUpdateTs' | 'lockedWithConflict'> & { minCommitTs?: Ts },
+): Lock {
   return {
     kind: 'pessimistic',
     primary: lock.primary,
@@ -212,15 +212,9 @@ export function pessimisticLockOf(lock: {
 }
 
 /** How a lock is shown to others: errors, lock views, ScanLock. */
-export interface LockInfo {
+export interface LockInfo
+  extends Pick<Lock, 'primary' | 'startTs' | 'ttlMs' | 'kind' | 'forUpdateTs' | 'minCommitTs' | 'txnSize'> {
   readonly key: Key;
-  readonly primary: Key;
-  readonly startTs: Ts;
-  readonly ttlMs: number;
-  readonly kind: LockKind;
-  readonly forUpdateTs: Ts;
-  readonly minCommitTs: Ts;
-  readonly txnSize: number;
   readonly secondaries: readonly Key[] | undefined;
 }
 

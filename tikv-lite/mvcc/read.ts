@@ -14,7 +14,7 @@ import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from '.
 import { type Lock, type LockInfo, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
 import { tsHigh, tsLow } from './timestamp.ts';
-import { isCommittedAfter, isPut, valueBytesOf } from './version.ts';
+import { isCommittedAfter, isPut, valueBytesOf, valueOfRecord } from './version.ts';
 
 /** The timestamp of a read with its halves split off. */
 export interface ReadTs {
@@ -35,6 +35,12 @@ export class LockedRead {
   }
 }
 
+/** The result of a point read: the value, undefined if the key does not exist, or a blocking lock. */
+export type PointRead = Uint8Array | undefined | LockedRead;
+
+/** The start_ts of the transactions whose locks a read ignores. */
+export type BypassedLocks = ReadonlySet<Ts> | undefined;
+
 /** The result of a batch get: the keys that exist, and the locks that blocked other keys. */
 export interface BatchRead {
   readonly pairs: readonly KvPair[];
@@ -47,7 +53,7 @@ export interface BatchRead {
  * Returns whether the lock blocks a snapshot read of `key` at `ts`. `bypass` holds the start_ts of transactions to
  * ignore.
  */
-export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: ReadonlySet<Ts> | undefined): boolean {
+export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: BypassedLocks): boolean {
   if (lock.kind === 'lock' || lock.kind === 'pessimistic') return false;
   if (lock.startTs > ts || lock.minCommitTs > ts) return false;
   if (bypass?.has(lock.startTs) === true) return false;
@@ -84,10 +90,6 @@ export function readNewest(kv: KvReader, key: Key): ValueOrPromise<Uint8Array | 
 
 function newestRecord(kv: KvReader, key: Key): Uint8Array | undefined {
   return kv.cache === undefined ? kv.get(dataKey(key)) : kv.cache.getPrefixed(DATA_FAMILY, key);
-}
-
-function valueOfRecord(record: Uint8Array | undefined): Uint8Array | undefined {
-  return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }
 
 function readHistory(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {

@@ -237,3 +237,8 @@ function writeStatementOrder(bytes: Uint8Array, at: number, order: number): void
 export function readStatementOrder(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 8) | bytes[at + 1]!) * 0x1_0000_0000 + readUint32(bytes, at + 2);
 }
+
+/** Returns undefined unless the record is a put. */
+export function valueOfRecord(record: Uint8Array | undefined): Uint8Array | undefined {
+  return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
+}

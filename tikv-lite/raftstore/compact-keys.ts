@@ -4,6 +4,7 @@
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
+import type { BoundedRange } from '../kv/key-tree.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { FAMILIES, familyRange } from '../mvcc/keys.ts';
 
@@ -13,11 +14,6 @@ const COMPACTION_STEP_BYTES = 256 << 20;
 const MIN_COMPACTION_BYTES = 64 << 10;
 /** The search for the end of a step considers this many bytes of the keys. */
 const BISECTION_KEY_BYTES = 64;
-
-interface BoundedRange {
-  readonly start: Key;
-  readonly end: Key;
-}
 
 /** Runs one step, and returns the cursor of the next one, or undefined after the last. The first cursor is ''. */
 export type CompactionStep = (cursor: Key) => Promise<Key | undefined>;

@@ -5,6 +5,7 @@
 
 import { defined, type Key, type KeyRange, type PeerId, type RegionId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
+import type { EntryId } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { StoreError } from './store-error.ts';
 
@@ -18,10 +19,7 @@ export const INITIAL_INDEX = 5;
 export const INITIAL_TERM = 5;
 
 /** An entry of a region's log: the last one whose effect is in the engine. */
-export interface ApplyState {
-  readonly index: number;
-  readonly term: number;
-}
+export type ApplyState = EntryId;
 
 /** The store's local records sort below all data column families. */
 const LOCAL_PREFIX = '\x01';

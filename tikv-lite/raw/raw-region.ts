@@ -3,8 +3,8 @@
  * compare-and-swap is atomic with respect to other swaps and to writes that are marked `forCas`.
  */
 
-import { type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
-import { clipRange } from '../kv/key-tree.ts';
+import { bytesOfPairs, type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
+import { clipRange, rangeContains } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { rawKey, rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
@@ -19,9 +19,7 @@ export interface RawOptions {
   readonly latches: Latches;
 }
 
-export interface RawWrite {
-  readonly key: Key;
-  readonly value: Uint8Array;
+export interface RawWrite extends KvPair {
   /** The TTL in seconds, or 0 for none. */
   readonly ttlS: number;
 }
@@ -64,29 +62,23 @@ export class RawRegion {
       this.#checkKey(key);
       operations.push({ kind: 'put', key: rawKey(key), value: this.#encode(value, ttlS) });
     }
-    return this.#write(
-      writes.map(({ key }) => key),
-      operations,
-      options.forCas,
-    );
+    return this.#write(operations, options.forCas);
   }
 
   delete(keys: readonly Key[], options: { readonly forCas: boolean }): Promise<void> {
     for (const key of keys) this.#checkKey(key);
     const operations = keys.map((key): WriteOperation => ({ kind: 'delete', key: rawKey(key) }));
-    return this.#write(keys, operations, options.forCas);
+    return this.#write(operations, options.forCas);
   }
 
   /** Up to `limit` pairs of the part of `range` that lies in the region. */
   async scan(range: KeyRange, limit: number, reverse: boolean): Promise<readonly KvPair[]> {
     const found: KvPair[] = [];
-    let bytes = 0;
     for await (const pair of this.#scanPairs(range, reverse)) {
       if (found.length >= limit) break;
       found.push(pair);
-      bytes += pair.key.length + pair.value.length;
     }
-    this.#region.noteRead?.(found[0]?.key ?? range.start, found.length, bytes, true);
+    this.#region.noteRead?.(found[0]?.key ?? range.start, found.length, bytesOfPairs(found), true);
     return found;
   }
 
@@ -160,10 +152,10 @@ export class RawRegion {
     }
   }
 
-  #write(keys: readonly Key[], operations: readonly WriteOperation[], isLatched: boolean): Promise<void> {
-    return isLatched
-      ? this.#withLatches(keys, () => this.#region.propose(operations))
-      : this.#region.propose(operations);
+  #write(operations: readonly WriteOperation[], isLatched: boolean): Promise<void> {
+    if (!isLatched) return this.#region.propose(operations);
+    const keys = operations.map(({ key }) => userKeyOfRaw(key));
+    return this.#withLatches(keys, () => this.#region.propose(operations));
   }
 
   async #withLatches<R>(keys: readonly Key[], work: () => Promise<R>): Promise<R> {
@@ -180,8 +172,7 @@ export class RawRegion {
   }
 
   #checkKey(key: Key): void {
-    const { start, end } = this.#region.region.range;
-    if (key < start || (end !== undefined && key >= end))
+    if (!rangeContains(this.#region.region.range, key))
       throw this.#error('key-not-in-region', 'the region lacks the key');
   }
 

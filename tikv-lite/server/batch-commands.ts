@@ -9,7 +9,7 @@ import { type IdentityGuard, type MessageStream, tikvpb } from '../../base/rpc/i
 import { clusterIdOf } from './command-support.ts';
 import { messagesFittingInFrame, transferMsOf } from './frame-size.ts';
 import { MAX_COMMANDS_IN_FLIGHT } from './limits.ts';
-import type { TxnOwner, TxnOwners } from './txn-owners.ts';
+import { TxnOwner, type TxnOwners } from './txn-owners.ts';
 
 type Request = tikvpb.BatchCommandsRequest_Request;
 type Response = tikvpb.BatchCommandsResponse_Response;
@@ -53,20 +53,19 @@ class BatchConnection {
   #isSendBlocked = false;
   #isEnding = false;
   readonly #owners: TxnOwners | undefined;
-  readonly #owner: TxnOwner | undefined;
+  readonly #owner = new TxnOwner();
   readonly #guard: IdentityGuard | undefined;
 
   constructor(stream: Stream, commands: CommandTable, timers: Timers, { owners, guard }: BatchOptions) {
     this.#guard = guard;
     this.#owners = owners;
-    this.#owner = owners?.connected();
-    stream.onClose(() => this.#owner?.closed());
+    stream.onClose(() => this.#owner.closed());
     this.#stream = stream;
     this.#commands = commands;
     this.#timers = timers;
     stream.onMessage((batch) => this.#handleRequests(batch));
     stream.onEnd(() => {
-      this.#owner?.ended();
+      this.#owner.ended();
       this.#isEnding = true;
       this.#endWhenDone();
     });
@@ -77,7 +76,7 @@ class BatchConnection {
   }
 
   #handleRequests({ requests, requestIds }: tikvpb.BatchCommandsRequest): void {
-    this.#owner?.heard();
+    this.#owner.heard();
     for (const [at, request] of requests.entries()) {
       const id = requestIds[at];
       if (id === undefined) break;
@@ -97,7 +96,7 @@ class BatchConnection {
   }
 
   #recordTxnOwner({ $case, value }: Command): void {
-    if (this.#owners === undefined || this.#owner === undefined) return;
+    if (this.#owners === undefined) return;
     if ($case === 'pessimisticLock' || $case === 'lockRanges' || $case === 'txnHeartBeat') {
       this.#owners.belongs(value.startVersion as Ts, this.#owner);
     } else if ($case === 'commit' || $case === 'batchRollback') {

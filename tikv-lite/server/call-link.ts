@@ -111,7 +111,7 @@ export class StoreRpcConnection {
   }
 
   send(request: WireRequest, timeoutMs: number, call: PendingCall): void {
-    const isTried = this.#state === 'trial' && this.#queue.length + this.#sent.size > 0;
+    const isTried = this.#state === 'trial' && this.hasCalls;
     if (isTried || CALL_REJECTING_STATES.has(this.#state)) {
       this.refused++;
       call.failed(this.#unreachableError(this.#lastFailure, false));
@@ -313,7 +313,7 @@ export class StoreRpcConnection {
       this.#watchForSilence();
       this.#failTimedOutCalls();
     }
-    if (this.#sent.size + this.#queue.length > 0 && !this.#isClosed()) this.#scheduleTimeoutCheck();
+    if (this.hasCalls && !this.#isClosed()) this.#scheduleTimeoutCheck();
   }
 
   #scheduleTimeoutCheck(): void {
@@ -397,10 +397,9 @@ export class StoreRpcConnection {
     this.#transferUntilMs = 0;
     const stream = this.#stream;
     const sent = [...this.#sent.values()];
-    const queued = this.#queue;
+    const queued = this.#queue.splice(0);
     this.#stream = undefined;
     this.#sent.clear();
-    this.#queue = [];
     this.#isSendBlocked = false;
     this.#state = 'waiting';
     this.#closeGracefully(stream, this.#channel);

@@ -7,7 +7,7 @@ import type { CheckResult } from '../raftstore/consistency/verdict.ts';
 import { CONSISTENCY_CHECK_TIMEOUT_MS } from '../raftstore/limits.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { Store } from '../raftstore/store.ts';
-import { channelToStore, type StoreConnections } from './store-addresses.ts';
+import { type ChannelContext, channelToStore } from './store-addresses.ts';
 
 export interface RegionCheck {
   readonly result: CheckResult;
@@ -33,7 +33,7 @@ export async function serveRegionCheck(
 
 /** Asks the store that leads the region. Rejects with RpcError or PdError. */
 export async function checkRegionOnStore(
-  connections: Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: PdClient },
+  connections: ChannelContext & { readonly pd: PdClient },
   storeId: StoreId,
   regionId: RegionId,
 ): Promise<RegionCheck> {

@@ -44,10 +44,6 @@ export function lockedPair(lock: LockInfo): kvrpcpb.KvPair {
   return { key: keyToBytes(lock.key), value: NO_BYTES, commitTs: 0n, error: keyLockedError(lock) };
 }
 
-export function pairToProto(pair: { readonly key: Key; readonly value: Uint8Array }): kvrpcpb.KvPair {
-  return { key: keyToBytes(pair.key), value: pair.value, commitTs: 0n };
-}
-
 /** The user keys of the region a request is for; everything when it is not here, which the service will refuse. */
 export function regionRange(store: RegionsOfStore, context: RequestContext): KeyRange {
   return store.region(context.regionId)?.regionRange ?? { start: '' as Key };

@@ -110,8 +110,8 @@ export function addDeadlockService(server: GrpcServer, handle: DeadlockHandler):
         const kind = tp === deadlock.DeadlockRequestType.Detect ? 'detect' : 'done';
         const edge = { waiter: entry.txn as Ts, holder: entry.waitForTxn as Ts, key: keyFromBytes(entry.key) };
         try {
-          const chain = handle({ kind, edge });
-          if (kind === 'detect') stream.send(responseToProto(entry, chain ?? []));
+          const waitChain = waitChainToProto(handle({ kind, edge }) ?? []);
+          if (kind === 'detect') stream.send({ entry, deadlockKeyHash: 0n, waitChain, deadlockKey: entry.key });
         } catch (error) {
           const message = messageOf(error);
           stream.cancel(new RpcError('failed-precondition', message));
@@ -120,8 +120,4 @@ export function addDeadlockService(server: GrpcServer, handle: DeadlockHandler):
       stream.onEnd(() => stream.end());
     },
   });
-}
-
-function responseToProto(entry: deadlock.WaitForEntry, chain: readonly Ts[]): deadlock.DeadlockResponse {
-  return { entry, deadlockKeyHash: 0n, waitChain: waitChainToProto(chain), deadlockKey: entry.key };
 }

@@ -219,11 +219,9 @@ class GrpcFeedStream implements FeedStream {
   }
 
   #toResolvedTsEvent({ regions, ts, requestId }: cdcpb.ResolvedTs): FeedEvent {
-    const requestIds: number[] = [];
-    for (const regionId of regions) {
-      const asked = this.#registrations.get(registrationKey(requestId, regionId));
-      if (asked !== undefined) requestIds.push(asked.request.requestId);
-    }
+    const requestIds = regions.flatMap(
+      (regionId) => this.#registrations.get(registrationKey(requestId, regionId))?.request.requestId ?? [],
+    );
     return { kind: 'resolved', requestIds, ts: ts as Ts };
   }
 }

@@ -1,13 +1,12 @@
 /** The network entry point of `tikv-lite`: its gRPC services and clients. */
 export { addChangeDataService } from './change-data-service.ts';
 export { checkRegionOnStore, type RegionCheck } from './check-region.ts';
-export { regionMessageFromProto, regionMessageToProto } from './convert/raft-message.ts';
 export { addDebugService } from './debug-service.ts';
-export { addDeadlockService, type DeadlockHandler, GrpcDeadlockClient } from './grpc-deadlock-client.ts';
+export { GrpcDeadlockClient } from './grpc-deadlock-client.ts';
 export { openGrpcFeed } from './grpc-feed-stream.ts';
 export { GrpcLeaderCheckClient } from './grpc-leader-checks.ts';
 export { GrpcStoreClient } from './grpc-store-client.ts';
 export { GrpcStoreTransport } from './grpc-transport.ts';
-export { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
+export { raftHandlers } from './raft-handlers.ts';
 export { remoteCompaction } from './remote-compaction.ts';
 export { addTikvService, INTERNAL_METHODS } from './tikv-service.ts';

@@ -18,6 +18,7 @@ import {
   type Timers,
 } from '../../base/index.ts';
 import { type PdClient, PdError, type Region, type StoreDescriptor } from '../../pd/index.ts';
+import type { Bootstrap } from '../raftstore/open-store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
 
 export interface JoinOptions {
@@ -29,13 +30,6 @@ export interface JoinOptions {
   /** How the store can be reached; the id is found here. */
   readonly store: Omit<StoreDescriptor, 'storeId'>;
   readonly logger?: Logger | undefined;
-}
-
-export interface StoreIdentity {
-  readonly clusterId: number;
-  readonly storeId: StoreId;
-  /** The cluster's first region, when this store begins with it. */
-  readonly region: Region | undefined;
 }
 
 interface JoinRecord {
@@ -51,7 +45,7 @@ const RETRY_MS = 500;
  * Retries until PD responds. Rejects with DiskError, with StoreError 'mismatch' if the directory belongs to another
  * cluster, and with any PdError other than 'unavailable'.
  */
-export async function joinCluster(options: JoinOptions): Promise<StoreIdentity> {
+export async function joinCluster(options: JoinOptions): Promise<Bootstrap> {
   const { disk, directory, pd } = options;
   await disk.makeDirectory(directory);
   const path = `${directory}/JOIN`;

@@ -106,7 +106,7 @@ async function openLockedDirectory(
   options: LoneStoreOptions,
   claimed: LockedDirectory,
 ): Promise<StandaloneStore> {
-  const { directory, pdDirectory, schedule, logger, splitLimits, holdsUpgrade, ...rest } = options;
+  const { pdDirectory, schedule, logger, holdsUpgrade } = options;
   const { identity } = claimed;
   const driver = await PlacementDriver.open({
     env,
@@ -132,15 +132,8 @@ async function openLockedDirectory(
         singleReplicaRegion(storeId),
       );
     }
-    node = await openStoreNode(env, {
-      ...rest,
-      directory,
-      claimed,
-      pd,
-      transport: noTransport,
-      splitLimits: standaloneSplitLimits(splitLimits),
-      logger,
-    });
+    const splitLimits = standaloneSplitLimits(options.splitLimits);
+    node = await openStoreNode(env, { ...options, claimed, pd, transport: noTransport, splitLimits });
     await node.registered;
     if (holdsUpgrade !== true) await finishUpgrade(node, pd, logger);
     const feed = feedOfLoneStore({ store: node.store, host: node.host, feeds: node.feeds, pd, timers: env.timers });

@@ -10,11 +10,11 @@
 import {
   assertNever,
   type Clock,
-  defined,
   type Key,
   type Logger,
   PeriodicTask,
   type RegionId,
+  reportIfBug,
   type StoreId,
   type Timers,
 } from '../../base/index.ts';
@@ -33,7 +33,6 @@ import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } fro
 import type { StoreHealth } from '../raftstore/store-health.ts';
 import type { ActivityMeter } from '../txn/activity-meter.ts';
 import { retryUntilPdResponds } from './join-cluster.ts';
-import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
 import { type FlowListener, StoreFlowMeter } from './store-flow.ts';
 
@@ -71,6 +70,8 @@ export interface PdWorkerOptions {
 const TICK_MS = 1000;
 const TICKS_PER_STORE_HEARTBEAT = 10;
 const REGION_HEARTBEAT_SECONDS = 60;
+/** The number of ticks after a recovery order at which a heartbeat is always sent, because further orders are expected. */
+const FREQUENT_HEARTBEAT_TICKS = 60;
 
 export class PdWorker implements RegionObserver {
   readonly #options: PdWorkerOptions;
@@ -87,17 +88,17 @@ export class PdWorker implements RegionObserver {
   readonly #regionsRunningOperator = new Set<RegionId>();
   readonly #flow: StoreFlowMeter;
   #isFlushing = false;
-  readonly #recovery: RecoveryWorker;
+  #isRecovering = false;
+  /** The result of unsafe recovery orders. It is attached to heartbeats until one is acknowledged. */
+  #replicaInventory: StoreReplicaInventory | undefined;
+  /** Until this tick, each one sends a store heartbeat. */
+  #frequentHeartbeatsUntil = 0;
 
   constructor(options: PdWorkerOptions) {
     this.#options = options;
     this.#pd = options.pd;
     this.#flow = new StoreFlowMeter(options.clock, options.onFlow);
     this.#periodicTask = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
-    this.#recovery = new RecoveryWorker({
-      carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),
-      done: () => void this.#reportStore(),
-    });
     this.#pd.onInstruction((instruction) => {
       void this.#handleInstruction(instruction);
     });
@@ -182,7 +183,7 @@ export class PdWorker implements RegionObserver {
   #tick(): void {
     this.#ticks++;
     this.#options.activity?.tick();
-    const isAlert = this.#recovery.tick();
+    const isAlert = this.#ticks <= this.#frequentHeartbeatsUntil;
     const hasChanged = this.#healthProblemSummary() !== this.#reportedHealthProblems;
     if (isAlert || hasChanged || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#reportStore();
     this.#reportDueRegions();
@@ -253,15 +254,29 @@ export class PdWorker implements RegionObserver {
         ...(syncMs !== undefined && { syncMs }),
         ...(neighboursWithoutPd.length > 0 && { storesWithoutPd: neighboursWithoutPd }),
       };
-      const { inventory } = this.#recovery;
+      const inventory = this.#replicaInventory;
       await this.#reregisterIfUnknown(async () => {
-        this.#recovery.answered(inventory, await this.#pd.storeHeartbeat(heartbeat, inventory));
+        const orders = await this.#pd.storeHeartbeat(heartbeat, inventory);
+        if (inventory === this.#replicaInventory) this.#replicaInventory = undefined;
+        if (orders !== undefined && !this.#isRecovering) this.#recover(store, orders).catch(reportIfBug);
       });
     } catch (error) {
       if (error instanceof PdError && error.kind === 'store-tombstone') this.#options.expelled?.(error);
       this.#options.logger?.warn({ err: error }, 'failed to send a store heartbeat to PD');
     } finally {
       this.#isReporting = false;
+    }
+  }
+
+  /** Runs unsafe recovery orders in the background, and reports the result with a heartbeat as soon as it is ready. */
+  async #recover(store: ReportedStore, orders: RecoveryOrders): Promise<void> {
+    this.#frequentHeartbeatsUntil = this.#ticks + FREQUENT_HEARTBEAT_TICKS;
+    this.#isRecovering = true;
+    try {
+      this.#replicaInventory = await store.recovery.carryOut(orders);
+    } finally {
+      this.#isRecovering = false;
+      void this.#reportStore();
     }
   }
 
@@ -279,13 +294,7 @@ export class PdWorker implements RegionObserver {
   async #handleInstruction(instruction: RegionInstruction): Promise<void> {
     const { regionId, epoch, target } = instruction;
     const replica = this.#store?.region(regionId);
-    if (
-      this.#periodicTask.isClosed ||
-      replica === undefined ||
-      !replica.isLeader ||
-      replica.peer.peerId !== target.peerId
-    )
-      return;
+    if (this.#periodicTask.isClosed || replica?.isLeader !== true || replica.peer.peerId !== target.peerId) return;
     if (compareEpochs(replica.epoch, epoch) !== 0) {
       this.#reportSoon(regionId);
       return;

@@ -3,23 +3,15 @@
  * the full requested number of pairs, because clients take a shorter result for the end of the region.
  */
 
-import {
-  type Clock,
-  type Key,
-  type KeyRange,
-  type KvPair,
-  keyFromBytes,
-  keyToBytes,
-  type Logger,
-} from '../../base/index.ts';
+import { type Clock, type KeyRange, type KvPair, keyFromBytes, type Logger } from '../../base/index.ts';
 import { kvrpcpb } from '../../base/rpc/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { RawRegion } from '../raw/raw-region.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
-import { type CommandWrapper, commandWrapper, pairToProto } from './command-support.ts';
-import { contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
+import { type CommandWrapper, commandWrapper } from './command-support.ts';
+import { contextFromProto, keysFromBytes, NO_BYTES, pairToProto } from './convert/basics.ts';
 
 export interface RawCommandOptions {
   readonly kv: KvService;
@@ -166,6 +158,5 @@ function rawScanRange(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean
 }
 
 function toProto(pairs: readonly KvPair[], isKeyOnly: boolean): kvrpcpb.KvPair[] {
-  if (!isKeyOnly) return pairs.map(pairToProto);
-  return pairs.map(({ key }: { readonly key: Key }) => ({ key: keyToBytes(key), value: NO_BYTES, commitTs: 0n }));
+  return pairs.map(({ key, value }) => pairToProto({ key, value: isKeyOnly ? NO_BYTES : value }));
 }

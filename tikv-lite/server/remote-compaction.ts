@@ -9,12 +9,12 @@ import { compactKeys } from '../raftstore/compact-keys.ts';
 import type { Store } from '../raftstore/store.ts';
 import { runCompaction } from './compaction.ts';
 import { rangeToProto } from './convert/basics.ts';
-import { channelToStore, type StoreConnections } from './store-addresses.ts';
+import { type ChannelContext, channelToStore } from './store-addresses.ts';
 
 /** A step may have to wait for those of other statements. */
 const STEP_TIMEOUT_MS = 600_000;
 
-type Connections = Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: PdClient };
+type Connections = ChannelContext & { readonly pd: PdClient };
 
 /** Runs one step. Rejects with RpcError. */
 export async function serveCompaction(

@@ -30,30 +30,22 @@ export async function stageReplacementStore(
 
 /** Moves a pending replacement into place. Rejects with StoreError 'locked' while the old store is in use. */
 export async function installReplacementStore(disk: Disk, directory: string, pdDirectory: string): Promise<void> {
-  if (!(await isPresent(disk, directory))) return;
+  const present = await listFileNames(disk, directory);
+  if (!present.includes(READY_DIRECTORY) && !present.includes(STAGING_DIRECTORY)) return;
   const lock = await acquireDirectoryLock(disk, directory);
   try {
     await disk.remove(`${directory}/${STAGING_DIRECTORY}`);
     const place = `${directory}/${READY_DIRECTORY}`;
     const names = await listFileNames(disk, place);
-    if (names.includes(STORE_IDENTITY_FILE)) await move(disk, place, names, { directory, pdDirectory });
+    if (names.includes(STORE_IDENTITY_FILE)) await move(disk, names, directory, pdDirectory);
     await disk.remove(place);
   } finally {
     await lock.release();
   }
 }
 
-/** Returns whether the directory has a finished or unfinished replacement. */
-async function isPresent(disk: Disk, directory: string): Promise<boolean> {
-  return (await listFileNames(disk, directory)).some((name) => name === READY_DIRECTORY || name === STAGING_DIRECTORY);
-}
-
-async function move(
-  disk: Disk,
-  place: string,
-  names: readonly string[],
-  { directory, pdDirectory }: { readonly directory: string; readonly pdDirectory: string },
-): Promise<void> {
+async function move(disk: Disk, names: readonly string[], directory: string, pdDirectory: string): Promise<void> {
+  const place = `${directory}/${READY_DIRECTORY}`;
   await disk.remove(`${directory}/${STORE_IDENTITY_FILE}`);
   await disk.syncDirectory(directory);
   for (const part of STORE_SUBDIRECTORIES.filter((name) => names.includes(name))) {

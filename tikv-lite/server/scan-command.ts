@@ -4,8 +4,10 @@
  * pairs. Shoal's own client instead accepts a partial result, together with the key range that remains to be scanned.
  */
 
-import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, keyToBytes, type Ts } from '../../base/index.ts';
 import type { kvrpcpb } from '../../base/rpc/index.ts';
+import { rangeFromProto } from '../../pd/rpc/index.ts';
+import { clipRange } from '../kv/key-tree.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
@@ -43,15 +45,10 @@ export async function scanForClient(
 
 /** Clips the far end of the scan to the region. The near end must be inside it. */
 function requestedRange(request: kvrpcpb.ScanRequest, region: KeyRange): KeyRange {
-  if (request.reverse) {
-    const lower = keyFromBytes(request.endKey);
-    const end = request.startKey.length === 0 ? region.end : keyFromBytes(request.startKey);
-    return { start: lower > region.start ? lower : region.start, end };
-  }
-  const start = keyFromBytes(request.startKey);
-  const end = request.endKey.length === 0 ? undefined : keyFromBytes(request.endKey);
-  const isBeyond = region.end !== undefined && (end === undefined || end > region.end);
-  return { start, end: isBeyond ? region.end : end };
+  const { startKey, endKey, reverse } = request;
+  const range = reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
+  const { start, end } = clipRange(range, region);
+  return reverse ? { start, end: range.end ?? region.end } : { start: range.start, end };
 }
 
 /** Returns the part of the range after `key` in scan order, or undefined if it is empty. */

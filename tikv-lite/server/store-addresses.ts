@@ -56,13 +56,11 @@ export class StoreAddress {
   }
 }
 
+export type ChannelContext = Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: { clusterId?: bigint } };
+
 /** Opens a channel whose calls are refused if another store or another cluster has taken over the address. */
 export function channelToStore(
-  {
-    pd,
-    clock,
-    security,
-  }: Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: { readonly clusterId?: bigint } },
+  { pd, clock, security }: ChannelContext,
   { address, storeId }: { readonly address: string; readonly storeId?: StoreId },
   options?: Pick<GrpcChannelOptions, 'isWatched' | 'maxMessageBytes'>,
 ): GrpcChannel {

@@ -7,6 +7,7 @@ import { messageOf, reportIfBug, type StoreId } from '../../base/index.ts';
 import { type GrpcChannel, type MessageStream, type raft_serverpb, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import type { OutgoingSnapshot, RegionMessage } from '../raftstore/transport.ts';
+import { NO_BYTES } from './convert/basics.ts';
 import { regionMessageToProto } from './convert/raft-message.ts';
 import { LargeAppends } from './large-appends.ts';
 import {
@@ -22,8 +23,6 @@ import {
 import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 type RaftStream = MessageStream<raft_serverpb.Done, tikvpb.BatchRaftMessage>;
-
-const NO_BYTES = new Uint8Array(0);
 
 export class StoreLink {
   readonly largeAppends: LargeAppends;
@@ -196,6 +195,5 @@ export class StoreLink {
 const ENVELOPE_BYTES = 128;
 
 function sizeOf({ message }: RegionMessage): number {
-  if (message === undefined) return ENVELOPE_BYTES;
-  return ENVELOPE_BYTES + (message.entries.length === 0 ? 0 : entriesSize(message.entries));
+  return ENVELOPE_BYTES + (message === undefined ? 0 : entriesSize(message.entries));
 }

@@ -129,11 +129,8 @@ export interface StoreNode {
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
-    return await assembleStoreNode(
-      env,
-      { ...options, claimed },
-      await resolveStoreIdentity(env, options, claimed.identity),
-    );
+    const bootstrap = await resolveStoreIdentity(env, options, claimed.identity);
+    return await assembleStoreNode(env, { ...options, claimed }, bootstrap);
   } catch (error) {
     await claimed.release();
     throw error;
@@ -151,19 +148,16 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const checker = new SplitChecker({ timers: env.timers, limits: splitLimits, logger });
   const activity = options.transport === noTransport ? undefined : new ActivityMeter(env.clock, env.host);
   const worker = new PdWorker({
+    ...options,
     activity,
     clock: env.clock,
     timers: env.timers,
-    pd,
     descriptor: { ...storeDescriptorOf(env, options), storeId },
     figures: () => usageOf(env, options.directory, store),
-    onFlow: options.onFlow,
     findSplitKeys: (region) => checker.findMiddle(region),
-    regionHeartbeatSeconds: options.regionHeartbeatSeconds,
     expelled: (reason) => {
       if ((store?.regions.length ?? 0) > 0) options.expelled?.(reason);
     },
-    logger,
   });
   const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers, recentBytes: options.recentBytes });
   const tikvFeeds =
@@ -292,8 +286,7 @@ async function transferLeaders({ clock, timers }: Env, store: Store): Promise<vo
     const led = store.regions.filter(({ isLeader }) => isLeader);
     const movable = led.flatMap((region) => {
       const successor = leaderTransferTarget(region, attempt);
-      const admin = successor === undefined ? undefined : store.region(region.regionId);
-      return admin === undefined || successor === undefined ? [] : [{ admin, successor }];
+      return successor === undefined ? [] : [{ admin: region, successor }];
     });
     if (movable.length === 0 || clock.monotonicMs() > endMs) return;
     await Promise.all(

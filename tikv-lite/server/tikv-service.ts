@@ -27,7 +27,7 @@ import {
 } from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
 import { rangeFromProto, regionToProto } from '../../pd/rpc/index.ts';
-import { clipRange } from '../kv/key-tree.ts';
+import { clipRange, endOf } from '../kv/key-tree.ts';
 import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
@@ -97,7 +97,10 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   );
   const raw = rawCommands({ kv, clock, api, logger });
   let feedbacks = 0n;
-  const getHealthFeedback = () => healthFeedback(store, ++feedbacks);
+  const getHealthFeedback = (): kvrpcpb.GetHealthFeedbackResponse => {
+    const slowScore = Math.floor(store.flow.slowScore);
+    return { healthFeedback: { storeId: BigInt(store.storeId), feedbackSeqNo: ++feedbacks, slowScore } };
+  };
   const commands: CommandTable = {
     ...txn,
     ...raw,
@@ -108,7 +111,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   const { guard } = server;
   const forwarder = new Forwarder(options);
   server.add(tikvpb.TikvDefinition, {
-    ...withClusterCheck(guard, { ...txnMethods(txn), ...raw, ...storeMethods(options, getHealthFeedback) }),
+    ...withClusterCheck(guard, { ...txnMethods(txn), ...raw, ...storeMethods(options), getHealthFeedback }),
     ...raftHandlers(store, logger),
     batchCommands: (stream) => {
       const target = stream.header(FORWARDED_HOST_HEADER) ?? '';
@@ -161,10 +164,7 @@ function txnMethods(txn: TxnCommands): TikvHandlers {
   };
 }
 
-function storeMethods(
-  { store, kv, safe, pd, clock, timers, lockWaits = () => [], logger }: TikvServiceOptions,
-  getHealthFeedback: () => kvrpcpb.GetHealthFeedbackResponse,
-): TikvHandlers {
+function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }: TikvServiceOptions): TikvHandlers {
   const answering = commandWrapper(logger);
   return {
     splitRegion: answering(kvrpcpb.SplitRegionResponse, async (request: kvrpcpb.SplitRegionRequest) => {
@@ -214,10 +214,8 @@ function storeMethods(
       safe.noteStaleRead();
       return { safeTs: safe.least(store.regions, range) };
     },
-
-    getHealthFeedback,
     broadcastTxnStatus: () => ({}),
-    getLockWaitInfo: () => ({ error: '', entries: lockWaits().map(waitToProto) }),
+    getLockWaitInfo: () => ({ error: '', entries: lockWaits?.().map(waitToProto) ?? [] }),
     getLockWaitHistory: () => ({ error: '', entries: [] }),
   };
 }
@@ -236,16 +234,8 @@ function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionReques
 /** Destroys the part of the range that the region holds. */
 async function destroyRangeInRegion(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
   const raw = clipRange(range, region.region.range);
-  if (!isEmpty(raw)) await region.destroyRange(rawRange(raw));
+  if (raw.start < endOf(raw)) await region.destroyRange(rawRange(raw));
   const part = clipRange(range, region.regionRange);
   const context = { regionId: region.regionId, epoch: region.epoch, peer: region.peer };
-  if (!isEmpty(part)) await kv.handle(context, 'destroyRange', [part]);
-}
-
-function isEmpty({ start, end }: KeyRange): boolean {
-  return end !== undefined && start >= end;
-}
-
-function healthFeedback({ storeId, flow }: NetworkedStore, feedbackSeqNo: bigint): kvrpcpb.GetHealthFeedbackResponse {
-  return { healthFeedback: { storeId: BigInt(storeId), feedbackSeqNo, slowScore: Math.floor(flow.slowScore) } };
+  if (part.start < endOf(part)) await kv.handle(context, 'destroyRange', [part]);
 }

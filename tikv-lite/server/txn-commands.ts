@@ -21,15 +21,15 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
 import type { OkOrFailed } from '../txn/region-service.ts';
+import { commandWrapper, keyLockedError, lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
 import {
-  commandWrapper,
-  keyLockedError,
-  lockedPair,
+  bypassedLocksOf,
+  clampToUint32,
+  contextFromProto,
+  keysFromBytes,
+  NO_BYTES,
   pairToProto,
-  type RegionsOfStore,
-  regionRange,
-} from './command-support.ts';
-import { bypassedLocksOf, clampToUint32, contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
+} from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
@@ -192,8 +192,11 @@ export function txnCommands({ kv, store, logger }: TxnCommandDependencies) {
       }
       const fates = txnInfos.length > 0 ? txnInfos : [{ txn: startVersion, status: commitVersion }];
       for (const { txn, status } of fates) {
-        const done = await resolveAllLocksInRegion(kv, store, context, txn as Ts, status as Ts);
-        if (done.kind === 'failed') return errorOf(done);
+        const outcome = { startTs: txn as Ts, commitTs: status as Ts };
+        for await (const locks of lockPages(kv, regionRange(store, context), context, outcome.startTs)) {
+          const done = await kv.handle(context, 'resolveLock', [{ keys: locks.map(({ key }) => key), ...outcome }]);
+          if (done.kind === 'failed') return errorOf(done);
+        }
       }
       return {};
     }),
@@ -214,11 +217,10 @@ export function txnCommands({ kv, store, logger }: TxnCommandDependencies) {
           ]);
           return { errors: [] };
         }
-        await forEachLockPage(kv, regionRange(store, context), context, startTs, async (locks) => {
+        for await (const locks of lockPages(kv, regionRange(store, context), context, startTs)) {
           const keys = locks.filter(({ kind }) => kind === 'pessimistic').map(({ key }) => key);
           await kv.handle(context, 'pessimisticRollback', [{ keys, startTs, forUpdateTs }]);
-          return true;
-        });
+        }
         return { errors: [] };
       },
     ),
@@ -295,35 +297,18 @@ function prewriteReply(fields: Partial<kvrpcpb.PrewriteResponse>): kvrpcpb.Prewr
   return { errors: [], minCommitTs: NO_TS, onePcCommitTs: NO_TS, ...fields };
 }
 
-/** Resolves all locks of one transaction in a region. */
-async function resolveAllLocksInRegion(
-  kv: KvService,
-  store: RegionsOfStore,
-  context: RequestContext,
-  startTs: Ts,
-  commitTs: Ts,
-): Promise<OkOrFailed> {
-  let done: OkOrFailed = { kind: 'ok' };
-  await forEachLockPage(kv, regionRange(store, context), context, startTs, async (locks) => {
-    done = await kv.handle(context, 'resolveLock', [{ keys: locks.map(({ key }) => key), startTs, commitTs }]);
-    return done.kind === 'ok';
-  });
-  return done;
-}
-
-/** Pages through the locks of one transaction until `visit` returns false. */
-async function forEachLockPage(
+/** Yields the locks of one transaction in a region. No page is empty. */
+async function* lockPages(
   kv: KvService,
   region: KeyRange,
   context: RequestContext,
   startTs: Ts,
-  visit: (locks: readonly LockInfo[]) => Promise<boolean>,
-): Promise<void> {
+): AsyncGenerator<readonly LockInfo[]> {
   let range = region;
   for (;;) {
     const locks = await kv.handle(context, 'scanLocks', [range, LOCKS_PER_PAGE, startTs, startTs]);
     const own = locks.filter((lock) => lock.startTs === startTs);
-    if (own.length > 0 && !(await visit(own))) return;
+    if (own.length > 0) yield own;
     if (locks.length < LOCKS_PER_PAGE) return;
     range = { start: `${locks.at(-1)!.key}\0` as Key, end: region.end };
   }

@@ -90,10 +90,6 @@ export class TxnOwners {
     this.#timers = timers;
   }
 
-  connected(): TxnOwner {
-    return new TxnOwner();
-  }
-
   /** Records that an open transaction used a connection. */
   belongs(startTs: Ts, owner: TxnOwner): void {
     if (!owner.isPromising) return;

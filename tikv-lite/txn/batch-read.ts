@@ -2,7 +2,7 @@
 
 import type { Key, KvPair } from '../../base/index.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
-import { type BatchRead, LockedRead } from '../mvcc/read.ts';
+import { type BatchRead, LockedRead, type PointRead } from '../mvcc/read.ts';
 
 /** Bytes of values after which the remaining keys are left unread. */
 export const MAX_BATCH_BYTES = 4 << 20;
@@ -13,10 +13,7 @@ export const ASSUMED_PENDING_VALUE_BYTES = MAX_BATCH_BYTES / 16;
  * `values[i]` is the result for `keys[i]`. Keys without a result, and those beyond the size limit, are returned as
  * unread.
  */
-export function toBatchReadResult(
-  keys: readonly Key[],
-  values: readonly (Uint8Array | undefined | LockedRead)[],
-): BatchRead {
+export function toBatchReadResult(keys: readonly Key[], values: readonly PointRead[]): BatchRead {
   const pairs: KvPair[] = [];
   const locks: LockInfo[] = [];
   let count = 0;

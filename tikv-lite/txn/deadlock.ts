@@ -16,12 +16,9 @@ export class DeadlockDetector {
   wait(waiter: Ts, holder: Ts, key: Key): readonly Ts[] | undefined {
     const path = this.#pathTo(holder, waiter);
     if (path !== undefined) return [waiter, ...path];
-    let keys = this.#edges.get(waiter);
-    if (keys === undefined) {
-      keys = new Map();
-      this.#edges.set(waiter, keys);
-    }
+    const keys = this.#edges.get(waiter) ?? new Map<Key, Ts>();
     keys.set(key, holder);
+    this.#edges.set(waiter, keys);
     return undefined;
   }
 

@@ -23,12 +23,11 @@ export interface GcWorkerOptions {
   readonly host: RegionHost;
   readonly pd: Pick<PdClient, 'getGcState'>;
   readonly timers: Timers;
-  readonly intervalMs?: number;
   readonly logger?: Logger | undefined;
 }
 
 /** How often the safe point is polled (TiKV: 10 s). */
-const DEFAULT_INTERVAL_MS = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 /** The first attempt wakes a hibernated region, and a busy one needs a moment. */
 const MAX_ATTEMPTS = 5;
 const RETRY_PAUSE_MS = 200;
@@ -45,7 +44,7 @@ export class GcWorker {
     this.#options = options;
     this.#periodicTask = new PeriodicTask({
       timers: options.timers,
-      intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
+      intervalMs: POLL_INTERVAL_MS,
       round: () => this.#runGcPass(),
       failed: (error) => options.logger?.warn({ error: String(error) }, 'garbage collection round failed; will retry'),
     });

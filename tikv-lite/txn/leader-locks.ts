@@ -7,6 +7,7 @@
 import { chain, isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { Changes } from '../mvcc/changes.ts';
+import type { PessimisticRollbackRequest } from '../mvcc/commands/pessimistic-lock.ts';
 import {
   type PessimisticLockRequest,
   type PessimisticLockResult,
@@ -20,13 +21,15 @@ import type { WriteContext } from './leader-writes.ts';
 import { CHUNK_KEYS, toOkOrFailed } from './leader-writes.ts';
 import { MAX_WAIT_MS } from './lock-waits.ts';
 import { checkKey, checkKeys, tooManyWaitersError } from './region-checks.ts';
-import type { Failed, OkOrFailed, PessimisticLockReply, PessimisticRollbackRequest } from './region-service.ts';
+import type { Failed, OkOrFailed, PessimisticLockReply } from './region-service.ts';
 
 /** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
 const LEADER_TRANSFER_WINDOW_MS = 3000;
 
 /** 'busy' means that a command holds the key's latch; the attempt is repeated when it is done. */
 type LockAttempt = PessimisticLockResult | BlockedByRangeLock | typeof BUSY | typeof MUST_PERSIST_LOCK;
+
+type BlockedAttempt = Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>;
 
 /** The key is free, but lies in a range lock of the transaction `holderTs`. */
 interface BlockedByRangeLock {
@@ -56,7 +59,7 @@ export class LeaderLocks {
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     checkKey(this.#context.kv, request.key);
     if (this.#context.waits.keepsPlaceOf(request.startTs)) return this.#resumeLockWait(request, waitMs);
-    const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
+    const result = this.#tryUnlatched(request);
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockWithWait(request, waitMs, result);
     if (result.kind === 'locked') this.#context.waits.holderChanged(request.key, request.startTs);
@@ -65,10 +68,8 @@ export class LeaderLocks {
   }
 
   #resumeLockWait(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
-    return this.#context.waits.resume(request.startTs, () => {
-      const first = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
-      return this.#lockWithWait(request, waitMs, first);
-    });
+    const { waits } = this.#context;
+    return waits.resume(request.startTs, () => this.#lockWithWait(request, waitMs, this.#tryUnlatched(request)));
   }
 
   lockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
@@ -110,8 +111,7 @@ export class LeaderLocks {
         continue;
       }
       if (this.#wasBlockerReleased(request, result)) {
-        checkKey(this.#context.kv, key);
-        result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
+        result = await this.#tryUnlatched(request);
         continue;
       }
       if (result.kind !== 'busy' && waitMs <= 0)
@@ -138,8 +138,7 @@ export class LeaderLocks {
       }
       awaitedTs = outcome.kind === 'woken' ? outcome.holderTs : undefined;
       if (awaitedTs === undefined && result.kind !== 'busy') return this.#lockFailureReply(key, result);
-      checkKey(this.#context.kv, key);
-      result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
+      result = await this.#tryUnlatched(request);
     }
     if (result.kind === 'locked' && result.lock !== undefined) {
       this.#context.waits.holderChanged(key, startTs);
@@ -148,19 +147,13 @@ export class LeaderLocks {
     return this.#wakeNextWaiter(key, awaitedTs, toLockReply(result));
   }
 
-  #lockFailureReply(
-    key: Key,
-    result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>,
-  ): PessimisticLockReply {
+  #lockFailureReply(key: Key, result: BlockedAttempt): PessimisticLockReply {
     if (result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
     return { kind: 'failed', error: { kind: 'range-locked', key, holderTs: result.holderTs } };
   }
 
   /** Returns whether the lock or latch was released while the result of an attempt was pending. */
-  #wasBlockerReleased(
-    { key, startTs }: PessimisticLockRequest,
-    result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' | 'busy' }>,
-  ): boolean {
+  #wasBlockerReleased({ key, startTs }: PessimisticLockRequest, result: BlockedAttempt | typeof BUSY): boolean {
     if (result.kind === 'busy') return this.#context.latches.isFree(key);
     if (result.kind === 'range-blocked')
       return this.#context.rangeTable.blockerOfWrite(key, startTs) !== result.holderTs;
@@ -177,12 +170,12 @@ export class LeaderLocks {
     return reply;
   }
 
-  #runUnlatched<R>(key: Key, command: (reader: MvccReader) => R): ValueOrPromise<R> {
+  #tryUnlatched(request: PessimisticLockRequest): ValueOrPromise<LockAttempt> {
     const readNow = (): KvReader => {
-      checkKey(this.#context.kv, key);
+      checkKey(this.#context.kv, request.key);
       return this.#context.read();
     };
-    return runCommand(readNow, this.#context.locks, command, [key]);
+    return runCommand(readNow, this.#context.locks, (reader) => this.#tryLock(reader, request), [request.key]);
   }
 
   #tryLock(reader: MvccReader, request: PessimisticLockRequest): LockAttempt {

@@ -123,10 +123,17 @@ export class LeaderPrewrites {
         ? { kind: 'one-pc', commitTs: result.commitTs }
         : { kind: 'prewritten', minCommitTs: result.minCommitTs };
     const isGuarded = result.kind === 'one-pc' && result.guard !== undefined;
+    // Locks stay if the outcome is unknown, but guards never do. A lock of an earlier flush is restored unless its key
+    // has moved to another region.
     const undo = (isUndetermined: boolean): void => {
       this.unguarded.delete(request.startTs);
       this.#largePrewriteCleanups.get(result.changes)?.();
-      this.#undoFailedPrewrite(request, result.changes, { isGuarded, isUndetermined });
+      const { kv, locks } = this.#dependencies;
+      if (isGuarded) locks.unguard(keysOf(request), request.startTs);
+      else if (!isUndetermined) {
+        for (const { key, replaced } of result.changes.locks)
+          locks.withdraw(key, rangeContains(kv.regionRange, key) ? replaced : undefined);
+      }
     };
     const onApplied = (): void => {
       this.unguarded.delete(request.startTs);
@@ -140,23 +147,6 @@ export class LeaderPrewrites {
   committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
     if (forUpdateTs !== NO_TS) this.#dependencies.concurrency.committed.add(startTs);
     this.#dependencies.ranges.decided(startTs, commitTs);
-  }
-
-  /**
-   * Undoes the in-memory effects of a failed prewrite. Locks stay if the outcome is unknown, but guards never do. A
-   * lock of an earlier flush is restored unless its key has moved to another region.
-   */
-  #undoFailedPrewrite(
-    request: PrewriteRequest,
-    changes: Changes,
-    options: { readonly isGuarded: boolean; readonly isUndetermined: boolean },
-  ): void {
-    if (options.isGuarded) this.#dependencies.locks.unguard(keysOf(request), request.startTs);
-    else if (!options.isUndetermined) {
-      const range = this.#dependencies.kv.regionRange;
-      for (const { key, replaced } of changes.locks)
-        this.#dependencies.locks.withdraw(key, rangeContains(range, key) ? replaced : undefined);
-    }
   }
 }
 

@@ -154,7 +154,7 @@ export class LeaderRangeLocks {
       if (granted !== undefined) return granted;
       if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
       const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holdsLock(key, startTs));
-      if (waiter !== undefined) return { key: waiter.key, holderTs: waiter.startTs, isWaiter: true };
+      if (waiter !== undefined) return { ...waiter, isWaiter: true };
     }
     return rangeTable.firstBlockedWrite(intents, startTs);
   }
@@ -230,7 +230,8 @@ export class LeaderRangeLocks {
     read();
     const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs);
     const key = lost ?? (await this.#checks.firstChanged(reads, startTs));
-    return key === undefined ? { kind: 'ok' } : failedReply(lostLockError(key));
+    if (key === undefined) return { kind: 'ok' };
+    return failedReply({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
   }
 
   /** The watch does not depend on the transaction's locks, which may have been lost or may expire meanwhile. */
@@ -286,10 +287,6 @@ function lockModeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'wri
 /** Prefers `a` if both are on the same key. */
 function earlierBlocker(a: Blocker | undefined, b: Blocker | undefined): Blocker | undefined {
   return a === undefined || (b !== undefined && b.key < a.key) ? b : a;
-}
-
-function lostLockError(key: Key): KeyError {
-  return { kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' };
 }
 
 function failedReply(error: KeyError): Failed {

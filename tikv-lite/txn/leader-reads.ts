@@ -29,9 +29,11 @@ import type { MaxTs } from '../mvcc/max-ts.ts';
 import { type PackedScanPage, packCachedRecords, readPackedPage } from '../mvcc/packed-page.ts';
 import {
   type BatchRead,
+  type BypassedLocks,
   blocksRead,
   getCached,
   LockedRead,
+  type PointRead,
   type ReadTs,
   readNewest,
   readPage,
@@ -66,7 +68,7 @@ export class LeaderReads implements CoprocessorRegion {
     this.#getReader = parts.read;
   }
 
-  get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  get(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
     this.#maxTs.advance(at.ts);
     checkKey(this.#kv, key);
     const reader = this.#getReader();
@@ -75,7 +77,7 @@ export class LeaderReads implements CoprocessorRegion {
     return this.#recordRead(key, this.#recheckRegion(readValue(reader, key, at)));
   }
 
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<BatchRead> {
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead> {
     checkKeys(this.#kv, keys);
     const values: ReturnType<LeaderReads['get']>[] = [];
     for (let i = 0, bytes = 0; i < keys.length && bytes < MAX_BATCH_BYTES; i++) {
@@ -89,7 +91,7 @@ export class LeaderReads implements CoprocessorRegion {
     return Promise.all(values.map((value) => Promise.resolve(value))).then((found) => toBatchReadResult(keys, found));
   }
 
-  getLatest(key: Key): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  getLatest(key: Key): ValueOrPromise<PointRead> {
     checkKey(this.#kv, key);
     const reader = this.#getReader();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
@@ -102,7 +104,7 @@ export class LeaderReads implements CoprocessorRegion {
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<ScanPage | LockedRead> {
     this.#maxTs.advance(at.ts);
     checkRange(this.#kv, range);
@@ -152,7 +154,7 @@ export class LeaderReads implements CoprocessorRegion {
     range: KeyRange,
     at: ReadTs,
     limit: number,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<PackedScanPage | undefined> {
     this.#maxTs.advance(at.ts);
     checkRange(this.#kv, range);
@@ -171,7 +173,7 @@ export class LeaderReads implements CoprocessorRegion {
     range: KeyRange,
     at: ReadTs,
     limit: number,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<PackedScanPage | undefined> {
     const far = this.#locks.stored.firstBlocking(() => this.#getReader(), range, at.ts, bypass, false);
     return chain(far, (stored) => {
@@ -195,7 +197,7 @@ export class LeaderReads implements CoprocessorRegion {
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<ScanPage | LockedRead> {
     const stored = this.#locks.stored.firstBlocking(() => this.#getReader(), range, at.ts, bypass, reverse);
     return chain(this.#recheckRegion(stored), (far): ValueOrPromise<ScanPage | LockedRead> => {
@@ -214,17 +216,12 @@ export class LeaderReads implements CoprocessorRegion {
   }
 
   /** If a command on the key is in flight, waits for it first, because it may remove the lock. */
-  #getLockedKey(
-    key: Key,
-    lock: Lock,
-    at: ReadTs,
-    bypass: ReadonlySet<Ts> | undefined,
-  ): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  #getLockedKey(key: Key, lock: Lock, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
     if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
     return this.#latches.whenReleased(key).then(() => this.get(key, at, bypass));
   }
 
-  #getLatestOfLockedKey(key: Key, lock: Lock): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  #getLatestOfLockedKey(key: Key, lock: Lock): ValueOrPromise<PointRead> {
     if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
     return this.#latches.whenReleased(key).then(() => this.getLatest(key));
   }

@@ -17,7 +17,7 @@ import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts
 import { fetchNewest } from '../mvcc/read.ts';
 import { BULK_COMMAND_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
 import { type EntryParts, RegionError } from '../raftstore/region-kv.ts';
-import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
+import { type CommitTarget, mayDefer } from './deferred-commits.ts';
 import { GcSchedule } from './garbage-due.ts';
 import type { LatchTicket } from './latches.ts';
 import type { LeaderContext } from './leader-context.ts';
@@ -43,13 +43,15 @@ const OVERSIZE = { kind: 'oversize' } as const;
 /** If the outcome has changes, they are written before the command responds. */
 type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockResult | typeof OVERSIZE;
 
+/** A command that handles its keys independently, so that it can run on any part of them. */
+type KeysCommand = (reader: MvccReader, keys: readonly Key[]) => CommandResult;
+
 /** The context of the parts that use the write path. */
 export interface WriteContext extends LeaderContext {
   readonly writes: LeaderWrites;
 }
 
 export interface LeaderWritesDependencies extends LeaderContext {
-  readonly deferred: DeferredCommits | undefined;
   /** Called if the store fails with a proposal in flight. */
   readonly storeFailed: (error: RegionError) => void;
   /** Called if the outcome of a proposal is unknown, so that it may still be applied. */
@@ -217,11 +219,7 @@ export class LeaderWrites implements CommitTarget {
   }
 
   /** Runs a command that handles its keys independently, with as many keys per log entry as fit. */
-  inChunks(
-    keys: readonly Key[],
-    command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
-    options?: WriteOptions,
-  ): ValueOrPromise<OkOrFailed> {
+  inChunks(keys: readonly Key[], command: KeysCommand, options?: WriteOptions): ValueOrPromise<OkOrFailed> {
     if (keys.length > CHUNK_KEYS) return this.#writeInChunks(keys, CHUNK_KEYS, command);
     const done = this.command(keys, (reader) => refuseOversize(keys, command(reader, keys)), toDoneOrOversize, options);
     return chain(done, (reply) =>
@@ -229,11 +227,7 @@ export class LeaderWrites implements CommitTarget {
     );
   }
 
-  async #writeInChunks(
-    keys: readonly Key[],
-    size: number,
-    command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
-  ): Promise<OkOrFailed> {
+  async #writeInChunks(keys: readonly Key[], size: number, command: KeysCommand): Promise<OkOrFailed> {
     for (let at = 0; at < keys.length; at += size) {
       const done = await this.inChunks(keys.slice(at, at + size), command);
       if (done.kind === 'failed') return done;
@@ -255,7 +249,8 @@ export class LeaderWrites implements CommitTarget {
       return undefined;
     }
     this.#onWriteProposed(changes, ticket);
-    const { deferred, waits } = this.#dependencies;
+    const { concurrency, waits } = this.#dependencies;
+    const deferred = concurrency.deferredCommits;
     if (options?.isDeferrable === true && deferred !== undefined && waits.waiting === 0 && mayDefer(changes))
       return this.#awaitProposal(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
     deferred?.flush();

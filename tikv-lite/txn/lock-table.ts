@@ -8,10 +8,10 @@
  */
 
 import { assert, type Key, type KeyRange, type Ts } from '../../base/index.ts';
-import { ABOVE_ALL_KEYS, endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
+import { endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
-import { type Lock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
-import { blocksRead } from '../mvcc/read.ts';
+import { type Lock, type LockedKey, type LockInfo, lockInfo } from '../mvcc/lock.ts';
+import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
 import type { LockGroup } from '../mvcc/sorted-batches.ts';
 import { OnePhaseLocks } from './one-phase-locks.ts';
@@ -117,14 +117,14 @@ export class LockTable implements LockView {
   }
 
   /** Returns the first lock in the range, in scan order, that blocks a read at `ts`. */
-  firstBlocking(range: KeyRange, ts: Ts, bypass: ReadonlySet<Ts> | undefined, reverse: boolean): LockedKey | undefined {
+  firstBlocking(range: KeyRange, ts: Ts, bypass: BypassedLocks, reverse: boolean): LockedKey | undefined {
     const lock = this.#firstWritten(range, ts, bypass, reverse);
     if (this.#onePhase.areNone) return lock;
     const guard = this.#onePhase.firstBlocking(range, ts, bypass, reverse);
     return guard === undefined || (lock !== undefined && lock.key < guard.key !== reverse) ? lock : guard;
   }
 
-  #firstWritten(range: KeyRange, ts: Ts, bypass: ReadonlySet<Ts> | undefined, reverse: boolean): LockedKey | undefined {
+  #firstWritten(range: KeyRange, ts: Ts, bypass: BypassedLocks, reverse: boolean): LockedKey | undefined {
     const entries = reverse
       ? this.#writtenLocksByKey.entriesReversed(endOf(range), undefined, true)
       : this.#writtenLocksByKey.entries(range.start);
@@ -189,9 +189,8 @@ export class LockTable implements LockView {
       return found.length >= limit ? { break: true } : undefined;
     });
     for (const [key, lock] of this.#onePhase.entries(range, limit)) if (wants(lock)) found.push(lockInfo(key, lock));
-    const end = range.end ?? ABOVE_ALL_KEYS;
     for (const [key, lock] of areWritten === true ? [] : this.#pessimistic.entries()) {
-      if (key >= range.start && key < end && wants(lock)) found.push(lockInfo(key, lock));
+      if (rangeContains(range, key) && wants(lock)) found.push(lockInfo(key, lock));
     }
     found.sort((a, b) => (a.key < b.key ? -1 : 1));
     return found.slice(0, limit);
@@ -234,11 +233,6 @@ export class LockTable implements LockView {
     this.clearPessimistic();
     this.clearRecorded();
   }
-}
-
-export interface LockedKey {
-  readonly key: Key;
-  readonly lock: Lock;
 }
 
 export interface LargePrewrite {

@@ -12,6 +12,7 @@ import { rangeContains } from '../kv/key-tree.ts';
 import type { RegionError } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { WaitForEdge } from './deadlock-service.ts';
+import type { Conflict } from './range-lock-table.ts';
 
 /** The maximum number of waiting requests per region. Further requests are rejected. */
 const MAX_WAITERS = 65_536;
@@ -60,10 +61,7 @@ interface ReservedQueuePosition {
 }
 
 /** The key and the holder for which a woken request had waited. */
-export interface AwaitedLock {
-  readonly key: Key;
-  readonly holderTs: Ts;
-}
+export type AwaitedLock = Conflict;
 
 interface Waiter {
   readonly startTs: Ts;
@@ -228,16 +226,12 @@ export class LockWaits {
   }
 
   /** Returns the exclusive request on the least key of the range for which `counts` is true, other than `own`. */
-  firstExclusive(
-    range: KeyRange,
-    own: Ts,
-    counts: (key: Key) => boolean,
-  ): { readonly key: Key; readonly startTs: Ts } | undefined {
-    let first: { readonly key: Key; readonly startTs: Ts } | undefined;
+  firstExclusive(range: KeyRange, own: Ts, counts: (key: Key) => boolean): Conflict | undefined {
+    let first: Conflict | undefined;
     for (const [key, queue] of this.#queues) {
       if (!rangeContains(range, key) || (first !== undefined && first.key < key)) continue;
       const waiter = queue.find(({ isExclusive, startTs }) => isExclusive && startTs !== own);
-      if (waiter !== undefined && counts(key)) first = { key, startTs: waiter.startTs };
+      if (waiter !== undefined && counts(key)) first = { key, holderTs: waiter.startTs };
     }
     return first;
   }
@@ -288,12 +282,9 @@ export class LockWaits {
   }
 
   #enqueue(key: Key, waiter: Waiter): void {
-    const queue = this.#queues.get(key);
+    const queue = this.#queues.get(key) ?? [];
+    this.#queues.set(key, queue);
     this.#waiterCount++;
-    if (queue === undefined) {
-      this.#queues.set(key, [waiter]);
-      return;
-    }
     let at = queue.length;
     while (at > 0 && queue[at - 1]!.startTs > waiter.startTs) at--;
     queue.splice(at, 0, waiter);

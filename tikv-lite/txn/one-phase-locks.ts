@@ -7,8 +7,8 @@
 import type { Key, KeyRange, Ts } from '../../base/index.ts';
 import { lowerBound } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
-import type { Lock } from '../mvcc/lock.ts';
-import { blocksRead } from '../mvcc/read.ts';
+import type { Lock, LockedKey } from '../mvcc/lock.ts';
+import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
 interface InFlightCommitLocks {
@@ -50,13 +50,8 @@ export class OnePhaseLocks {
   }
 
   /** The first key in the range, in scan order, where a read at `ts` has to wait. */
-  firstBlocking(
-    range: KeyRange,
-    ts: Ts,
-    bypass: ReadonlySet<Ts> | undefined,
-    reverse: boolean,
-  ): { readonly key: Key; readonly lock: Lock } | undefined {
-    let first: { readonly key: Key; readonly lock: Lock } | undefined;
+  firstBlocking(range: KeyRange, ts: Ts, bypass: BypassedLocks, reverse: boolean): LockedKey | undefined {
+    let first: LockedKey | undefined;
     for (const { lock, keys } of this.#commits.values()) {
       const from = lowerBound(keys, range.start);
       const to = lowerBound(keys, endOf(range));

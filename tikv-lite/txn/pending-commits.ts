@@ -13,6 +13,8 @@ export interface PendingCommitsDependencies extends LeaderContext {
   readonly unguarded: ReadonlyMap<Ts, Ts>;
 }
 
+type PendingCommit = { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts };
+
 export class PendingCommits {
   readonly #dependencies: PendingCommitsDependencies;
 
@@ -68,11 +70,9 @@ export class PendingCommits {
   }
 
   /** Returns the lock that could commit first, and its earliest commit timestamp. */
-  #earliestPendingCommit(
-    except?: ReadonlySet<Ts>,
-  ): { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined {
+  #earliestPendingCommit(except?: ReadonlySet<Ts>): PendingCommit | undefined {
     const { pushed } = this.#dependencies.concurrency;
-    let oldest: { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined;
+    let oldest: PendingCommit | undefined;
     const consider = (lock: Pick<Lock, 'startTs' | 'primary'>, minCommitTs: Ts): void => {
       const atLeast = pushed.earliest(lock.startTs);
       const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;

@@ -74,7 +74,7 @@ export class RegionHost implements RegionObserver {
     this.concurrency.deferredCommits = new DeferredCommits(timers);
     if (deadlocks === undefined) return;
     const detector = this.concurrency.deadlocks;
-    const isDetector = (): boolean => this.#leadsFirstRegion();
+    const isDetector = (): boolean => this.floor(MIN_KEY)?.range.start === MIN_KEY;
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
   }
 
@@ -95,10 +95,6 @@ export class RegionHost implements RegionObserver {
   /** The lock waits in the regions led here. */
   get lockWaits(): readonly LockWait[] {
     return this.regions.flatMap((region) => region.waits.present());
-  }
-
-  #leadsFirstRegion(): boolean {
-    return this.floor(MIN_KEY)?.range.start === MIN_KEY;
   }
 
   /** The region, if this store leads it or is about to. */

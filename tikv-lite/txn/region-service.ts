@@ -11,18 +11,23 @@ import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/reques
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
-import type { CommitRequest } from '../mvcc/commands/commit.ts';
+import type { CommitRequest, TransactionKeys } from '../mvcc/commands/commit.ts';
 import type { FlushRequest } from '../mvcc/commands/flush.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
-import type { PessimisticLockRequest, TxnHeartBeatRequest } from '../mvcc/commands/pessimistic-lock.ts';
+import type {
+  PessimisticLockRequest,
+  PessimisticRollbackRequest,
+  TxnHeartBeatRequest,
+} from '../mvcc/commands/pessimistic-lock.ts';
 import type { PessimisticLockAllRequest } from '../mvcc/commands/pessimistic-lock-all.ts';
 import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { ResolveLockRequest } from '../mvcc/commands/resolve-lock.ts';
+import type { CleanupRequest } from '../mvcc/commands/rollback.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
-import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
+import type { BatchRead, BypassedLocks, LockedRead, PointRead, ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
@@ -51,15 +56,6 @@ export type PessimisticLockReply =
       readonly forUpdateTs: Ts;
     }
   | Failed;
-
-export interface TransactionKeys {
-  readonly keys: readonly Key[];
-  readonly startTs: Ts;
-}
-
-export interface PessimisticRollbackRequest extends TransactionKeys {
-  readonly forUpdateTs: Ts;
-}
 
 /** Asks for range locks or for write intents. A request for neither is a heartbeat for those that are held. */
 export interface RangeLockRequest {
@@ -146,7 +142,7 @@ export interface RegionFastPaths {
     range: KeyRange,
     at: ReadTs,
     limit: number,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<PackedScanPage | undefined>;
   /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
   ingestEven(pairs: FixedWidthPairs): Promise<boolean>;
@@ -164,16 +160,16 @@ export interface RegionService {
   /** Absent for a region in another process, and when the store has its shortcuts turned off. */
   readonly shortcuts?: RegionFastPaths | undefined;
 
-  get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead>;
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<BatchRead>;
-  getLatest(key: Key): ValueOrPromise<Uint8Array | undefined | LockedRead>;
+  get(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead>;
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
+  getLatest(key: Key): ValueOrPromise<PointRead>;
   /** Looks at up to `limit` keys of `range`, which lies inside the region. */
   scan(
     range: KeyRange,
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<ScanPage | LockedRead>;
   /** Returns the first pages of the leading ranges. Only stores with the feature `SCANS_RANGES` know it. */
   scanRanges(request: ScanRangesRequest): Promise<ScanRangesReply>;
@@ -204,7 +200,7 @@ export interface RegionService {
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
   commit(request: CommitRequest): ValueOrPromise<OkOrFailed>;
   batchRollback(request: TransactionKeys): ValueOrPromise<OkOrFailed>;
-  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<OkOrFailed>;
+  cleanup(request: CleanupRequest): ValueOrPromise<OkOrFailed>;
   checkTxnStatus(
     request: CheckTxnStatusRequest,
   ): ValueOrPromise<{ readonly kind: 'ok'; readonly status: TxnStatus } | Failed>;

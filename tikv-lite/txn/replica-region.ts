@@ -3,7 +3,8 @@
  * below the read timestamp.
  *
  * Locks are checked directly in the lock column family (`l`). A lock that the leader had only in memory has either been
- * applied on this replica, or its transaction commits above the read timestamp.
+ * applied on this replica, because the leader waits for that before it returns the read index, or its transaction
+ * commits above the read timestamp.
  *
  * An asynchronous read is validated again when it ends. It fails if the region's epoch has changed or a Raft snapshot
  * has replaced the data meanwhile.
@@ -12,14 +13,27 @@
 import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import type { BatchRead, LockedRead } from '../mvcc/read.ts';
-import { type ReadTs, readPage, readTsOf, readValue, type ScanPage } from '../mvcc/read.ts';
+import { lockKey } from '../mvcc/keys.ts';
+import { decodeLock, type Lock, lockInfo } from '../mvcc/lock.ts';
+import {
+  type BatchRead,
+  type BypassedLocks,
+  blocksRead,
+  LockedRead,
+  type PointRead,
+  type ReadTs,
+  readPage,
+  readTsOf,
+  readValue,
+  type ScanPage,
+} from '../mvcc/read.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { MAX_BATCH_BYTES, toBatchReadResult } from './batch-read.ts';
 import type { RegionArguments, RegionMethod } from './kv-service.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch, newRegionError } from './region-checks.ts';
-import { replicaGet, replicaScan } from './replica-reads.ts';
+import { readBeforeLock } from './scan-before-lock.ts';
 import { scanRanges } from './scan-ranges.ts';
+import { findLockRecord } from './stored-locks.ts';
 
 /** The replica to read, and its connection to the store. */
 export interface ReplicaSource {
@@ -87,14 +101,14 @@ export class ReplicaRegion implements CoprocessorRegion {
     }
   }
 
-  get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  get(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
     checkKey(this.#source.kv, key);
     return this.#recheckReplicaAfter(this.#read(key, at, bypass));
   }
 
-  async batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): Promise<BatchRead> {
+  async batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): Promise<BatchRead> {
     checkKeys(this.#source.kv, keys);
-    const values: (Uint8Array | undefined | LockedRead)[] = [];
+    const values: PointRead[] = [];
     for (let i = 0, bytes = 0; i < keys.length && bytes < MAX_BATCH_BYTES; i++) {
       const value = await this.#read(keys[i]!, at, bypass);
       if (value instanceof Uint8Array) bytes += value.length;
@@ -108,26 +122,32 @@ export class ReplicaRegion implements CoprocessorRegion {
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ValueOrPromise<ScanPage | LockedRead> {
     checkRange(this.#source.kv, range);
     this.#requireReplicaUnchanged(undefined);
-    const page = this.#source.heedsLocks
-      ? replicaScan(this.#reader, range, at, limit, reverse, bypass)
-      : readPage(this.#reader, range, at, limit, reverse);
-    return this.#recheckReplicaAfter(page);
+    const reader = this.#reader;
+    if (!this.#source.heedsLocks) return this.#recheckReplicaAfter(readPage(reader, range, at, limit, reverse));
+    // Like the leader, it returns the first blocking lock only if no pair precedes it.
+    const scanUpToLock = async (): Promise<ScanPage | LockedRead> => {
+      const blocks = (key: Key, lock: Lock): boolean => blocksRead(lock, key, at.ts, bypass);
+      const blocking = await findLockRecord(() => reader, range, reverse, blocks);
+      if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
+      const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
+      return page ?? new LockedRead(lockInfo(blocking.key, blocking.lock));
+    };
+    return this.#recheckReplicaAfter(scanUpToLock());
   }
 
   pause(): Promise<void> {
     return this.#source.pause();
   }
 
-  #read(
-    key: Key,
-    at: ReadTs,
-    bypass: ReadonlySet<Ts> | undefined,
-  ): ValueOrPromise<Uint8Array | undefined | LockedRead> {
-    return this.#source.heedsLocks ? replicaGet(this.#reader, key, at, bypass) : readValue(this.#reader, key, at);
+  #read(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
+    const record = this.#source.heedsLocks ? this.#reader.get(lockKey(key)) : undefined;
+    const lock = record && decodeLock(record);
+    if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return new LockedRead(lockInfo(key, lock));
+    return readValue(this.#reader, key, at);
   }
 
   #recheckReplicaAfter<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {

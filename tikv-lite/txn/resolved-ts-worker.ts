@@ -109,7 +109,7 @@ export class ResolvedTsWorker {
   async prove(regionIds: readonly RegionId[]): Promise<void> {
     const freshTs = await this.#options.oracle.getTs();
     if (this.#periodicTask.isClosed) return;
-    this.#sendLeaderChecks(regionIds.flatMap((id) => this.#candidateForRegion(id, freshTs, undefined) ?? []));
+    this.#sendLeaderChecks(regionIds.flatMap((id) => this.#candidateForRegion(id, freshTs) ?? []));
   }
 
   #sendLeaderChecks(candidates: readonly ResolvedTsCandidate[]): void {
@@ -132,11 +132,7 @@ export class ResolvedTsWorker {
   /**
    * Returns undefined if the region is not led here or does not serve yet. `before` is its confirmed but unsent state.
    */
-  #candidateForRegion(
-    regionId: RegionId,
-    freshTs: Ts,
-    before: ConfirmedState | undefined,
-  ): ResolvedTsCandidate | undefined {
+  #candidateForRegion(regionId: RegionId, freshTs: Ts, before?: ConfirmedState): ResolvedTsCandidate | undefined {
     const { host, store, safe } = this.#options;
     const replica = store.region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;

@@ -7,6 +7,7 @@
  */
 
 import { type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
+import { rangesOverlap } from '../raftstore/peer-directory.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import type { ReadState } from './leader-check.ts';
 
@@ -19,7 +20,7 @@ interface SafeTsProgress {
   readonly version: number;
   safeTs: Ts;
   /** Ascending in both fields. */
-  waiting: ReadState[];
+  readonly waiting: ReadState[];
 }
 
 export class SafeTimestamps {
@@ -61,13 +62,10 @@ export class SafeTimestamps {
     const progress = this.#progress.get(replica);
     if (progress === undefined || replica.isInstalling || progress.version !== replica.epoch.version) return NO_TS;
     const { appliedIndex } = replica;
-    let reached = 0;
-    for (const state of progress.waiting) {
-      if (state.appliedIndex > appliedIndex) break;
-      progress.safeTs = state.safeTs;
-      reached++;
+    const { waiting } = progress;
+    while (waiting[0] !== undefined && waiting[0].appliedIndex <= appliedIndex) {
+      progress.safeTs = waiting.shift()!.safeTs;
     }
-    if (reached > 0) progress.waiting = progress.waiting.slice(reached);
     return progress.safeTs;
   }
 
@@ -75,8 +73,7 @@ export class SafeTimestamps {
   least(replicas: Iterable<RegionReplica>, range: KeyRange): Ts {
     let least: Ts | undefined;
     for (const replica of replicas) {
-      const { start, end } = replica.region.range;
-      if ((range.end !== undefined && start >= range.end) || (end !== undefined && end <= range.start)) continue;
+      if (!rangesOverlap(replica.region.range, range)) continue;
       const safeTs = this.of(replica);
       if (least === undefined || safeTs < least) least = safeTs;
     }

@@ -1,10 +1,11 @@
 /** Reads the first page of each of many small ranges of one region, so that a client needs only one request for them. */
 
 import type { Key, KeyRange, KvPair, Ts } from '../../base/index.ts';
+import { bytesOfPairs } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import { locksOfPage, type RangeLockMode } from '../mvcc/range-lock.ts';
-import { LockedRead, type ReadTs, type ScanPage } from '../mvcc/read.ts';
+import { type BypassedLocks, LockedRead, type PointRead, type ReadTs, type ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from './region-service.ts';
 
 /** A response ends before it would exceed one of these limits. */
@@ -19,7 +20,7 @@ export interface ScanRangesRequest {
   /** The number of keys to examine in each range. */
   readonly limit: number;
   readonly reverse: boolean;
-  readonly bypass: ReadonlySet<Ts> | undefined;
+  readonly bypass: BypassedLocks;
   /** The ranges are in an index with this layout, and the caller will also read the rows of the entries. */
   readonly lookup?: EntryLayout | undefined;
   /** Asks the leader to lock the first range too, if it has fewer than `limit` pairs and that needs no wait. */
@@ -51,7 +52,7 @@ export async function scanAndLock(region: RegionService, request: ScanRangesRequ
   return { ...reply, isLocked: granted.kind === 'locked' && !granted.mayHaveChanged };
 }
 
-function singleKeyScanPage(key: Key, value: Uint8Array | undefined | LockedRead): ScanPage | LockedRead {
+function singleKeyScanPage(key: Key, value: PointRead): ScanPage | LockedRead {
   return value instanceof LockedRead ? value : { pairs: value === undefined ? [] : [{ key, value }], rest: undefined };
 }
 
@@ -70,7 +71,7 @@ export async function scanRanges(
       : await region.scan(range, at, pageKeys, reverse, bypass);
     const page = read instanceof LockedRead ? { pairs: [], rest: range } : read;
     keys += page.rest === undefined ? page.pairs.length : pageKeys;
-    for (const { key, value } of page.pairs) bytes += key.length + value.length;
+    bytes += bytesOfPairs(page.pairs);
     if (keys > MAX_KEYS || bytes > MAX_BYTES) break;
     pages.push(page);
   }

@@ -22,9 +22,9 @@ import {
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
+import type { LockedKey } from '../mvcc/lock.ts';
 import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock } from '../mvcc/lock.ts';
-import { blocksRead, remainingRange } from '../mvcc/read.ts';
-import type { LockedKey } from './lock-table.ts';
+import { type BypassedLocks, blocksRead, remainingRange } from '../mvcc/read.ts';
 
 /** The page size for scans of the `l` column family. */
 const SCAN_PAGE_SIZE = 64;
@@ -129,7 +129,7 @@ export class StoredLocks {
     read: () => KvReader,
     range: KeyRange,
     ts: Ts,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
     reverse: boolean,
   ): ValueOrPromise<LockedKey | undefined> {
     const span = this.#possiblyLockedRange(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);

@@ -27,9 +27,11 @@ import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
+import type { TransactionKeys } from '../mvcc/commands/commit.ts';
 import { type CommandResult, type CommitRequest, commit } from '../mvcc/commands/commit.ts';
 import { type FlushRequest, flushToPrewriteRequest } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest } from '../mvcc/commands/ingest.ts';
+import type { PessimisticRollbackRequest } from '../mvcc/commands/pessimistic-lock.ts';
 import {
   type PessimisticLockRequest,
   type TxnHeartBeatRequest,
@@ -38,10 +40,10 @@ import {
 import type { PessimisticLockAllRequest } from '../mvcc/commands/pessimistic-lock-all.ts';
 import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import { type ResolveLockRequest, resolveLock } from '../mvcc/commands/resolve-lock.ts';
-import { batchRollback, cleanup } from '../mvcc/commands/rollback.ts';
+import { batchRollback, type CleanupRequest, cleanup } from '../mvcc/commands/rollback.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
 import { type LockInfo, lockInfo } from '../mvcc/lock.ts';
-import type { ReadTs } from '../mvcc/read.ts';
+import type { BypassedLocks, ReadTs } from '../mvcc/read.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { CommitReservations } from './commit-reservations.ts';
@@ -52,7 +54,7 @@ import { Latches } from './latches.ts';
 import { LeaderLocks } from './leader-locks.ts';
 import { LeaderPrewrites } from './leader-prewrites.ts';
 import { LeaderRangeLocks } from './leader-range-locks.ts';
-import { LeaderReads } from './leader-reads.ts';
+import type { LeaderReads } from './leader-reads.ts';
 import { LeaderFastPaths } from './leader-shortcuts.ts';
 import { LeaderWrites, toOkOrFailed } from './leader-writes.ts';
 import { LockTable } from './lock-table.ts';
@@ -69,7 +71,6 @@ import type {
   GcSlice,
   OkOrFailed,
   PessimisticLockReply,
-  PessimisticRollbackRequest,
   PrewriteReply,
   RangeLockReply,
   RangeLockRequest,
@@ -77,7 +78,6 @@ import type {
   RegionService,
   ReleaseRangesRequest,
   ReserveCommitRequest,
-  TransactionKeys,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
 
@@ -122,10 +122,8 @@ export class TransactionRegion implements RegionService {
     const waits = new LockWaits(timers, concurrency, parts.maxLockWaits);
     const read = (): KvReader => lifecycle.read();
     const shared = { kv, concurrency, maxTs, timers, oracle, locks, rangeTable, latches, waits, read, hasShortcuts };
-    const reads = new LeaderReads(shared);
     const writes = new LeaderWrites({
       ...shared,
-      deferred: concurrency.deferredCommits,
       storeFailed: (error) => lifecycle.storeFailed(error),
       outcomeLost: () => lifecycle.reload(),
       allSettled: () => lifecycle.loadIfNeeded(),
@@ -146,11 +144,12 @@ export class TransactionRegion implements RegionService {
       },
       committed: (request, commitTs) => prewrites.committedInOnePhase(request, commitTs),
     });
+    const reads = new LeaderFastPaths({ ...writing, lifecycle, large });
     this.lifecycle = lifecycle;
     this.pending = new PendingCommits({ ...shared, lifecycle, unguarded: prewrites.unguarded });
     this.rangeLocks = ranges;
     this.waits = waits;
-    this.shortcuts = hasShortcuts ? new LeaderFastPaths({ ...writing, lifecycle, reads, large }) : undefined;
+    this.shortcuts = hasShortcuts ? reads : undefined;
     this.#kv = kv;
     this.#concurrency = concurrency;
     this.#locks = locks;
@@ -177,15 +176,11 @@ export class TransactionRegion implements RegionService {
 
   // Reads.
 
-  get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ReturnType<RegionService['get']> {
+  get(key: Key, at: ReadTs, bypass: BypassedLocks): ReturnType<RegionService['get']> {
     return this.#reads.get(key, at, bypass);
   }
 
-  batchGet(
-    keys: readonly Key[],
-    at: ReadTs,
-    bypass: ReadonlySet<Ts> | undefined,
-  ): ReturnType<RegionService['batchGet']> {
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ReturnType<RegionService['batchGet']> {
     return this.#reads.batchGet(keys, at, bypass);
   }
 
@@ -198,7 +193,7 @@ export class TransactionRegion implements RegionService {
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
+    bypass: BypassedLocks,
   ): ReturnType<RegionService['scan']> {
     return this.#reads.scan(range, at, limit, reverse, bypass);
   }
@@ -256,7 +251,7 @@ export class TransactionRegion implements RegionService {
     return this.#writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
-  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<OkOrFailed> {
+  cleanup(request: CleanupRequest): ValueOrPromise<OkOrFailed> {
     return this.#writes.command([request.key], (reader) => cleanup(reader, request), toOkOrFailed);
   }
 

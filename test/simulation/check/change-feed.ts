@@ -5,7 +5,8 @@
  */
 
 import type { Key, Ts } from '../../../base/index.ts';
-import type { CommittedChange, FeedListener } from '../../../tikv-lite/index.ts';
+import type { FeedListener } from '../../../tikv-lite/feed/change-feed.ts';
+import type { CommittedChange } from '../../../tikv-lite/index.ts';
 import { DATA_FAMILY, HISTORY_FAMILY, plainUserKey, userKeyOfVersionedKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, isPut, isVersion, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
 import { check } from '../support/outcome.ts';

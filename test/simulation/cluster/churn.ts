@@ -5,8 +5,9 @@
 
 import type { Key, PeerId, RegionId, SeededRandom, StoreId } from '../../../base/index.ts';
 import { PdError, type PeerChange, type PeerDescriptor, type Region } from '../../../pd/index.ts';
-import { type RegionAdmin, RegionError } from '../../../tikv-lite/index.ts';
+import type { RegionAdmin } from '../../../tikv-lite/index.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import type { Schedule } from './pd-processes.ts';
 import type { ClusterWorld } from './world.ts';
 

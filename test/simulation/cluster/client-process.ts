@@ -1,8 +1,8 @@
 /** A simulated machine with a gateway's storage client and its workloads. It may lose power during transactions. */
 
 import type { StoreId, Ts } from '../../../base/index.ts';
-import { type KvService, openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
-import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
+import { openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
+import type { KvService, OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';

@@ -5,12 +5,12 @@
 
 import { isPromise } from '../../../base/index.ts';
 import { isJoint } from '../../../pd/index.ts';
-import type { RegionMessage, RegionMethod, RegionObserver, RequestContext } from '../../../tikv-lite/index.ts';
+import type { RegionMessage, RegionObserver, RequestContext } from '../../../tikv-lite/index.ts';
 import { decodeCommand } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { LogItem } from '../../../tikv-lite/raftstore/log/log-items.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
-import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
+import type { OwnStore, RegionMethod } from '../../../tikv-lite/txn/kv-service.ts';
 import type { Trace } from '../support/trace.ts';
 
 /** Events in the life cycle of regions. */

@@ -5,8 +5,9 @@
  */
 
 import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';
-import { type KvReader, RegionError } from '../../../tikv-lite/index.ts';
+import type { KvReader } from '../../../tikv-lite/index.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { checkRegisters, type RegisterOperation } from '../check/register.ts';
 import { CheckFailed } from '../support/outcome.ts';
 import type { StoreProcess } from './store-process.ts';

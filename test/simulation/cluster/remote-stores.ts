@@ -1,16 +1,16 @@
 /** Clients' calls to the stores of a simulated cluster. */
 
 import type { StoreId } from '../../../base/index.ts';
+import type { RequestContext } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import {
   type KvService,
   type RegionArguments,
-  RegionError,
   type RegionMethod,
   type RegionReply,
-  type RequestContext,
   type StoreClient,
   StoreUnreachableError,
-} from '../../../tikv-lite/index.ts';
+} from '../../../tikv-lite/txn/kv-service.ts';
 import { CallLost, type Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';

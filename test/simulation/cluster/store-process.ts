@@ -17,7 +17,6 @@ import type { Entry } from '../../../raft/index.ts';
 import type { FeedEvent } from '../../../tikv-lite/feed/region-feed.ts';
 import {
   type KvEngine,
-  type KvService,
   openStoreNode,
   type RegionMessage,
   type Store,
@@ -31,7 +30,7 @@ import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import type { DeadlockClient } from '../../../tikv-lite/txn/deadlock-service.ts';
-import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
+import type { KvService, OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
 import type { LeaderCheckClient } from '../../../tikv-lite/txn/leader-check.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';

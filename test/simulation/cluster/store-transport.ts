@@ -1,7 +1,8 @@
 /** Raft messages and snapshots between the stores of a simulated cluster. */
 
 import type { StoreId } from '../../../base/index.ts';
-import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../../../tikv-lite/index.ts';
+import type { RegionMessage, StoreTransport } from '../../../tikv-lite/index.ts';
+import type { OutgoingSnapshot } from '../../../tikv-lite/raftstore/transport.ts';
 import type { Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
 

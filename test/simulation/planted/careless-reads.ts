@@ -1,14 +1,13 @@
 /** Planted bugs in follower, stale and local reads, which skip the required freshness checks. */
 
+import type { RequestContext, Store } from '../../../tikv-lite/index.ts';
 import type {
   KvService,
+  OwnStore,
   RegionArguments,
   RegionMethod,
   RegionReply,
-  RequestContext,
-  Store,
-} from '../../../tikv-lite/index.ts';
-import type { OwnStore } from '../../../tikv-lite/txn/kv-service.ts';
+} from '../../../tikv-lite/txn/kv-service.ts';
 import { ReplicaRegion, readTsOfCall } from '../../../tikv-lite/txn/replica-region.ts';
 
 /**

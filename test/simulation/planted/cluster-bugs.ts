@@ -2,7 +2,7 @@
 
 import type { Key, RegionId } from '../../../base/index.ts';
 import type { Entry } from '../../../raft/index.ts';
-import type { KvEngine, KvService, RegionArguments, RegionMessage, RegionMethod } from '../../../tikv-lite/index.ts';
+import type { KvEngine, RegionMessage } from '../../../tikv-lite/index.ts';
 import { DATA_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import {
   decodeCommand,
@@ -13,6 +13,7 @@ import {
 } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
+import type { KvService, RegionArguments, RegionMethod } from '../../../tikv-lite/txn/kv-service.ts';
 import type { ChurnOptions } from '../cluster/churn.ts';
 import { type ClusterFaultKind, planCluster } from '../cluster/faults.ts';
 import type { RawAccess } from '../cluster/raw-clients.ts';

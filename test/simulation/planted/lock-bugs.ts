@@ -1,14 +1,9 @@
 /** Planted bugs in shared locks and range locks. */
 
 import type { KeyRange } from '../../../base/index.ts';
-import type {
-  ClusterStorage,
-  KvService,
-  RegionArguments,
-  RegionMethod,
-  Transaction,
-} from '../../../tikv-lite/index.ts';
+import type { ClusterStorage, Transaction } from '../../../tikv-lite/index.ts';
 import type { RangeLock, RangeRead } from '../../../tikv-lite/mvcc/range-lock.ts';
+import type { KvService, RegionArguments, RegionMethod } from '../../../tikv-lite/txn/kv-service.ts';
 import type { ClusterFaultKind } from '../cluster/faults.ts';
 import { planLocks, runLocks } from '../locks/run.ts';
 import type { PlantedBug } from './planted-bug.ts';

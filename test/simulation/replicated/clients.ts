@@ -5,7 +5,7 @@
  */
 
 import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';
-import { RegionError } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { checkRegisters, type RegisterOperation } from '../check/register.ts';
 import type { SimulatedWorld } from '../env/index.ts';
 import { CheckFailed } from '../support/outcome.ts';

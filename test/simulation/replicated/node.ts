@@ -2,15 +2,10 @@
 
 import { DiskError, type PeerId, type SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import {
-  type Bootstrap,
-  openStore,
-  type RegionMessage,
-  type Store,
-  type StoreTransport,
-} from '../../../tikv-lite/index.ts';
+import { openStore, type RegionMessage, type Store, type StoreTransport } from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
+import type { Bootstrap } from '../../../tikv-lite/raftstore/open-store.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';

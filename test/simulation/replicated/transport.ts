@@ -4,7 +4,8 @@
  */
 
 import type { SeededRandom, StoreId } from '../../../base/index.ts';
-import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../../../tikv-lite/index.ts';
+import type { RegionMessage, StoreTransport } from '../../../tikv-lite/index.ts';
+import type { OutgoingSnapshot } from '../../../tikv-lite/raftstore/transport.ts';
 import type { SimulatedWorld } from '../env/index.ts';
 
 export type Deliver = (to: StoreId, message: RegionMessage) => void;

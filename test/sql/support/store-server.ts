@@ -1,7 +1,8 @@
 /** Starts a SQL server over its own real store. */
 
 import { realEnv } from '../../../base/index.ts';
-import { type LocalStorage, openClusterStorage, type StoreClient } from '../../../tikv-lite/index.ts';
+import { type LocalStorage, openClusterStorage } from '../../../tikv-lite/index.ts';
+import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from './memory-store.ts';
 

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, FEATURES, featuresAt, type StoreId, type Ts } from '../../../base/index.ts';
-import { StoreUnreachableError, type Transaction } from '../../../tikv-lite/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes, key, text } from './cluster.ts';
 import { type Client, Stores } from './stores.ts';
 

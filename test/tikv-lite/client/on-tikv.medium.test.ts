@@ -13,7 +13,8 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
-import { RegionError, StoreUnreachableError } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
+import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes } from './cluster.ts';
 import { Stores } from './stores.ts';
 

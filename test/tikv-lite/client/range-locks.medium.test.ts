@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, nextKey, type StoreId, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
-import { StoreUnreachableError, type Transaction } from '../../../tikv-lite/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
 import { areInConflict, RANGE_LOCK_MODES, type RangeLockMode } from '../../../tikv-lite/mvcc/range-lock.ts';
+import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { bytes, key } from './cluster.ts';
 import { Stores } from './stores.ts';
 

@@ -17,7 +17,7 @@ import type { Region } from '../../../pd/index.ts';
 import { STALL_CHECK_MS } from '../../../tikv-lite/feed/limits.ts';
 import type { FeedEvent, FeedRow, FeedSubscriber } from '../../../tikv-lite/feed/region-feed.ts';
 import { type FeedStores, Subscription } from '../../../tikv-lite/feed/subscription.ts';
-import { RegionError } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { Folding } from './folding.ts';
 

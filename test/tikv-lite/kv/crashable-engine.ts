@@ -4,7 +4,8 @@
  */
 
 import type { KeyRange, Random } from '../../../base/index.ts';
-import { MemoryEngine, type WriteOperation, type WriteOptions } from '../../../tikv-lite/index.ts';
+import { MemoryEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
+import type { WriteOptions } from '../../../tikv-lite/kv/kv-engine.ts';
 
 /** Beyond this many unsynced changes, the older half counts as written back. */
 const MAX_JOURNAL_LENGTH = 4096;

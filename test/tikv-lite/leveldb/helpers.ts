@@ -4,7 +4,8 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Disk, type Key, type KeyRange, type KvPair, keyOf, realEnv } from '../../../base/index.ts';
-import { type LevelEngine, type LevelEngineOptions, openLevelEngine } from '../../../tikv-lite/index.ts';
+import { openLevelEngine } from '../../../tikv-lite/index.ts';
+import type { LevelEngine, LevelEngineOptions } from '../../../tikv-lite/leveldb/level-engine.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 

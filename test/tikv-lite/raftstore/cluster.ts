@@ -15,7 +15,6 @@ import {
 } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import {
-  type OutgoingSnapshot,
   openStore,
   type RegionAdmin,
   type RegionMessage,
@@ -25,6 +24,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
+import type { OutgoingSnapshot } from '../../../tikv-lite/raftstore/transport.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 

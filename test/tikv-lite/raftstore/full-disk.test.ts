@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { openStore, RegionError } from '../../../tikv-lite/index.ts';
+import { openStore } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { put } from '../kv/engine-conformance.ts';

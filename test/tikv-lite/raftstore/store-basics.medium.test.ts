@@ -4,13 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Key, keyOf, type RegionId, realEnv } from '../../../base/index.ts';
-import {
-  openStore,
-  RegionError,
-  type RegionObserver,
-  StoreError,
-  type WriteOperation,
-} from '../../../tikv-lite/index.ts';
+import { openStore, type RegionObserver, StoreError, type WriteOperation } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
 import { put, readable, remove } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';

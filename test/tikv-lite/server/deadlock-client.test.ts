@@ -4,7 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { keyOf, realEnv, type StoreId, type Ts } from '../../../base/index.ts';
 import { GrpcServer } from '../../../base/rpc/index.ts';
 import type { StoreDescriptor } from '../../../pd/index.ts';
-import { addDeadlockService, type DeadlockHandler, GrpcDeadlockClient } from '../../../tikv-lite/server/index.ts';
+import { addDeadlockService, type DeadlockHandler } from '../../../tikv-lite/server/grpc-deadlock-client.ts';
+import { GrpcDeadlockClient } from '../../../tikv-lite/server/index.ts';
 import { DeadlockDetector } from '../../../tikv-lite/txn/deadlock.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 

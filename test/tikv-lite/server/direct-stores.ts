@@ -1,15 +1,14 @@
 /** A StoreClient that calls the stores of this process directly. */
 
 import type { StoreId } from '../../../base/index.ts';
+import type { RequestContext, StoreNode } from '../../../tikv-lite/index.ts';
 import {
   type RegionArguments,
   type RegionMethod,
   type RegionReply,
-  type RequestContext,
   type StoreClient,
-  type StoreNode,
   StoreUnreachableError,
-} from '../../../tikv-lite/index.ts';
+} from '../../../tikv-lite/txn/kv-service.ts';
 
 export class DirectStores implements StoreClient {
   readonly nodes = new Map<StoreId, StoreNode>();

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LocalPdClient, type PdClient, PlacementDriver, type StoreDescriptor } from '../../../pd/index.ts';
-import { type JoinOptions, joinCluster, joined, type StoreIdentity } from '../../../tikv-lite/server/join-cluster.ts';
+import type { Bootstrap } from '../../../tikv-lite/raftstore/open-store.ts';
+import { type JoinOptions, joinCluster, joined } from '../../../tikv-lite/server/join-cluster.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const directory = '/store';
@@ -58,7 +59,7 @@ test('a store that crashes while joining resumes with the same identity', async 
     const driver = await aDriver(world);
     const machine = world.machine('a');
     const options = joinOptions(machine, 'a', driver);
-    let first: StoreIdentity | undefined;
+    let first: Bootstrap | undefined;
     let isAlive = true;
     void joinCluster({ ...options, pd: answersWhile(() => isAlive, options.pd) }).then((identity) => {
       first = identity;

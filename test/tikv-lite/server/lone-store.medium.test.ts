@@ -8,9 +8,9 @@ import {
   openStorage,
   openStore,
   type SplitLimits,
-  type StandaloneStore,
 } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import type { StandaloneStore } from '../../../tikv-lite/server/lone-store.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
 

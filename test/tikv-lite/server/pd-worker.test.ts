@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type RegionId, type StoreId } from '../../../base/index.ts';
 import { LocalPdClient, PlacementDriver, type Region } from '../../../pd/index.ts';
-import { PdWorker } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import { Cluster, FIRST_REGION } from '../raftstore/cluster.ts';
 

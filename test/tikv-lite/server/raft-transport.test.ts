@@ -8,13 +8,9 @@ import type { PeerDescriptor, StoreDescriptor } from '../../../pd/index.ts';
 import { type MessageType, newMessage } from '../../../raft/index.ts';
 import type { RegionMessage } from '../../../tikv-lite/index.ts';
 import { MAX_ENTRY_BYTES } from '../../../tikv-lite/raftstore/limits.ts';
-import {
-  GrpcStoreTransport,
-  type RaftReceiver,
-  raftHandlers,
-  regionMessageFromProto,
-  regionMessageToProto,
-} from '../../../tikv-lite/server/index.ts';
+import { regionMessageFromProto, regionMessageToProto } from '../../../tikv-lite/server/convert/raft-message.ts';
+import { GrpcStoreTransport, raftHandlers } from '../../../tikv-lite/server/index.ts';
+import type { RaftReceiver } from '../../../tikv-lite/server/raft-handlers.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import { fc } from '../../support/fast-check.ts';
 

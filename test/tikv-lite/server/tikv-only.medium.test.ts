@@ -13,7 +13,9 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { LocalPdClient } from '../../../pd/index.ts';
-import { openClusterStorage, RegionError, type Storage, type StoreClient } from '../../../tikv-lite/index.ts';
+import { openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
+import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
+import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
 import { type NetworkedCluster, openNetworkedCluster } from './network.ts';
 
 const PREFIX = 'rows of one table ';

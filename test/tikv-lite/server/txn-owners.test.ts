@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ts } from '../../../base/index.ts';
-import { TxnOwners } from '../../../tikv-lite/server/txn-owners.ts';
+import { TxnOwner, TxnOwners } from '../../../tikv-lite/server/txn-owners.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const FIRST = 1n as Ts;
@@ -10,7 +10,7 @@ function start() {
   const world = new SimulatedWorld(1);
   const owners = new TxnOwners(world.machine('store').timers);
   const connect = () => {
-    const owner = owners.connected();
+    const owner = new TxnOwner();
     owner.promises(true);
     return owner;
   };
@@ -33,7 +33,7 @@ test('a transaction counts as abandoned some seconds after its connection ends, 
 
 test('an abrupt disconnect abandons transactions within 3 s, unless the client is too old to announce shutdowns', async () => {
   const { world, owners, connect } = start();
-  const [dead, older] = [connect(), owners.connected()];
+  const [dead, older] = [connect(), new TxnOwner()];
   older.promises(false);
   owners.belongs(FIRST, dead);
   owners.belongs(2n as Ts, older);
@@ -50,7 +50,7 @@ test('an abrupt disconnect abandons transactions within 3 s, unless the client i
 
 test('a client that supports shutdown messages counts as dead if its stream ends without one', async () => {
   const { world, owners } = start();
-  const [killed, leaving] = [owners.connected(), owners.connected()];
+  const [killed, leaving] = [new TxnOwner(), new TxnOwner()];
   for (const owner of [killed, leaving]) owner.promises(true, true);
   owners.belongs(FIRST, killed);
   owners.belongs(2n as Ts, leaving);
@@ -85,7 +85,7 @@ test('the transactions of a silent client count as abandoned after some seconds,
 
 test('finished transactions and those of clients without heartbeat support never count as abandoned', async () => {
   const { world, owners, connect } = start();
-  const other = owners.connected();
+  const other = new TxnOwner();
   owners.belongs(FIRST, other);
   other.closed();
   const own = connect();

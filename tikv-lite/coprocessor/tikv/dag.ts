@@ -33,7 +33,7 @@ import {
   translatedToProto,
 } from './expression.ts';
 import { type ScanColumn, type TikvScan, translateScan } from './scan.ts';
-import { SIGNED_BIGINT_TYPE, throwUnsupported, tikvTypeOf } from './types.ts';
+import { throwUnsupported, tikvTypeOf } from './types.ts';
 
 const { ExecType } = tipb;
 /** ALLOW_INVALID_DATES alone, so that TiKV accepts every stored date. Without flags, a truncation is an error. */
@@ -232,7 +232,7 @@ class DagTranslator {
   #aggregate(aggregate: AggregateDescriptor): { name: string; source: Expression; type: FieldType; result: FieldType } {
     const { name, args, type } = aggregate;
     if (!isPushableAggregate(aggregate)) throwUnsupported(name);
-    const [arg = constant(1, SIGNED_BIGINT_TYPE)] = args;
+    const [arg = constant(1)] = args;
     const result = tikvTypeOf(type);
     if (name === 'any_value') return { name, source: this.#translateOutputExpression(arg), type, result };
     if (name === 'min' || name === 'max') {
@@ -275,15 +275,9 @@ function pagingOf({ outputs, rows, isBlocking, mixesRows }: FinalExecutor): Pagi
   const stringBytes = Math.max(MIN_STRING_LIMIT_BYTES, Math.floor(TIKV_RESPONSE_BYTES / mostRows) - fixedBytes);
   if (declaredBytes - fixedBytes <= stringBytes) return { ...paging, guard: undefined };
 
-  const zero = constant(0, SIGNED_BIGINT_TYPE);
-  const lengths = strings.map(({ source }) =>
-    call('ifnull', [call('length', [source], SIGNED_BIGINT_TYPE), zero], SIGNED_BIGINT_TYPE),
-  );
+  const lengths = strings.map(({ source }) => call('ifnull', [call('length', [source]), constant(0)]));
   const limit = mixesRows === true ? Math.floor(stringBytes / strings.length) : stringBytes;
-  return {
-    ...paging,
-    guard: failIf(call('>', [balancedCallTree('+', lengths), constant(limit, SIGNED_BIGINT_TYPE)], SIGNED_BIGINT_TYPE)),
-  };
+  return { ...paging, guard: failIf(call('>', [balancedCallTree('+', lengths), constant(limit)])) };
 }
 
 /** Strings are stored in UTF-8, whatever their character set. */

@@ -65,7 +65,7 @@ export type ExecutionInputs = Pick<CoprocessorRequest, 'parameters' | 'settings'
 /** Translates the expressions of one DAG. The results are trees over TiKV's scan columns, in the types of `types.ts`. */
 export class ExpressionTranslator {
   readonly #execution: ExecutionInputs | undefined;
-  #runtimeChecks: Expression[] = [];
+  readonly #runtimeChecks: Expression[] = [];
   readonly #runtimeCheckedColumns = new Set<number>();
   /** The input of the current executor. It is undefined for an expression that is checked on its own. */
   columns: readonly ScanColumn[] | undefined;
@@ -76,9 +76,7 @@ export class ExpressionTranslator {
 
   /** Returns the conditions that TiKV must evaluate before the expressions that were translated since the last call. */
   takeGuards(): readonly Expression[] {
-    const guards = this.#runtimeChecks;
-    this.#runtimeChecks = [];
-    return guards;
+    return this.#runtimeChecks.splice(0);
   }
 
   condition(expression: Expression, depth = 0): Expression {
@@ -127,9 +125,7 @@ export class ExpressionTranslator {
         throwUnsupported('a character that TiKV weighs differently');
       if (leaf.kind !== 'column' || this.#runtimeCheckedColumns.has(leaf.index)) continue;
       this.#runtimeCheckedColumns.add(leaf.index);
-      const found = misweighed.map((bytes) =>
-        call('binary instr', [leaf, constant(bytes, BINARY)], SIGNED_BIGINT_TYPE),
-      );
+      const found = misweighed.map((bytes) => call('binary instr', [leaf, constant(bytes, BINARY)]));
       this.#runtimeChecks.push(failIf(balancedCallTree('or', found)));
     }
     return collation;
@@ -144,8 +140,7 @@ export class ExpressionTranslator {
     const { name, args } = node;
     if (COMPARISONS.has(name)) return this.#translateEnumPredicate(node) ?? this.#translateComparison(node, depth);
     const negated = NEGATED_PREDICATES[name];
-    if (negated !== undefined)
-      return call('not', [this.#translateCall({ ...node, name: negated }, depth + 1)], SIGNED_BIGINT_TYPE);
+    if (negated !== undefined) return call('not', [this.#translateCall({ ...node, name: negated }, depth + 1)]);
     const [first] = args;
     if (first === undefined) throwUnsupported(name);
     const type = tikvTypeOf(node.type);
@@ -165,6 +160,8 @@ export class ExpressionTranslator {
         return call(name, integers(), type);
       case 'is null':
       case 'isnull':
+      case 'length':
+      case 'octet_length':
         return call(name, values(), type);
       case '+':
       case '-':
@@ -191,9 +188,6 @@ export class ExpressionTranslator {
       case 'date':
         if (first.type.class !== 'datetime' || first.type.name === 'timestamp') break;
         return call(name, values(), type);
-      case 'length':
-      case 'octet_length':
-        return call(name, values(), type);
     }
     return throwUnsupported(name);
   }
@@ -214,7 +208,7 @@ export class ExpressionTranslator {
       ...operand,
       type: type.class === 'string' ? fieldTypes.longtext(collation) : BINARY,
     }));
-    return call(name, [...texts, constant(BACKSLASH, SIGNED_BIGINT_TYPE)], result);
+    return call(name, [...texts, constant(BACKSLASH)], result);
   }
 
   /** Translates the operands of a comparison with a TIMESTAMP to UTC. See `timestamp-comparison.ts` in the engine. */
@@ -244,7 +238,7 @@ export class ExpressionTranslator {
     if (!isPlain || operand?.type.class !== 'string' || members > MAX_ENUM_MEMBERS) return undefined;
     for (const arg of node.args) if (arg !== operand) this.fixedValue(arg);
     const stored = this.value(column);
-    if (this.#execution === undefined) return call('is null', [stored], SIGNED_BIGINT_TYPE);
+    if (this.#execution === undefined) return call('is null', [stored]);
 
     const evaluation = new DagEvaluation(this.#execution.parameters, this.#execution.settings, () => undefined);
     const { evaluateRow } = compileExpression(node);
@@ -256,11 +250,8 @@ export class ExpressionTranslator {
       const outcome = evaluateRow(row, evaluation);
       if (outcome !== null) lists[Number(outcome)]?.push(constant(number, UNSIGNED_BIGINT_TYPE));
     }
-    const branches = lists.flatMap((list, outcome) => [
-      call('in', list, SIGNED_BIGINT_TYPE),
-      constant(outcome, SIGNED_BIGINT_TYPE),
-    ]);
-    return call('case', branches, SIGNED_BIGINT_TYPE);
+    const branches = lists.flatMap((list, outcome) => [call('in', list), constant(outcome)]);
+    return call('case', branches);
   }
 
   /** Translates a constant that is cast to a decimal type that holds it exactly, as is the 0 in `COALESCE(price, 0)`. */
@@ -393,11 +384,11 @@ export function columnAt(position: number, type: FieldType): Expression {
   return { kind: 'column', index: position, type, name: '' };
 }
 
-export function constant(value: Datum, type: FieldType): Expression {
+export function constant(value: Datum, type: FieldType = SIGNED_BIGINT_TYPE): Expression {
   return { kind: 'constant', value, type };
 }
 
-export function call(name: string, args: readonly Expression[], type: FieldType): CallExpression {
+export function call(name: string, args: readonly Expression[], type: FieldType = SIGNED_BIGINT_TYPE): CallExpression {
   return { kind: 'call', name, args, type };
 }
 
@@ -405,20 +396,12 @@ export function call(name: string, args: readonly Expression[], type: FieldType)
 export function balancedCallTree(name: string, operands: readonly Expression[]): Expression {
   if (operands.length === 1) return operands[0] as Expression;
   const half = operands.length >> 1;
-  return call(
-    name,
-    [balancedCallTree(name, operands.slice(0, half)), balancedCallTree(name, operands.slice(half))],
-    SIGNED_BIGINT_TYPE,
-  );
+  return call(name, [balancedCallTree(name, operands.slice(0, half)), balancedCallTree(name, operands.slice(half))]);
 }
 
 /** Returns a condition that keeps every row, but fails the request with an overflow if `test` is true for one. */
 export function failIf(test: Expression): Expression {
-  return call(
-    '+',
-    [call('is true', [test], SIGNED_BIGINT_TYPE), constant(MAX_INT64, SIGNED_BIGINT_TYPE)],
-    SIGNED_BIGINT_TYPE,
-  );
+  return call('+', [call('is true', [test]), constant(MAX_INT64)]);
 }
 
 const IDENTITY_SCOPE = { column: (index: number) => index, parameter: () => null };

@@ -11,7 +11,7 @@ import {
   type SqlMode,
 } from '../../../engine/index.ts';
 import { outputTypes } from '../compile-dag.ts';
-import type { DagExecutor, DagProjection } from '../dag.ts';
+import type { DagExecutor, DagLimit, DagProjection, DagTopN } from '../dag.ts';
 import { DagEvaluation } from '../dag-evaluation.ts';
 import type { CoprocessorRequest, DagSettings } from '../request.ts';
 import {
@@ -111,18 +111,17 @@ function executorToProto(step: DagExecutor, scope: EncodeScope, request: Coproce
         expr: expressionToProto(expression, scope),
         desc: descending,
       }));
-      const limit = limitPlusOffset(step.count, step.offset, request);
-      return { tp: ExecType.TypeTopN, topN: { orderBy, limit, partitionBy: [] } };
+      return { tp: ExecType.TypeTopN, topN: { orderBy, limit: limitPlusOffset(step, request), partitionBy: [] } };
     }
     case 'limit': {
-      const limit = limitPlusOffset(step.count, step.offset, request);
+      const limit = limitPlusOffset(step, request);
       return { tp: ExecType.TypeLimit, limit: { limit, partitionBy: [], truncateKeyExpr: [] } };
     }
   }
 }
 
 /** At most what uint64 holds: `LIMIT 5, 18446744073709551615` is how MySQL's users ask for all rows from an offset on. */
-function limitPlusOffset(count: Expression, offset: Expression | undefined, request: CoprocessorRequest): bigint {
+function limitPlusOffset({ count, offset }: DagLimit | DagTopN, request: CoprocessorRequest): bigint {
   const evaluation = new DagEvaluation(request.parameters, request.settings, () => undefined);
   const value = (expression: Expression): bigint => {
     const datum: Datum = compileExpression(expression).evaluateRow([], evaluation);

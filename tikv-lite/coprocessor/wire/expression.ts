@@ -11,7 +11,6 @@ import { tipb } from '../../../base/rpc/index.ts';
 import {
   type AggregateDescriptor,
   type CallExpression,
-  type ConstantExpression,
   type DateTime,
   type Datum,
   type Decimal,
@@ -35,17 +34,13 @@ export class WireError extends Error {
   override readonly name = 'WireError';
 }
 
-function newProtoExpr(
-  tp: tipb.ExprType,
-  type: FieldType,
-  val: Uint8Array | undefined,
-  children: tipb.Expr[] = [],
-): tipb.Expr {
+function newProtoExpr(tp: tipb.ExprType, type: FieldType, val?: Uint8Array, children: tipb.Expr[] = []): tipb.Expr {
   return { tp, val, children, fieldType: fieldTypeToProto(type), orderBy: [] };
 }
 
-function binaryStringToBuffer(text: string): Buffer {
-  return Buffer.from(text, 'latin1');
+/** `encoded` is a binary string. */
+function encodedConstant(tp: tipb.ExprType, type: FieldType, encoded: string): tipb.Expr {
+  return newProtoExpr(tp, type, Buffer.from(encoded, 'latin1'));
 }
 
 /** Positions of columns and values of parameters, as the request has them. */
@@ -57,7 +52,7 @@ export interface EncodeScope {
 export function expressionToProto(expression: Expression, scope: EncodeScope): tipb.Expr {
   switch (expression.kind) {
     case 'column': {
-      const position = binaryStringToBuffer(encodeInt64(scope.column(expression.index)));
+      const position = Buffer.from(encodeInt64(scope.column(expression.index)), 'latin1');
       const val = Buffer.concat([position, Buffer.from(expression.name, 'utf8')]);
       return newProtoExpr(ExprType.ColumnRef, expression.type, val);
     }
@@ -75,10 +70,8 @@ function callToProto(call: CallExpression, scope: EncodeScope): tipb.Expr {
   if (sig === undefined) throw new WireError(`function ${call.name} cannot be pushed down: it has no tipb signature`);
   let children = call.args.map((arg) => expressionToProto(arg, scope));
   if (sig === LIKE_SIGNATURE) children = likeArgsToProto(call, children);
-  const [first] = children;
-  const isPaired = call.name === 'and' || call.name === 'or';
-  if (isPaired && children.length > 2 && first !== undefined) {
-    return children.slice(1).reduce((left, right) => scalarFunctionExpr(sig, call.type, [left, right]), first);
+  if (call.name === 'and' || call.name === 'or') {
+    return children.reduce((left, right) => scalarFunctionExpr(sig, call.type, [left, right]));
   }
   return scalarFunctionExpr(sig, call.type, children);
 }
@@ -95,31 +88,26 @@ function likeArgsToProto(call: CallExpression, children: readonly tipb.Expr[]): 
 }
 
 function constantToProto(value: Datum, type: FieldType): tipb.Expr {
-  if (value === null) return newProtoExpr(ExprType.Null, type, undefined);
+  if (value === null) return newProtoExpr(ExprType.Null, type);
   switch (type.class) {
     case 'int':
-      return type.unsigned
-        ? newProtoExpr(ExprType.Uint64, type, binaryStringToBuffer(encodeUint64(value as number | bigint)))
-        : newProtoExpr(ExprType.Int64, type, binaryStringToBuffer(encodeInt64(value as number | bigint)));
     case 'enum':
     case 'set':
-      return newProtoExpr(ExprType.Uint64, type, binaryStringToBuffer(encodeUint64(value as number | bigint)));
+      return type.class === 'int' && !type.unsigned
+        ? encodedConstant(ExprType.Int64, type, encodeInt64(value as number | bigint))
+        : encodedConstant(ExprType.Uint64, type, encodeUint64(value as number | bigint));
     case 'real':
-      return newProtoExpr(ExprType.Float64, type, binaryStringToBuffer(doubleBytes(value as number)));
+      return encodedConstant(ExprType.Float64, type, doubleBytes(value as number));
     case 'decimal':
-      return newProtoExpr(ExprType.MysqlDecimal, type, binaryStringToBuffer(decimalBytes(value as Decimal)));
+      return encodedConstant(ExprType.MysqlDecimal, type, decimalBytes(value as Decimal));
     case 'string':
       return newProtoExpr(ExprType.String, type, Buffer.from(value as string, 'utf8'));
     case 'bytes':
       return newProtoExpr(ExprType.Bytes, type, value as Uint8Array);
     case 'datetime':
-      return newProtoExpr(ExprType.MysqlTime, type, binaryStringToBuffer(dateTimeBytes(value as DateTime)));
+      return encodedConstant(ExprType.MysqlTime, type, dateTimeBytes(value as DateTime));
     case 'time':
-      return newProtoExpr(
-        ExprType.MysqlDuration,
-        type,
-        binaryStringToBuffer(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))),
-      );
+      return encodedConstant(ExprType.MysqlDuration, type, encodeInt64(Math.round(Number(value) * NANOS_PER_MICRO)));
     default:
       throw new WireError(`a constant of type ${type.name} cannot be pushed down`);
   }
@@ -137,7 +125,7 @@ export function expressionFromProto(message: tipb.Expr, columns: readonly FieldT
     case ExprType.ScalarFunc:
       return callFromProto(message, type, columns, depth);
     default:
-      return constantFromProto(message, type);
+      return { kind: 'constant', value: constantFromProto(message, type), type };
   }
 }
 
@@ -176,36 +164,33 @@ function likeArgsFromProto(args: readonly Expression[]): readonly Expression[] {
   return [text, pattern, { kind: 'constant', value, type: fieldTypes.varchar(1) }];
 }
 
-function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): ConstantExpression {
+function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): Datum {
   const bytes = Buffer.from(val ?? []);
   const text = bytes.toString('latin1');
-  const value = (): Datum => {
-    switch (tp) {
-      case ExprType.Null:
-      case undefined:
-        return null;
-      case ExprType.Int64:
-        return decodeInt64(text);
-      case ExprType.Uint64:
-        return decodeUint64PreferNumber(text);
-      case ExprType.Float32:
-      case ExprType.Float64:
-        return decodeDouble(text);
-      case ExprType.MysqlDecimal:
-        return decimalFromBytes(text);
-      case ExprType.String:
-        return type.class === 'bytes' ? new Uint8Array(bytes) : bytes.toString('utf8');
-      case ExprType.Bytes:
-        return type.class === 'string' ? bytes.toString('utf8') : new Uint8Array(bytes);
-      case ExprType.MysqlTime:
-        return dateTimeFromBytes(text);
-      case ExprType.MysqlDuration:
-        return Number(decodeInt64(text)) / NANOS_PER_MICRO;
-      default:
-        throw new WireError(`expression type ${tp} is not supported`);
-    }
-  };
-  return { kind: 'constant', value: value(), type };
+  switch (tp) {
+    case ExprType.Null:
+    case undefined:
+      return null;
+    case ExprType.Int64:
+      return decodeInt64(text);
+    case ExprType.Uint64:
+      return decodeUint64PreferNumber(text);
+    case ExprType.Float32:
+    case ExprType.Float64:
+      return decodeDouble(text);
+    case ExprType.MysqlDecimal:
+      return decimalFromBytes(text);
+    case ExprType.String:
+      return type.class === 'bytes' ? new Uint8Array(bytes) : bytes.toString('utf8');
+    case ExprType.Bytes:
+      return type.class === 'string' ? bytes.toString('utf8') : new Uint8Array(bytes);
+    case ExprType.MysqlTime:
+      return dateTimeFromBytes(text);
+    case ExprType.MysqlDuration:
+      return Number(decodeInt64(text)) / NANOS_PER_MICRO;
+    default:
+      throw new WireError(`expression type ${tp} is not supported`);
+  }
 }
 
 /* ------------------------------------------------------------------ aggregates */

@@ -23,10 +23,10 @@ import {
   type SqlWarning,
   type WarningLevel,
 } from '../../../engine/index.ts';
-import { readTsOf } from '../../mvcc/read.ts';
+import { type BypassedLocks, readTsOf } from '../../mvcc/read.ts';
 import { outputTypes } from '../compile-dag.ts';
 import { MAX_CACHED_DAGS } from '../limits.ts';
-import type { CoprocessorReply, CoprocessorRequest, DagSettings } from '../request.ts';
+import type { CoprocessorReply, CoprocessorRequest, DagSettings, ScanStatistics } from '../request.ts';
 import { dagFromProto, dagToProto } from './dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
 import { WireError } from './expression.ts';
@@ -46,10 +46,7 @@ export function requestToProto(request: CoprocessorRequest): coprocessor.Request
 }
 
 /** Returns an error message if the request is not supported. */
-export function requestFromProto(
-  message: coprocessor.Request,
-  bypass: ReadonlySet<Ts> | undefined,
-): CoprocessorRequest | string {
+export function requestFromProto(message: coprocessor.Request, bypass: BypassedLocks): CoprocessorRequest | string {
   if (message.tp !== DAG_REQUEST_TYPE) return `coprocessor request type ${message.tp} is not supported`;
   try {
     return {
@@ -92,7 +89,7 @@ export function replyToProto(request: CoprocessorRequest, reply: CoprocessorRepl
   const warnings = reply.warnings.map(warningToProto);
   if (reply.kind === 'failed') {
     const { errno, sqlState, message } = reply.error;
-    return wrapSelectResponse({ error: { code: errno, msg: `#${sqlState}${message}` }, warnings }, undefined);
+    return wrapSelectResponse({ error: { code: errno, msg: `#${sqlState}${message}` }, warnings });
   }
   const types = outputTypes(request.dag);
   const chunks = reply.batches.map((batch) => ({
@@ -101,13 +98,10 @@ export function replyToProto(request: CoprocessorRequest, reply: CoprocessorRepl
   }));
   const outputCounts = reply.batches.map((batch) => BigInt(batch.length));
   const response = wrapSelectResponse({ chunks, outputCounts, warnings }, scannedRange(request, reply.rest));
-  return { ...response, execDetailsV2: execDetailsToProto(reply.examined) };
+  return { ...response, execDetailsV2: reply.examined && execDetailsToProto(reply.examined) };
 }
 
-function execDetailsToProto(
-  examined: { readonly rows: number; readonly bytes: number } | undefined,
-): kvrpcpb.ExecDetailsV2 | undefined {
-  if (examined === undefined) return undefined;
+function execDetailsToProto(examined: ScanStatistics): kvrpcpb.ExecDetailsV2 {
   const scanDetailV2 = kvrpcpb.ScanDetailV2.create({
     processedVersions: BigInt(examined.rows),
     processedVersionsSize: BigInt(examined.bytes),
@@ -115,10 +109,7 @@ function execDetailsToProto(
   return kvrpcpb.ExecDetailsV2.create({ scanDetailV2 });
 }
 
-function wrapSelectResponse(
-  select: Partial<tipb.SelectResponse>,
-  range: coprocessor.KeyRange | undefined,
-): coprocessor.Response {
+function wrapSelectResponse(select: Partial<tipb.SelectResponse>, range?: coprocessor.KeyRange): coprocessor.Response {
   const warningCount = BigInt(select.warnings?.length ?? 0);
   const message = tipb.SelectResponse.create({ ...select, warningCount, encodeType: tipb.EncodeType.TypeDefault });
   return coprocessor.Response.create({ data: tipb.SelectResponse.encode(message).finish(), range });
@@ -145,7 +136,7 @@ export function replyFromProto(request: CoprocessorRequest, response: coprocesso
   };
 }
 
-export function scanStatisticsOf(response: coprocessor.Response): { rows: number; bytes: number } | undefined {
+export function scanStatisticsOf(response: coprocessor.Response): ScanStatistics | undefined {
   const detail = response.execDetailsV2?.scanDetailV2;
   return detail && { rows: Number(detail.processedVersions), bytes: Number(detail.processedVersionsSize) };
 }

@@ -48,31 +48,15 @@ export function scanToProto(scan: DagScan): WireScan {
   const wire: number[] = index === undefined ? [...offsets] : index.columns.map((part) => part.columnOffset);
   for (const offset of [...primary, ...offsets]) if (!wire.includes(offset)) wire.push(offset);
   const columns = wire.map((offset) => columnToProto(table, offset, typeOf));
-  const tableId = BigInt(table.id);
   const primaryColumnIds = primary.map((offset) => BigInt((table.columns[offset] as ColumnInfo).id));
   const positions = offsets.map((offset) => wire.indexOf(offset));
+  const common = { tableId: BigInt(table.id), columns, desc: reverse, primaryColumnIds };
   if (index === undefined) {
-    const tblScan: tipb.TableScan = {
-      tableId,
-      columns,
-      desc: reverse,
-      primaryColumnIds,
-      primaryPrefixColumnIds: prefixColumnIds(table),
-      ranges: [],
-      keepOrder: true,
-      pushedDownFilterConditions: [],
-    };
+    const primaryPrefixColumnIds = prefixColumnIds(table);
+    const tblScan = { primaryPrefixColumnIds, ranges: [], keepOrder: true, pushedDownFilterConditions: [], ...common };
     return { executor: { tp: tipb.ExecType.TypeTableScan, tblScan }, positions };
   }
-  const { unique } = index;
-  const idxScan: tipb.IndexScan = {
-    tableId,
-    indexId: BigInt(index.id),
-    columns,
-    desc: reverse,
-    unique,
-    primaryColumnIds,
-  };
+  const idxScan: tipb.IndexScan = { indexId: BigInt(index.id), unique: index.unique, ...common };
   return { executor: { tp: tipb.ExecType.TypeIndexScan, idxScan }, positions };
 }
 
@@ -135,7 +119,7 @@ export function scanFromProto(executor: tipb.Executor): DagScan {
   const types = offsets.map((offset) => columns[offset]?.type ?? fieldTypes.bigint());
   const reverse = message.desc === true;
   if (executor.tp !== tipb.ExecType.TypeIndexScan) return { table, index: undefined, offsets, types, reverse };
-  const indexColumns = indexColumnCount(message as tipb.IndexScan, columns, pkIsHandle, handle);
+  const indexColumns = indexColumnCount(table, primaryColumnIds, handle);
   const parts = columns.slice(0, indexColumns).map((_, offset) => newIndexColumn(offset));
   const unique = idxScan?.unique === true;
   const index = indexInfo(Number(idxScan?.indexId ?? 0n), parts, { unique, primary: false });
@@ -143,14 +127,9 @@ export function scanFromProto(executor: tipb.Executor): DagScan {
 }
 
 /** Index columns come first; what follows are columns of the handle. */
-function indexColumnCount(
-  message: tipb.IndexScan,
-  columns: readonly ColumnInfo[],
-  pkIsHandle: boolean,
-  handle: number,
-): number {
+function indexColumnCount({ columns, pkIsHandle }: TableInfo, primaryIds: readonly bigint[], handle: number): number {
   if (pkIsHandle && handle === columns.length - 1) return columns.length - 1;
-  const primary = new Set(message.primaryColumnIds.map(Number));
+  const primary = new Set(primaryIds.map(Number));
   let count = columns.length;
   while (count > 1 && primary.has(columns[count - 1]?.id ?? -1)) count--;
   return count;
@@ -181,7 +160,7 @@ function columnFromProto(message: tipb.ColumnInfo, offset: number): ColumnInfo {
 function indexInfo(
   id: number,
   columns: readonly IndexColumn[],
-  flags: { readonly unique: boolean; readonly primary: boolean },
+  flags: Pick<IndexInfo, 'unique' | 'primary'>,
 ): IndexInfo {
   const base = { name: '', invisible: false, kind: 'btree', comment: '', state: 'public' } as const;
   return { ...base, ...flags, id: id as IndexId, columns };

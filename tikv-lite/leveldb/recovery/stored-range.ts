@@ -4,6 +4,7 @@
  */
 
 import { type Key, keyFromBytes, type Timers } from '../../../base/index.ts';
+import type { BoundedRange } from '../../kv/key-tree.ts';
 import { damagedFileError } from '../checksums/damage-marker.ts';
 import { BlockCache } from '../read/block-cache.ts';
 import { Table } from '../read/table.ts';
@@ -22,11 +23,6 @@ export interface StoredRange {
   readonly written: ReadonlyMap<Key, Uint8Array>;
 }
 
-interface Bounds {
-  readonly start: Key;
-  readonly end: Key;
-}
-
 const VALUE_TYPE_PUT = 1;
 /** A write batch begins with the sequence number of its first write and the number of writes. */
 const BATCH_HEADER_BYTES = 12;
@@ -36,7 +32,7 @@ export async function readStoredRange(
   { disk, timers }: { readonly disk: ReadOnlyDisk; readonly timers: Timers },
   directory: string,
   { tables, walNames }: StoredFiles,
-  range: Bounds,
+  range: BoundedRange,
 ): Promise<StoredRange> {
   const context = { cache: new BlockCache(0), latency: new ReadLatency(), timers };
   const overlapping = tables.filter((table) => table.largestKey >= range.start && table.smallestKey < range.end);
@@ -63,7 +59,7 @@ export async function readStoredRange(
   return { flushed, written };
 }
 
-function replayBatch(batch: Uint8Array, { start, end }: Bounds, pairs: Map<Key, Uint8Array>): void {
+function replayBatch(batch: Uint8Array, { start, end }: BoundedRange, pairs: Map<Key, Uint8Array>): void {
   const lastFirstByte = end.charCodeAt(0);
   const cursor = new Cursor(batch, BATCH_HEADER_BYTES, batch.length);
   while (cursor.at < cursor.end) {

@@ -3,11 +3,12 @@
  * commit.
  */
 
-import type { Key, Ts } from '../../../base/index.ts';
+import type { Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { type LockInfo, lockInfo } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
+import type { TransactionKeys } from './commit.ts';
 
 export type SecondaryLocks =
   | { readonly kind: 'locked'; readonly locks: readonly LockInfo[] }
@@ -22,9 +23,8 @@ export interface CheckSecondaryLocksResult {
 export function checkSecondaryLocks(
   reader: MvccReader,
   maxTs: MaxTs,
-  request: { readonly keys: readonly Key[]; readonly startTs: Ts },
+  { keys, startTs }: TransactionKeys,
 ): CheckSecondaryLocksResult {
-  const { keys, startTs } = request;
   maxTs.advance(startTs);
   const changes = new Changes();
   const locks: LockInfo[] = [];

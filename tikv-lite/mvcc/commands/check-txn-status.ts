@@ -48,52 +48,39 @@ export function checkTxnStatus(reader: MvccReader, maxTs: MaxTs, request: CheckT
   maxTs.advance(request.lockTs);
   maxTs.advance(request.currentTs);
   maxTs.advance(request.callerStartTs);
-  const changes = new Changes();
-  const lock = reader.lock(request.primary);
-  if (lock === undefined || lock.startTs !== request.lockTs) return missingLock(reader, changes, request, undefined);
-  return checkExistingLock(reader, changes, request, lock);
-}
-
-function checkExistingLock(
-  reader: MvccReader,
-  changes: Changes,
-  request: CheckTxnStatusRequest,
-  lock: Lock,
-): CheckTxnStatusResult {
   const { primary: key, currentTs } = request;
+  const lock = reader.lock(key);
+  if (lock === undefined || lock.startTs !== request.lockTs) return missingLock(reader, request);
+  const changes = new Changes();
   if (request.verifyIsPrimary && lock.primary !== key) {
-    if (lock.kind === 'pessimistic' && !request.resolvingPessimisticLock)
-      return missingLock(reader, changes, request, lock);
+    if (lock.kind === 'pessimistic' && !request.resolvingPessimisticLock) return missingLock(reader, request, lock);
     return { kind: 'failed', error: { kind: 'primary-mismatch', lock: lockInfo(key, lock) } };
   }
   if (usesAsyncCommit(lock) && !request.forceSyncCommit) {
-    return lockAliveResult(changes, key, request.isAbandoned === true ? { ...lock, ttlMs: 0 } : lock, 'no-action');
+    const reported = lockInfo(key, request.isAbandoned === true ? { ...lock, ttlMs: 0 } : lock);
+    return statusResult(changes, { kind: 'alive', action: 'no-action', lock: reported });
   }
   if (lock.lockedWithConflict === true) {
     const record = reader.transactionRecord(key, lock.startTs);
     if (record.kind === 'committed') {
       changes.removeLock(key, lock);
-      return finalStatusResult(changes, record);
+      return statusResult(changes, record);
     }
   }
   // A prepared transaction outlives its client.
   const isAbandoned = request.isAbandoned === true && lock.ttlMs !== NEVER_EXPIRES;
-  if (!isAbandoned && !isExpired(lock, currentTs)) return pushMinCommitTs(reader, changes, request, lock);
+  if (!isAbandoned && !isExpired(lock, currentTs)) return pushMinCommitTs(reader, request, lock);
   if (lock.kind === 'pessimistic' && request.resolvingPessimisticLock) {
     changes.removeLock(key, lock);
-    return finalStatusResult(changes, { kind: 'nothing', action: 'ttl-expire-pessimistic-rollback' });
+    return statusResult(changes, { kind: 'nothing', action: 'ttl-expire-pessimistic-rollback' });
   }
   rollbackLock(reader, changes, key, lock, { collapse: true });
-  return finalStatusResult(changes, { kind: 'rolled-back', action: 'ttl-expire-rollback' });
+  return statusResult(changes, { kind: 'rolled-back', action: 'ttl-expire-rollback' });
 }
 
 /** Pushes the min_commit_ts of a live transaction above the reader, so that the reader need not wait. */
-function pushMinCommitTs(
-  reader: MvccReader,
-  changes: Changes,
-  request: CheckTxnStatusRequest,
-  lock: Lock,
-): CheckTxnStatusResult {
+function pushMinCommitTs(reader: MvccReader, request: CheckTxnStatusRequest, lock: Lock): CheckTxnStatusResult {
+  const changes = new Changes();
   const { primary: key, callerStartTs, currentTs } = request;
   let current = lock;
   const isInTheWay = lock.minCommitTs !== NO_TS && callerStartTs !== MAX_TS && callerStartTs >= lock.minCommitTs;
@@ -103,7 +90,8 @@ function pushMinCommitTs(
     changes.putLock(key, reader.wholeLock(key, current));
   }
   const isPushed = (callerStartTs !== NO_TS && current.minCommitTs > callerStartTs) || callerStartTs === MAX_TS;
-  return lockAliveResult(changes, key, current, isPushed ? 'min-commit-ts-pushed' : 'no-action');
+  const action = isPushed ? 'min-commit-ts-pushed' : 'no-action';
+  return statusResult(changes, { kind: 'alive', action, lock: lockInfo(key, current) });
 }
 
 const LARGE_VALUE_BYTES = 1 << 20;
@@ -115,34 +103,21 @@ function mayRewriteLock({ value, valueBytes = value?.length ?? 0, minCommitTs }:
   return valueBytes < LARGE_VALUE_BYTES || restedMs >= valueBytes / LOCK_REWRITE_BYTES_PER_MS;
 }
 
-function missingLock(
-  reader: MvccReader,
-  changes: Changes,
-  request: CheckTxnStatusRequest,
-  stray: Lock | undefined,
-): CheckTxnStatusResult {
+function missingLock(reader: MvccReader, request: CheckTxnStatusRequest, stray?: Lock): CheckTxnStatusResult {
+  const changes = new Changes();
   const { primary: key, lockTs } = request;
   const record = reader.transactionRecord(key, lockTs);
   if (record.kind === 'none' && !request.rollbackIfNotExist && request.isAbandoned !== true)
     return { kind: 'failed', error: { kind: 'txn-not-found', primary: key, startTs: lockTs } };
   if (stray !== undefined) changes.removeLock(key, stray);
-  if (record.kind === 'committed') return finalStatusResult(changes, record);
-  if (record.kind === 'rolled-back') return finalStatusResult(changes, { kind: 'rolled-back', action: 'no-action' });
+  if (record.kind === 'committed') return statusResult(changes, record);
+  if (record.kind === 'rolled-back') return statusResult(changes, { kind: 'rolled-back', action: 'no-action' });
   if (request.resolvingPessimisticLock)
-    return finalStatusResult(changes, { kind: 'nothing', action: 'lock-not-exist-do-nothing' });
+    return statusResult(changes, { kind: 'nothing', action: 'lock-not-exist-do-nothing' });
   changes.putRollback(key, reader.newest(key), lockTs, { isProtected: true, collapse: true });
-  return finalStatusResult(changes, { kind: 'rolled-back', action: 'lock-not-exist-rollback' });
+  return statusResult(changes, { kind: 'rolled-back', action: 'lock-not-exist-rollback' });
 }
 
-function finalStatusResult(changes: Changes, status: TxnStatus): CheckTxnStatusResult {
+function statusResult(changes: Changes, status: TxnStatus): CheckTxnStatusResult {
   return { kind: 'ok', status, changes };
-}
-
-function lockAliveResult(
-  changes: Changes,
-  key: Key,
-  lock: Lock,
-  action: 'no-action' | 'min-commit-ts-pushed',
-): CheckTxnStatusResult {
-  return { kind: 'ok', status: { kind: 'alive', action, lock: lockInfo(key, lock) }, changes };
 }

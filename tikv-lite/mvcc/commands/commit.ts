@@ -11,9 +11,12 @@ import type { MvccReader } from '../reader.ts';
 import { isVersion, newestTsOf, startTsOf } from '../version.ts';
 import type { Mutation } from './prewrite.ts';
 
-export interface CommitRequest {
+export interface TransactionKeys {
   readonly keys: readonly Key[];
   readonly startTs: Ts;
+}
+
+export interface CommitRequest extends TransactionKeys {
   readonly commitTs: Ts;
   /** The transaction is committed already, and its client does not wait for this request. */
   readonly isSecondary?: boolean | undefined;
@@ -22,7 +25,7 @@ export interface CommitRequest {
    * committed and no later commit has been garbage-collected.
    */
   readonly known?: ReadonlyMap<Key, Mutation> | undefined;
-  /** Used with `known`: the transaction has no locks below this key any more. */
+  /** The transaction has no locks below this key any more. Only within one process. */
   readonly from?: Key | undefined;
 }
 

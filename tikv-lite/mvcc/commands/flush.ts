@@ -11,14 +11,9 @@ import { NO_TS } from '../../../base/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import { lockKey } from '../keys.ts';
 import { decodeLock } from '../lock.ts';
-import type { Mutation, PrewriteRequest } from './prewrite.ts';
+import type { PrewriteRequest } from './prewrite.ts';
 
-export interface FlushRequest {
-  /** Keys are distinct. */
-  readonly mutations: readonly Mutation[];
-  readonly primary: Key;
-  readonly startTs: Ts;
-  readonly lockTtlMs: number;
+export interface FlushRequest extends Pick<PrewriteRequest, 'mutations' | 'primary' | 'startTs' | 'lockTtlMs'> {
   /** Greater than 0, and greater than that of the flush before. */
   readonly generation: number;
   readonly assertionLevel: 'off' | 'fast' | 'strict';
@@ -29,10 +24,9 @@ const UNKNOWN_SIZE = 0xffff_ffff;
 const DELETED_VALUE = new Uint8Array(0);
 
 /** The locks get a min_commit_ts above start_ts so that readers can push it, because such transactions run for long. */
-export function flushToPrewriteRequest({ assertionLevel, ...request }: FlushRequest): PrewriteRequest {
+export function flushToPrewriteRequest(request: FlushRequest): PrewriteRequest {
   return {
     ...request,
-    assertionLevel,
     forUpdateTs: NO_TS,
     txnSize: UNKNOWN_SIZE,
     minCommitTs: (request.startTs + 1n) as Ts,

@@ -5,12 +5,12 @@
 
 import type { Key } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
-import type { KeyError } from '../key-error.ts';
 import { type Lock, lockInfo } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
 import { tsHigh, tsLow } from '../timestamp.ts';
 import { isCommittedAfter, isPut, newestStatusOf } from '../version.ts';
+import type { CommandResult } from './commit.ts';
 import { type PessimisticLockRequest, pessimisticLock } from './pessimistic-lock.ts';
 
 export interface PessimisticLockAllRequest
@@ -21,11 +21,6 @@ export interface PessimisticLockAllRequest
   readonly keys: readonly Key[];
 }
 
-export type PessimisticLockAllResult =
-  | { readonly kind: 'ok'; readonly changes: Changes }
-  /** The error of the first key that could not be locked. */
-  | { readonly kind: 'failed'; readonly error: KeyError };
-
 export interface LockAllOptions {
   /** The locks outlive the leader that takes them. */
   readonly isPersisted: boolean;
@@ -33,12 +28,13 @@ export interface LockAllOptions {
   readonly areUntouched: boolean;
 }
 
+/** Fails with the error of the first key that could not be locked. */
 export function pessimisticLockAll(
   reader: MvccReader,
   maxTs: MaxTs,
   { keys, ...request }: PessimisticLockAllRequest,
   { isPersisted, areUntouched }: LockAllOptions,
-): PessimisticLockAllResult {
+): CommandResult {
   const changes = new Changes();
   const one = { key: keys[0]!, ...request };
   /** Identical new locks share one object, because there may be millions. */

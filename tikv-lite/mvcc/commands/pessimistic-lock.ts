@@ -12,6 +12,7 @@ import { type Lock, lockInfo, pessimisticLockOf, usesAsyncCommit } from '../lock
 import type { MaxTs } from '../max-ts.ts';
 import type { LockView, MvccReader } from '../reader.ts';
 import { isPut, newestStatusOf, newestTsOf, startTsOf, valueBytesOf } from '../version.ts';
+import type { TransactionKeys } from './commit.ts';
 
 export interface PessimisticLockRequest {
   readonly key: Key;
@@ -160,11 +161,12 @@ function retryableWriteConflict(request: PessimisticLockRequest, conflictStartTs
   };
 }
 
+export interface PessimisticRollbackRequest extends TransactionKeys {
+  readonly forUpdateTs: Ts;
+}
+
 /** Drops own pessimistic locks taken at for_update_ts ≤ the given one; leaves no record. */
-export function pessimisticRollback(
-  locks: LockView,
-  request: { readonly keys: readonly Key[]; readonly startTs: Ts; readonly forUpdateTs: Ts },
-): Changes {
+export function pessimisticRollback(locks: LockView, request: PessimisticRollbackRequest): Changes {
   const changes = new Changes();
   for (const key of request.keys) {
     const lock = locks.get(key);

@@ -20,17 +20,14 @@ import { LARGE_TRANSACTION_LOCKS, type Lock, lockInfo, lockKindOf, type Mutation
 import type { MaxTs } from '../max-ts.ts';
 import type { RangeRead } from '../range-lock.ts';
 import type { MvccReader } from '../reader.ts';
-import type { LockGroup } from '../sorted-batches.ts';
+import type { KeyedValue, LockGroup } from '../sorted-batches.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
 
 /** What a pessimistic transaction knows about the key: nothing to check, its lock must be there, or check at commit. */
 export type PessimisticAction = 'skip-check' | 'pessimistic-check' | 'constraint-check';
 
-export interface Mutation {
+export interface Mutation extends KeyedValue {
   readonly op: MutationOp;
-  readonly key: Key;
-  readonly value?: Uint8Array | undefined;
-  readonly order?: number | undefined;
   readonly action?: PessimisticAction | undefined;
   readonly assertion?: 'exist' | 'not-exist' | undefined;
   /** The for_update_ts the client believes its pessimistic lock has. */

@@ -1,20 +1,14 @@
 /** ResolveLock: commits or rolls back (commit_ts 0) the leftover locks of a transaction whose outcome is decided. */
 
-import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
+import { type Key, NO_TS } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { isOfLargeTransaction, type Lock } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
-import { type CommandResult, commitKey } from './commit.ts';
+import { type CommandResult, type CommitRequest, commitKey } from './commit.ts';
 import { rollbackLock } from './rollback.ts';
 
-export interface ResolveLockRequest {
-  readonly keys: readonly Key[];
-  readonly startTs: Ts;
-  /** 0 rolls back. */
-  readonly commitTs: Ts;
-  /** The transaction has no locks below this key any more; within one process only. */
-  readonly from?: Key | undefined;
-}
+/** A `commitTs` of 0 rolls back. */
+export type ResolveLockRequest = Pick<CommitRequest, 'keys' | 'startTs' | 'commitTs' | 'from'>;
 
 /** A lock on a key that its transaction has already committed comes from a duplicate request, and is only removed. */
 export function resolveLock(reader: MvccReader, request: ResolveLockRequest): CommandResult {

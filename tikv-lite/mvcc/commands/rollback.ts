@@ -11,13 +11,12 @@ import { assert, type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { isExpired, type Lock, lockInfo } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
-import type { CommandResult } from './commit.ts';
+import type { CommandResult, TransactionKeys } from './commit.ts';
+
+export type CleanupRequest = { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts };
 
 /** `currentTs` 0 rolls back whatever the TTL says. Fails with 'committed' or 'key-is-locked' (still alive). */
-export function cleanup(
-  reader: MvccReader,
-  request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts },
-): CommandResult {
+export function cleanup(reader: MvccReader, request: CleanupRequest): CommandResult {
   const changes = new Changes();
   const { key, startTs, currentTs } = request;
   const lock = reader.lock(key);
@@ -28,10 +27,7 @@ export function cleanup(
   return { kind: 'ok', changes };
 }
 
-export function batchRollback(
-  reader: MvccReader,
-  request: { readonly keys: readonly Key[]; readonly startTs: Ts },
-): CommandResult {
+export function batchRollback(reader: MvccReader, request: TransactionKeys): CommandResult {
   const changes = new Changes();
   for (const key of request.keys) {
     const commitTs = rollbackKey(reader, changes, key, request.startTs, { isProtected: false });

@@ -5,13 +5,10 @@
  */
 
 import { assert } from '../../../base/index.ts';
-import { EMPTY_HARD_STATE, type Entry, type HardState } from '../../../raft/index.ts';
+import { EMPTY_HARD_STATE, type Entry, type EntryId, type HardState } from '../../../raft/index.ts';
 
 /** From `index` on (until the next run) released entries had `term`. */
-interface TermRange {
-  readonly index: number;
-  readonly term: number;
-}
+type TermRange = EntryId;
 
 /** The memory overhead of an entry in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 160;

@@ -1,6 +1,14 @@
 /** Protobuf conversions for what every command carries: the request context, keys and timestamps. */
 
-import { type Key, type KeyRange, keyFromBytes, keyToBytes, type RegionId, type Ts } from '../../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  keyFromBytes,
+  keyToBytes,
+  type RegionId,
+  type Ts,
+} from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { endToProto, epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
@@ -86,4 +94,12 @@ export function bypassedLocksOf(context: kvrpcpb.Context | undefined): ReadonlyS
 
 export function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {
   return { startKey: keyToBytes(start), endKey: endToProto(end) };
+}
+
+export function pairToProto(pair: KvPair): kvrpcpb.KvPair {
+  return { key: keyToBytes(pair.key), value: pair.value, commitTs: 0n };
+}
+
+export function pairFromProto(pair: kvrpcpb.KvPair): KvPair {
+  return { key: keyFromBytes(pair.key), value: pair.value };
 }

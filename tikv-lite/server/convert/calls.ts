@@ -21,12 +21,13 @@ import {
   replyFromProto as coprocessorReplyFromProto,
   requestToProto as coprocessorToProto,
 } from '../../coprocessor/wire/messages.ts';
+import type { PessimisticLockAllRequest } from '../../mvcc/commands/pessimistic-lock-all.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
-import { LockedRead, type ReadTs } from '../../mvcc/read.ts';
+import { type BypassedLocks, LockedRead, type PointRead, type ReadTs } from '../../mvcc/read.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
 import type { Failed, OkOrFailed } from '../../txn/region-service.ts';
-import { contextToProto, NO_BYTES } from './basics.ts';
+import { contextToProto, NO_BYTES, pairFromProto, rangeToProto } from './basics.ts';
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
@@ -85,19 +86,9 @@ function storeBusyError(reason: string, regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, `the store could not answer: ${reason}`);
 }
 
-type BypassedLocks = ReadonlySet<Ts> | undefined;
-
 const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
-  get: defineWireCall<'get', 'get'>(
-    'get',
-    (context, key, at, bypass) => getToProto(context, key, at.ts, bypass),
-    getReplyFromProto,
-  ),
-  getLatest: defineWireCall<'getLatest', 'get'>(
-    'get',
-    (context, key) => getToProto(context, key, MAX_TS, undefined),
-    getReplyFromProto,
-  ),
+  get: defineWireCall<'get', 'get'>('get', getToProto, getReplyFromProto),
+  getLatest: defineWireCall<'getLatest', 'get'>('get', getToProto, getReplyFromProto),
 
   batchGet: defineWireCall<'batchGet', 'batchGet'>(
     'batchGet',
@@ -118,15 +109,13 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
       const found: { key: Key; value: Uint8Array }[] = [];
       for (const pair of pairs) {
         if (pair.error !== undefined) locks.push(lockInfoFromError(pair.error, regionId));
-        else if (pair.value.length > 0) found.push({ key: keyFromBytes(pair.key), value: pair.value });
+        else if (pair.value.length > 0) found.push(pairFromProto(pair));
       }
       return unread === 0 ? { pairs: found, locks } : { pairs: found, locks, unread: keys.slice(-unread) };
     },
   ),
 
-  scan: defineWireCall<'scan', 'scan'>('scan', scanToProto, (reply, args, regionId) =>
-    scanPageFromProto(reply, args, regionId),
-  ),
+  scan: defineWireCall<'scan', 'scan'>('scan', scanToProto, scanPageFromProto),
 
   scanRanges: defineWireCall<'scanRanges', 'scanRanges'>('scanRanges', scanRangesToProto, pagesFromProto),
 
@@ -155,7 +144,7 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     ({ pairs, error }, _args, regionId) => {
       const wrong = error ?? pairs.find((pair) => pair.error !== undefined)?.error;
       if (wrong !== undefined) throw keyErrorToException(wrong, regionId);
-      return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
+      return pairs.map(pairFromProto);
     },
   ),
 
@@ -343,12 +332,7 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
 
   destroyRange: defineWireCall<'destroyRange', 'deleteRange'>(
     'deleteRange',
-    (context, range) => ({
-      context: contextToProto(context),
-      startKey: keyToBytes(range.start),
-      endKey: endToProto(range.end),
-      notifyOnly: false,
-    }),
+    (context, range) => ({ context: contextToProto(context), notifyOnly: false, ...rangeToProto(range) }),
     ({ error }, _args, regionId) => {
       if (error !== '') throw storeBusyError(error, regionId);
     },
@@ -384,11 +368,12 @@ export function fromWireResponse<M extends RegionMethod>(
   return (WIRE_CALLS[method] as WireCall<M>).reply(response, args, regionId);
 }
 
-function getToProto(context: RequestContext, key: Key, version: Ts, bypass: BypassedLocks): kvrpcpb.GetRequest {
+/** Without `at`, the request reads the latest version. */
+function getToProto(context: RequestContext, key: Key, at?: ReadTs, bypass?: BypassedLocks): kvrpcpb.GetRequest {
   return {
     context: contextToProto(context, { resolvedLocks: bypass }),
     key: keyToBytes(key),
-    version,
+    version: at?.ts ?? MAX_TS,
     needCommitTs: false,
   };
 }
@@ -398,7 +383,7 @@ function getReplyFromProto(
   { error, notFound, value }: kvrpcpb.GetResponse,
   _args: unknown,
   regionId: RegionId,
-): Uint8Array | undefined | LockedRead {
+): PointRead {
   if (error !== undefined) return new LockedRead(lockInfoFromError(error, regionId));
   return notFound || value.length === 0 ? undefined : value;
 }
@@ -469,10 +454,7 @@ function lockToProto(
   };
 }
 
-function lockAllToProto(
-  context: RequestContext,
-  request: RegionArguments<'pessimisticLockAll'>[0],
-): kvrpcpb.PessimisticLockRequest {
+function lockAllToProto(context: RequestContext, request: PessimisticLockAllRequest): kvrpcpb.PessimisticLockRequest {
   const assertion = request.shouldNotExist === true ? kvrpcpb.Assertion.NotExist : kvrpcpb.Assertion.None;
   return {
     context: contextToProto(context),

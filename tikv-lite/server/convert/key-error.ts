@@ -61,12 +61,14 @@ export function lockInfoFromProto(lock: kvrpcpb.LockInfo): LockInfo {
   };
 }
 
-const EMPTY_ERROR_STRINGS = { retryable: '', abort: '' };
-
 export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
+  return { retryable: '', abort: '', ...errorFieldsToProto(error) };
+}
+
+function errorFieldsToProto(error: KeyError): Partial<kvrpcpb.KeyError> {
   switch (error.kind) {
     case 'key-is-locked':
-      return { ...EMPTY_ERROR_STRINGS, locked: lockInfoToProto(error.lock) };
+      return { locked: lockInfoToProto(error.lock) };
     case 'write-conflict': {
       const conflict = {
         startTs: error.startTs,
@@ -76,12 +78,12 @@ export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
         conflictCommitTs: error.conflictCommitTs,
         reason: CONFLICT_REASONS_TO_PROTO[error.reason],
       };
-      return { ...EMPTY_ERROR_STRINGS, retryable: `write conflict (${error.reason})`, conflict };
+      return { retryable: `write conflict (${error.reason})`, conflict };
     }
     case 'already-exist':
-      return { ...EMPTY_ERROR_STRINGS, alreadyExist: { key: keyToBytes(error.key) } };
+      return { alreadyExist: { key: keyToBytes(error.key) } };
     case 'deadlock':
-      return { ...EMPTY_ERROR_STRINGS, deadlock: deadlockToProto(error) };
+      return { deadlock: deadlockToProto(error) };
     case 'commit-ts-expired': {
       const commitTsExpired = {
         startTs: NO_TS,
@@ -89,25 +91,21 @@ export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
         key: keyToBytes(error.key),
         minCommitTs: error.minCommitTs,
       };
-      return { ...EMPTY_ERROR_STRINGS, commitTsExpired };
+      return { commitTsExpired };
     }
     case 'commit-ts-too-large':
-      return { ...EMPTY_ERROR_STRINGS, commitTsTooLarge: { commitTs: error.minCommitTs } };
+      return { commitTsTooLarge: { commitTs: error.minCommitTs } };
     case 'txn-not-found':
-      return { ...EMPTY_ERROR_STRINGS, txnNotFound: { startTs: error.startTs, primaryKey: keyToBytes(error.primary) } };
+      return { txnNotFound: { startTs: error.startTs, primaryKey: keyToBytes(error.primary) } };
     case 'txn-lock-not-found':
-      return {
-        ...EMPTY_ERROR_STRINGS,
-        retryable: 'no lock of the transaction',
-        txnLockNotFound: { key: keyToBytes(error.key) },
-      };
+      return { retryable: 'no lock of the transaction', txnLockNotFound: { key: keyToBytes(error.key) } };
     case 'primary-mismatch':
-      return { ...EMPTY_ERROR_STRINGS, primaryMismatch: { lockInfo: lockInfoToProto(error.lock) } };
+      return { primaryMismatch: { lockInfo: lockInfoToProto(error.lock) } };
     case 'assertion-failed': {
       const assertion = error.assertion === 'exist' ? kvrpcpb.Assertion.Exist : kvrpcpb.Assertion.NotExist;
       const key = keyToBytes(error.key);
       const assertionFailed = { startTs: 0n, key, assertion, existingStartTs: 0n, existingCommitTs: 0n };
-      return { ...EMPTY_ERROR_STRINGS, assertionFailed };
+      return { assertionFailed };
     }
     default:
       return abortErrorToProto(error);
@@ -171,10 +169,6 @@ export function keyErrorFromProto(error: kvrpcpb.KeyError): KeyError {
     const chain = waitChain.map(({ txn }) => txn as Ts);
     return { kind: 'deadlock', key: keyFromBytes(lockKey), lockTs: lockTs as Ts, waitChain: chain };
   }
-  return uncommonErrorFromProto(error);
-}
-
-function uncommonErrorFromProto(error: kvrpcpb.KeyError): KeyError {
   const { commitTsExpired, commitTsTooLarge, txnNotFound, txnLockNotFound, primaryMismatch, assertionFailed } = error;
   if (commitTsExpired !== undefined) {
     const { key, minCommitTs, attemptedCommitTs } = commitTsExpired;

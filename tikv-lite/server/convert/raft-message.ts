@@ -3,7 +3,7 @@
  * only TiKV's fields are sent. Nothing is lost, because messages to a node's own storage threads never leave it.
  */
 
-import { keyToBytes, type RegionId } from '../../../base/index.ts';
+import { encodeUint64, keyToBytes, type RegionId } from '../../../base/index.ts';
 import { raft_serverpb } from '../../../base/rpc/index.ts';
 import {
   endToProto,
@@ -20,6 +20,7 @@ import {
 } from '../../../pd/rpc/index.ts';
 import type { EntryId } from '../../../raft/index.ts';
 import { type HealthReport, LEADER_TROUBLES, type PeerSignal, type RegionMessage } from '../../raftstore/transport.ts';
+import { NO_BYTES } from './basics.ts';
 
 const WIRE_SIGNALS = {
   'wake-up': raft_serverpb.ExtraMessageType.MsgRegionWakeUp,
@@ -34,7 +35,6 @@ const WIRE_SIGNALS = {
 const PEER_SIGNALS_FROM_PROTO = new Map(
   Object.entries(WIRE_SIGNALS).map(([signal, wire]) => [wire as number, signal as keyof typeof WIRE_SIGNALS]),
 );
-const NO_BYTES = new Uint8Array(0);
 
 export function regionMessageToProto(message: RegionMessage): raft_serverpb.RaftMessage {
   const { signal, mergeTarget, hash, members = [] } = message;
@@ -99,10 +99,7 @@ function healthFromProto({ trouble, hasPd, isFull, syncMs }: raft_serverpb.Healt
 const ENTRY_ID_BYTES = 16;
 
 function entryIdToBytes({ index, term }: EntryId): Buffer {
-  const bytes = Buffer.alloc(ENTRY_ID_BYTES);
-  bytes.writeBigUInt64BE(BigInt(index), 0);
-  bytes.writeBigUInt64BE(BigInt(term), 8);
-  return bytes;
+  return Buffer.from(encodeUint64(index) + encodeUint64(term), 'latin1');
 }
 
 function entryIdFromBytes(bytes: Uint8Array): EntryId | undefined {

@@ -1,12 +1,12 @@
 /** Converts the ScanRanges command to and from its protobuf messages. */
 
-import { type KvPair, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import type { Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { readTsOf } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
-import { bypassedLocksOf, contextToProto, rangeToProto } from './basics.ts';
+import { bypassedLocksOf, contextToProto, pairFromProto, pairToProto, rangeToProto } from './basics.ts';
 import { modeFromProto, modeToProto } from './range-locks.ts';
 
 export function scanRangesToProto(context: RequestContext, request: ScanRangesRequest): kvrpcpb.ScanRangesRequest {
@@ -33,18 +33,10 @@ export function scanRangesFromProto(request: kvrpcpb.ScanRangesRequest): ScanRan
   };
 }
 
-function pairsToProto(pairs: readonly KvPair[]): kvrpcpb.KvPair[] {
-  return pairs.map(({ key, value }) => ({ key: keyToBytes(key), value, commitTs: 0n }));
-}
-
-function pairsFromProto(pairs: readonly kvrpcpb.KvPair[]): KvPair[] {
-  return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
-}
-
 export function pagesToProto({ pages, records, isLocked = false }: ScanRangesReply): kvrpcpb.ScanRangesResponse {
   return {
-    pages: pages.map(({ pairs, rest }) => ({ pairs: pairsToProto(pairs), rest: rest && rangeToProto(rest) })),
-    records: pairsToProto(records),
+    pages: pages.map(({ pairs, rest }) => ({ pairs: pairs.map(pairToProto), rest: rest && rangeToProto(rest) })),
+    records: records.map(pairToProto),
     isLocked,
   };
 }
@@ -52,10 +44,10 @@ export function pagesToProto({ pages, records, isLocked = false }: ScanRangesRep
 export function pagesFromProto({ pages, records, isLocked }: kvrpcpb.ScanRangesResponse): ScanRangesReply {
   return {
     pages: pages.map(({ pairs, rest }) => ({
-      pairs: pairsFromProto(pairs),
+      pairs: pairs.map(pairFromProto),
       rest: rest && rangeFromProto(rest.startKey, rest.endKey),
     })),
-    records: pairsFromProto(records),
+    records: records.map(pairFromProto),
     isLocked,
   };
 }

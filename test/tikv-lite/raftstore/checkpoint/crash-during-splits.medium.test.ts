@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, PeerId, RegionId } from '../../../../base/index.ts';
-import { openStore, RegionError, type Store } from '../../../../tikv-lite/index.ts';
+import { openStore, type Store } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../../simulation/env/index.ts';
 import { CrashableEngine } from '../../kv/crashable-engine.ts';
 

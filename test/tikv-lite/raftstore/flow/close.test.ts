@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../../base/index.ts';
-import { RegionError } from '../../../../tikv-lite/index.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 test('closing a leader without a quorum fails its pending proposals with stale-command', async () => {

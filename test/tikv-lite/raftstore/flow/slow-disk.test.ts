@@ -6,7 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../../base/index.ts';
-import { type RegionAdmin, RegionError } from '../../../../tikv-lite/index.ts';
+import type { RegionAdmin } from '../../../../tikv-lite/index.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const VALUE = Buffer.alloc(4096, 'v');

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange } from '../../../../base/index.ts';
 import type { PeerDescriptor } from '../../../../pd/index.ts';
-import { type RegionAdmin, RegionError } from '../../../../tikv-lite/index.ts';
+import type { RegionAdmin } from '../../../../tikv-lite/index.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const DATA: KeyRange = { start: 'd' as Key, end: 'e' as Key };

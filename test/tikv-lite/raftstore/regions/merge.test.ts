@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange, RegionId } from '../../../../base/index.ts';
 import type { Region } from '../../../../pd/index.ts';
-import { RegionError, type RegionObserver } from '../../../../tikv-lite/index.ts';
+import type { RegionObserver } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { Cluster, type ClusterOptions, FIRST_REGION } from '../cluster.ts';
 
 const DATA: KeyRange = { start: 'd' as Key, end: 'e' as Key };

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, StoreId, Ts } from '../../../../base/index.ts';
-import { RegionError, type RegionObserver } from '../../../../tikv-lite/index.ts';
+import type { RegionObserver } from '../../../../tikv-lite/index.ts';
+import { RegionError } from '../../../../tikv-lite/raftstore/region-kv.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const KEY = 'dx' as Key;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, RegionId } from '../../../../base/index.ts';
-import { type RegionAdmin, SplitChecker, type SplitLimits } from '../../../../tikv-lite/index.ts';
+import type { RegionAdmin, SplitLimits } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
+import { SplitChecker } from '../../../../tikv-lite/raftstore/split-checker.ts';
 import { midpointKey } from '../../../../tikv-lite/raftstore/split-keys.ts';
 import { fc } from '../../../support/fast-check.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
