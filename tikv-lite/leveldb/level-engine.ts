@@ -45,7 +45,7 @@ import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 export interface LevelEngineOptions extends LevelReaderOptions {
   readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'list' | 'makeDirectory'>;
   /** The size at which a memtable is flushed. The engine and LevelDB each keep up to two. Default 32 MB. */
-  readonly writeBufferBytes?: number;
+  readonly writeBufferBytes?: number | undefined;
   /** The result of `verifyStoredFiles`, if the caller has already called it. */
   readonly verifiedFiles?: StoredFiles | undefined;
   /** Called when a corrupt SSTable is found. */

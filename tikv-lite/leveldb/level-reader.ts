@@ -31,7 +31,7 @@ export interface LevelReaderOptions {
   /** Without a clock, slow reads are not detected. */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
   /** The memory for cached blocks and for the indexes and Bloom filters of the SSTables. Default 64 MB. */
-  readonly blockCacheBytes?: number;
+  readonly blockCacheBytes?: number | undefined;
   readonly onWarning?: (message: string) => void;
 }
 

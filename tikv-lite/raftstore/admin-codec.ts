@@ -6,7 +6,6 @@
  */
 
 import {
-  assert,
   assertNever,
   type ByteReader,
   ByteWriter,
@@ -197,8 +196,7 @@ function readSplit(reader: ByteReader): RegionSplit {
 }
 
 function readChange(reader: ByteReader): PeerChange {
-  const kind = changeKinds[reader.u8()];
-  assert(kind !== undefined, 'a change of members has a known kind');
+  const kind = defined(changeKinds[reader.u8()], 'a change of members has a known kind');
   return { kind, peer: readPeer(reader) };
 }
 

@@ -7,10 +7,9 @@ import type { Region } from '../../pd/index.ts';
 import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
 import type { ProposedCommand } from './command-codec.ts';
 import type { FlowControl, ProposalLoad, ProposalRejection } from './flow-control.ts';
-import { entrySizeRejection, expectedEntryLimit, type LargeEntrySupport } from './large-entries.ts';
-import { MAX_ENTRY_BYTES, TICK_MS } from './limits.ts';
+import type { LargeEntrySupport } from './large-entries.ts';
+import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_BACKOFF_MS, TICK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import type { RegionErrorKind } from './region-kv.ts';
 import type { StoreHealth } from './store-health.ts';
 
 /** Matches the engine keys of the catalog, which are all that DROP changes. */
@@ -38,9 +37,9 @@ export interface AdmissionDependencies {
 
 export class ProposalAdmission {
   readonly #dependencies: AdmissionDependencies;
-  readonly #largeEntries: LargeEntrySupport | undefined;
+  readonly #largeEntries: LargeEntrySupport;
 
-  constructor(parts: AdmissionDependencies, largeEntries: LargeEntrySupport | undefined) {
+  constructor(parts: AdmissionDependencies, largeEntries: LargeEntrySupport = () => false) {
     this.#largeEntries = largeEntries;
     this.#dependencies = parts;
   }
@@ -56,7 +55,7 @@ export class ProposalAdmission {
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#dependencies.isClosed()) return { kind: 'store-failed', message: 'the store is closing' };
     if (this.#dependencies.engine.state === 'damaged') return { kind: 'store-failed', message: DAMAGED_ENGINE_MESSAGE };
-    const tooLarge = entrySizeRejection(entryBytes, this.#ordinaryEntryLimitBytes(), this.#largeEntries);
+    const tooLarge = this.#entrySizeRejection(entryBytes);
     if (tooLarge !== undefined) return tooLarge;
     const full = this.#dependencies.loop.spaceProblem ?? this.#dependencies.health.fullFollowersProblem(region);
     const isHelp =
@@ -68,7 +67,7 @@ export class ProposalAdmission {
   }
 
   /** Returns the reason why the store rejects reads, if it does. */
-  readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined {
+  readRefusal(): ProposalRejection | undefined {
     const { state } = this.#dependencies.engine;
     if (state === 'open' || state === 'refusing') return undefined;
     if (state === 'reopening') return { kind: 'server-is-busy', message: 'the engine is being reopened' };
@@ -76,9 +75,25 @@ export class ProposalAdmission {
     return { kind: 'store-failed', message: this.#dependencies.loop.failure ?? 'the store is closed' };
   }
 
-  /** Returns the size of the largest entry that the store may accept. */
+  /**
+   * Returns the size of the largest entry that the store may accept. If the support for large ones is not known yet, it
+   * starts the lookup and assumes it.
+   */
   maxEntryBytes(): number {
-    return expectedEntryLimit(this.#ordinaryEntryLimitBytes(), this.#largeEntries);
+    return this.#largeEntries() === false ? this.#ordinaryEntryLimitBytes() : MAX_LARGE_ENTRY_BYTES;
+  }
+
+  /** Returns why an entry of this size cannot be proposed. */
+  #entrySizeRejection(entryBytes: number): ProposalRejection | undefined {
+    if (entryBytes <= this.#ordinaryEntryLimitBytes()) return undefined;
+    const isSupported = this.#largeEntries();
+    if (isSupported === undefined) {
+      const message = 'checking whether all stores accept large raft entries';
+      return { kind: 'server-is-busy', message, details: { backOffMs: MIN_BUSY_BACKOFF_MS } };
+    }
+    const limit = isSupported ? MAX_LARGE_ENTRY_BYTES : this.#ordinaryEntryLimitBytes();
+    if (entryBytes <= limit) return undefined;
+    return { kind: 'raft-entry-too-large', message: `a proposal of ${entryBytes} bytes; the limit is ${limit}` };
   }
 
   /** Returns the size up to which every store accepts an entry. */

@@ -105,10 +105,8 @@ export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buf
     count += reader.uvarintNumber();
     return write.subarray(reader.position);
   });
-  const header = Buffer.from([FORMAT_VERSION, KIND_WRITE]);
-  const numbers = Buffer.allocUnsafe(uvarintLength(epochVersion) + uvarintLength(count));
-  writeUvarint(numbers, writeUvarint(numbers, 0, epochVersion), count);
-  return Buffer.concat([header, numbers, ...bodies]);
+  const header = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_WRITE).uvarint(epochVersion).uvarint(count);
+  return Buffer.concat([header.written, ...bodies]);
 }
 
 /** Calls `visit` with the offsets of the key and the value of each put in a result of `encodeWrite`. */

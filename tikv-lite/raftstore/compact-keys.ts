@@ -7,6 +7,7 @@ import type { Key, KeyRange } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { FAMILIES, familyRange } from '../mvcc/keys.ts';
+import { keyAsFixedPoint, keyOfFixedPoint } from './split-keys.ts';
 
 /** A step rewrites about this much. */
 const COMPACTION_STEP_BYTES = 256 << 20;
@@ -30,28 +31,20 @@ function engineRanges(ranges: readonly KeyRange[]): readonly BoundedRange[] {
   return joined;
 }
 
-function keyToBigInt(key: Key): bigint {
-  const bytes = Buffer.alloc(BISECTION_KEY_BYTES);
-  bytes.write(key, 'latin1');
-  return BigInt(`0x${bytes.toString('hex')}`);
-}
-
-function bigIntToKey(number: bigint): Key {
-  return Buffer.from(number.toString(16).padStart(2 * BISECTION_KEY_BYTES, '0'), 'hex').toString('latin1') as Key;
-}
-
 /** Bisects the key space for a key that has between one and two times `stepBytes` before it in the range. */
 async function compactionStepEndKey(engine: KvEngine, { start, end }: BoundedRange, stepBytes: number): Promise<Key> {
   let found = end;
-  for (let [low, high] = [keyToBigInt(start), keyToBigInt(end)]; high - low > 1n; ) {
+  let low = keyAsFixedPoint(start, BISECTION_KEY_BYTES);
+  for (let high = keyAsFixedPoint(end, BISECTION_KEY_BYTES); high - low > 1n; ) {
     const middle = (low + high) / 2n;
-    const sizeBytes = await engine.approximateSizeBytes({ start, end: bigIntToKey(middle) });
+    const key = keyOfFixedPoint(middle, BISECTION_KEY_BYTES);
+    const sizeBytes = await engine.approximateSizeBytes({ start, end: key });
     if (sizeBytes < stepBytes) {
       low = middle;
       continue;
     }
     high = middle;
-    found = bigIntToKey(middle);
+    found = key;
     if (sizeBytes <= 2 * stepBytes) break;
   }
   return found;

@@ -122,11 +122,8 @@ function peersAfterConfChange(
   const { peerId, storeId } = peer;
   if (kind === 'remove') return peers.filter((one) => one.peerId !== peerId);
   const known = peers.findIndex((one) => one.peerId === peerId);
-  if (known < 0) {
-    const role: PeerRole = kind === 'add-learner' ? 'learner' : joint ? 'incoming-voter' : 'voter';
-    return [...peers, { peerId, storeId, role }];
-  }
   const joining: PeerRole = joint ? 'incoming-voter' : 'voter';
+  if (known < 0) return [...peers, { peerId, storeId, role: kind === 'add-learner' ? 'learner' : joining }];
   const leaving: PeerRole = joint ? 'demoting-voter' : 'learner';
   return peers.with(known, { ...defined(peers[known], 'a member'), role: kind === 'add-voter' ? joining : leaving });
 }

@@ -163,18 +163,12 @@ export function replyTo(
 ): RegionMessage | undefined {
   const known = resident?.region ?? tombstone?.region;
   if (known === undefined) return undefined;
+  const committed = resident?.applier.last ?? tombstone?.applied;
   if (verdict === 'answer-tombstone') {
-    return {
-      ...newSignalMessage(known, to, from, 'tombstone'),
-      committed: resident?.applier.last ?? tombstone?.applied,
-    };
+    return { ...newSignalMessage(known, to, from, 'tombstone'), committed };
   }
   if (verdict === 'answer-merged')
     return { ...newSignalMessage(known, to, from, 'merged'), mergeTarget: tombstone?.mergedInto };
   if (verdict !== 'answer-members') return undefined;
-  return {
-    ...newSignalMessage(known, to, from, 'check-stale-peer-response'),
-    members: known.peers,
-    committed: tombstone?.applied,
-  };
+  return { ...newSignalMessage(known, to, from, 'check-stale-peer-response'), members: known.peers, committed };
 }

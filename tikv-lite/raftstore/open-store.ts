@@ -157,15 +157,8 @@ export async function lockStoreDirectory(
   try {
     const identity = await readStoreIdentity(disk, directory);
     engine = await options.openEngine?.();
-    const storeId = identity?.storeId;
-    let files: InspectedFiles | undefined = await inspectDirectory({
-      disk,
-      timers,
-      directory,
-      segmentBytes,
-      storeId,
-      engine,
-    });
+    const inspected = { disk, timers, directory, segmentBytes, storeId: identity?.storeId, engine };
+    let files: InspectedFiles | undefined = await inspectDirectory(inspected);
     const take: LockedDirectory['take'] = () => {
       const taken = { ...defined(files, 'a claimed directory is opened once'), engine };
       files = undefined;
@@ -190,21 +183,15 @@ export async function acquireDirectoryLock(disk: Disk, directory: string): Promi
 }
 
 async function openLockedDirectory(env: Env, options: StoreOptions, claimed: LockedDirectory): Promise<Store> {
-  const { directory } = options;
+  const { directory, segmentBytes = DEFAULT_SEGMENT_BYTES, openLog = openRaftLog } = options;
   const { identity, release: releaseLock } = claimed;
-  const segmentBytes = options.segmentBytes ?? DEFAULT_SEGMENT_BYTES;
   assert(segmentBytes >= MIN_SEGMENT_BYTES, `log segments of ${segmentBytes} bytes are too small`);
   // The engine first: its kernel lock also keeps out processes of other containers, before the log is touched.
   const { log: stored, levelFiles, engine: given } = claimed.take();
   const engine = await withCache(given ?? (await openLevelDb(env, options, levelFiles)), options);
   let log: RaftLog | undefined;
   try {
-    log = await (options.openLog ?? openRaftLog)({
-      disk: env.disk,
-      directory: `${directory}/raft`,
-      segmentBytes,
-      stored,
-    });
+    log = await openLog({ disk: env.disk, directory: `${directory}/raft`, segmentBytes, stored });
     const { storeId, clusterId } = identity ?? (await bootstrap(env, options, log, engine));
     if (identity !== undefined && identity.format < BASELINE_FORMAT)
       await writeIdentity(env.disk, directory, { ...identity, format: BASELINE_FORMAT });
@@ -258,19 +245,9 @@ async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles |
   const directory = `${options.directory}/kv`;
   const { blockCacheBytes, writeBufferBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
-  const open = (verifiedFiles?: StoredFiles) =>
-    openLevelEngine({
-      verifiedFiles,
-      directory,
-      clock,
-      timers,
-      disk,
-      onDamage,
-      onWarning: (message) => options.logger?.warn(message),
-      ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
-      ...(writeBufferBytes === undefined ? {} : { writeBufferBytes }),
-    });
-  const engine = await open(files).catch(async (error: unknown) => {
+  const onWarning = (message: string): void => options.logger?.warn(message);
+  const engineOptions = { directory, clock, timers, disk, onDamage, onWarning, blockCacheBytes, writeBufferBytes };
+  const engine = await openLevelEngine({ ...engineOptions, verifiedFiles: files }).catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
     options.logger?.warn(
       { reason: error.message },
@@ -281,7 +258,7 @@ async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles |
       if (name.endsWith('.log')) await truncateFile(disk, `${directory}/${name}`, 0);
       else if (isReserveFile(name)) await disk.remove(`${directory}/${name}`);
     }
-    return open();
+    return openLevelEngine(engineOptions);
   });
   await keepReserve(env, directory).catch((error: unknown) => {
     options.logger?.warn(

@@ -4,6 +4,7 @@
  */
 
 import { assert, type Key, type KeyRange, partitionPoint, type RegionId } from '../../base/index.ts';
+import type { Region } from '../../pd/index.ts';
 import type { Peer } from './peer/peer.ts';
 
 function endsBefore(range: KeyRange, start: Key): boolean {
@@ -53,11 +54,11 @@ export class PeerDirectory {
     if (at >= 0) this.#byKey.splice(at, 1);
   }
 
-  /** Runs `change`, which modifies the ranges of `peers`, and reindexes them. */
-  move(peers: readonly Peer[], change: () => void): void {
-    for (const peer of peers) this.#removeByKey(peer);
-    change();
-    for (const peer of peers) if (this.#byId.get(peer.regionId) === peer && peer.isInitialised) this.#insertByKey(peer);
+  /** Publishes the peer's new region, whose range may differ, and reindexes it. */
+  publish(peer: Peer, region: Region): void {
+    this.#removeByKey(peer);
+    peer.publish(region);
+    if (this.#byId.get(peer.regionId) === peer && peer.isInitialised) this.#insertByKey(peer);
   }
 
   /** The replica whose range holds a user key. */

@@ -26,38 +26,29 @@ export class RegionChanges {
   }
 
   membersChanged(peer: Peer, region: Region): void {
-    this.#dependencies.peers.move([], () => peer.publish(region));
-    this.#persistCommitIndex(peer);
+    peer.publish(region);
+    // This persists the commit index. A replica that forgot a membership change in a crash would need the votes of
+    // removed members.
+    this.#dependencies.loop.remember(peer);
     this.#dependencies.clock.note(peer);
     for (const observer of this.#dependencies.observers) observer.changed?.(peer);
   }
 
-  /**
-   * Persists the commit index. A replica that forgot a membership change in a crash would need the votes of removed
-   * members.
-   */
-  #persistCommitIndex(peer: Peer): void {
-    this.#dependencies.loop.remember(peer);
-  }
-
   regionSplit(parent: Peer, parts: readonly Region[]): void {
     const own = defined(parts.at(-1), 'a split has parts');
-    this.#dependencies.peers.move([parent], () => parent.publish(own));
-    const peers: Peer[] = [];
-    for (const part of parts) {
-      const peer = part === own ? parent : this.#dependencies.registry.createChild(part);
-      if (peer !== undefined) peers.push(peer);
-    }
+    this.#dependencies.peers.publish(parent, own);
+    const children = parts.slice(0, -1).flatMap((part) => this.#dependencies.registry.createChild(part) ?? []);
+    const peers = [...children, parent];
     for (const peer of peers) this.#dependencies.diverged.inherit(parent, peer);
-    this.#persistCommitIndex(parent);
+    this.#dependencies.loop.remember(parent);
     for (const observer of this.#dependencies.observers) {
       observer.split?.(parent, peers);
       observer.changed?.(parent);
     }
     this.#broadcastCommit(parent);
-    for (const peer of peers) {
-      if (peer === parent) continue;
-      if (parent.isLeader) peer.raft.campaignAfterSplit();
+    for (const peer of children) {
+      // No other peer will compete yet.
+      if (parent.isLeader) peer.raft.node.stand();
       this.#dependencies.inbox.deliverHeld(peer);
     }
   }
@@ -119,7 +110,7 @@ export class RegionChanges {
   regionMerged(source: Peer, target: Peer, region: Region): void {
     const { regionId } = source;
     this.#dependencies.destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
-    this.#dependencies.peers.move([target], () => target.publish(region));
+    this.#dependencies.peers.publish(target, region);
     this.#dependencies.diverged.inherit(source, target);
     for (const observer of this.#dependencies.observers) {
       observer.merged?.(regionId, target);
@@ -144,7 +135,7 @@ export class RegionChanges {
   install(peer: Peer, held: readonly Message[]): void {
     const { region } = peer.checkpoint;
     const formerRange = peer.isInitialised ? peer.region.range : undefined;
-    this.#dependencies.peers.move([peer], () => peer.publish(region));
+    this.#dependencies.peers.publish(peer, region);
     peer.installation.hold(held);
     this.#dependencies.receiver.install(peer, formerRange);
   }

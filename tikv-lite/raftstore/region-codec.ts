@@ -1,20 +1,11 @@
 /** The binary encoding of regions and peers in admin entries and log items. */
 
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
-import { assert, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../base/index.ts';
-import type { PeerDescriptor, PeerRole, Region, RegionEpoch } from '../../pd/index.ts';
+import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../base/index.ts';
+import type { PeerDescriptor, PeerRole, Region } from '../../pd/index.ts';
 
 /** metapb's numbers. */
 const ROLES: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter'];
-
-function writeEpoch(writer: ByteWriter, { confVer, version }: RegionEpoch): void {
-  writer.uvarint(confVer);
-  writer.uvarint(version);
-}
-
-function readEpoch(reader: ByteReader): RegionEpoch {
-  return { confVer: reader.uvarintNumber(), version: reader.uvarintNumber() };
-}
 
 export function writePeer(writer: ByteWriter, { peerId, storeId, role }: PeerDescriptor): void {
   writer.uvarint(peerId);
@@ -25,8 +16,7 @@ export function writePeer(writer: ByteWriter, { peerId, storeId, role }: PeerDes
 export function readPeer(reader: ByteReader): PeerDescriptor {
   const peerId = reader.uvarintNumber() as PeerId;
   const storeId = reader.uvarintNumber() as StoreId;
-  const role = ROLES[reader.u8()];
-  assert(role !== undefined, 'a peer has a known role');
+  const role = defined(ROLES[reader.u8()], 'a peer has a known role');
   return { peerId, storeId, role };
 }
 
@@ -45,14 +35,15 @@ export function readRange(reader: ByteReader): KeyRange {
 export function writeRegion(writer: ByteWriter, region: Region): void {
   writer.uvarint(region.regionId);
   writeRange(writer, region.range);
-  writeEpoch(writer, region.epoch);
+  writer.uvarint(region.epoch.confVer);
+  writer.uvarint(region.epoch.version);
   writeList(writer, region.peers, writePeer);
 }
 
 export function readRegion(reader: ByteReader): Region {
   const regionId = reader.uvarintNumber() as RegionId;
   const range = readRange(reader);
-  const epoch = readEpoch(reader);
+  const epoch = { confVer: reader.uvarintNumber(), version: reader.uvarintNumber() };
   return { regionId, range, epoch, peers: readList(reader, readPeer) };
 }
 

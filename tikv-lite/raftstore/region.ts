@@ -3,7 +3,15 @@
  * prefix.
  */
 
-import { defined, type Key, type KeyRange, type PeerId, type RegionId } from '../../base/index.ts';
+import {
+  decodeUint64,
+  defined,
+  encodeUint64,
+  type Key,
+  type KeyRange,
+  type PeerId,
+  type RegionId,
+} from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
@@ -27,23 +35,17 @@ export const LOCAL_RANGE: KeyRange = { start: LOCAL_PREFIX as Key, end: '\x02' a
 export const REGION_STATE_RANGE: KeyRange = { start: `${LOCAL_PREFIX}r` as Key, end: `${LOCAL_PREFIX}s` as Key };
 export const DIVERGED_MARKER_RANGE: KeyRange = { start: `${LOCAL_PREFIX}d` as Key, end: `${LOCAL_PREFIX}e` as Key };
 
-function idBytes(id: number): string {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64BE(BigInt(id));
-  return bytes.toString('latin1');
-}
-
 export function applyStateKey(regionId: RegionId): Key {
-  return `${LOCAL_PREFIX}a${idBytes(regionId)}` as Key;
+  return `${LOCAL_PREFIX}a${encodeUint64(regionId)}` as Key;
 }
 
 export function divergedMarkerKey(regionId: RegionId): Key {
-  return `${DIVERGED_MARKER_RANGE.start}${idBytes(regionId)}` as Key;
+  return `${DIVERGED_MARKER_RANGE.start}${encodeUint64(regionId)}` as Key;
 }
 
 /** Returns the region of a local record. */
 export function regionIdOfKey(key: Key): RegionId {
-  return Number(Buffer.from(key.slice(-8), 'latin1').readBigUInt64BE()) as RegionId;
+  return Number(decodeUint64(key.slice(-8))) as RegionId;
 }
 
 export function encodeApplyState(state: ApplyState): Buffer {

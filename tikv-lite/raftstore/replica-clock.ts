@@ -144,7 +144,7 @@ export class ReplicaClock {
       for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS)) peer.stir();
     }
     for (const peer of this.#hibernation.speakers(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
-      peer.raft.ping();
+      peer.raft.node.ping();
       this.#host.loop.attend(peer);
     }
   }

@@ -63,11 +63,9 @@ export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: nu
   const found: Key[] = [];
   let low = first;
   for (let part = 1; part < parts; part++) {
-    const place = await bisect(engine, range, {
-      low,
-      high: last,
-      target: (total * part) / parts,
-      slack: (total * SPLIT_SIZE_TOLERANCE) / parts,
+    const place = await bisect(low, last, async (key) => {
+      const excess = (await estimateBytes(engine, { start: range.start, end: key })) - (total * part) / parts;
+      return Math.abs(excess) <= (total * SPLIT_SIZE_TOLERANCE) / parts ? 0 : excess;
     });
     const next = await firstRow(engine, { start: place, end: range.end });
     if (next === undefined) break;
@@ -88,24 +86,16 @@ async function firstRow(engine: KvEngine, range: KeyRange, { reverse = false } =
   return keys.sort().at(reverse ? -1 : 0);
 }
 
-interface BisectionBounds {
-  /** Region keys. */
-  readonly low: Key;
-  readonly high: Key;
-  /** The number of bytes that should be below the split key. */
-  readonly target: number;
-  readonly slack: number;
-}
-
-async function bisect(engine: KvEngine, range: KeyRange, { low, high, target, slack }: BisectionBounds): Promise<Key> {
+/** `excessAt` returns how many bytes too many are below a region key, or 0 if it is close enough. */
+async function bisect(low: Key, high: Key, excessAt: (key: Key) => Promise<number>): Promise<Key> {
   let [from, to] = [low, high];
   const maxSteps = BITS_PER_CHARACTER * Math.max(low.length, high.length);
   for (let step = 0; step < maxSteps; step++) {
     const middle = midpointKey(from, to);
     if (middle === undefined) break;
-    const below = await estimateBytes(engine, { start: range.start, end: middle });
-    if (Math.abs(below - target) <= slack) return middle;
-    if (below < target) from = middle;
+    const excess = await excessAt(middle);
+    if (excess === 0) return middle;
+    if (excess < 0) from = middle;
     else to = middle;
   }
   return to;
@@ -116,11 +106,15 @@ export function midpointKey(low: Key, high: Key): Key | undefined {
   // With one digit more than either has, there is a middle even for neighbours.
   const digits = Math.max(low.length, high.length) + 1;
   const sum = keyAsFixedPoint(low, digits) + keyAsFixedPoint(high, digits);
-  const middle = (sum >> 1n).toString(16).padStart(2 * digits, '0');
-  const key = Buffer.from(middle, 'hex').toString('latin1').replace(/\0+$/, '') as Key;
+  const key = keyOfFixedPoint(sum >> 1n, digits).replace(/\0+$/, '') as Key;
   return key > low && key < high ? key : undefined;
 }
 
-function keyAsFixedPoint(key: Key, digits: number): bigint {
-  return BigInt(`0x${Buffer.from(key.padEnd(digits, '\0'), 'latin1').toString('hex')}`);
+export function keyOfFixedPoint(number: bigint, digits: number): Key {
+  return Buffer.from(number.toString(16).padStart(2 * digits, '0'), 'hex').toString('latin1') as Key;
+}
+
+/** Returns the first `digits` bytes of the key, padded with zeros, as a number. */
+export function keyAsFixedPoint(key: Key, digits: number): bigint {
+  return BigInt(`0x${Buffer.from(key.slice(0, digits).padEnd(digits, '\0'), 'latin1').toString('hex')}`);
 }

@@ -11,7 +11,7 @@ import type { PeerHost } from './peer/peer-host.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import type { StoreTransport } from './transport.ts';
 
-export interface StoreContext extends Omit<PeerHost<Peer>, 'changes' | 'registry'> {
+export interface StoreContext extends Omit<PeerHost<Peer>, 'changes' | 'registry' | 'loop' | 'clock' | 'sender'> {
   readonly env: Env;
   readonly directory: string;
   readonly features: ActiveFeatures;

@@ -154,20 +154,18 @@ export class StoreHealth {
    */
   fitterStores(stores: readonly StoreId[]): readonly StoreId[] {
     const own = this.leaderTrouble;
-    const severity = (storeId: StoreId): number =>
-      this.#peerStoreReports.severityOf(this.#peerStoreReports.get(storeId)?.trouble);
     const fitter = stores.filter((storeId) => {
       const neighbour = this.#peerStoreReports.get(storeId);
       if (
-        severity(storeId) >= this.#peerStoreReports.severityOf(own) ||
+        this.#severityOf(storeId) >= this.#peerStoreReports.severityOf(own) ||
         (neighbour?.isFull === true && own !== 'failed')
       )
         return false;
       if (own === 'disk-slow') return neighbour?.hasPd === true && isMuchSlower(this.syncMs, neighbour.syncMs);
       return own !== 'no-pd' || (neighbour?.hasPd === true && this.#report?.hasPd === false);
     });
-    const least = Math.min(...fitter.map(severity));
-    return fitter.filter((storeId) => severity(storeId) === least);
+    const least = Math.min(...fitter.map((storeId) => this.#severityOf(storeId)));
+    return fitter.filter((storeId) => this.#severityOf(storeId) === least);
   }
 
   /**
@@ -180,10 +178,7 @@ export class StoreHealth {
     const roomy = voters.filter((storeId) => {
       const neighbour = this.#peerStoreReports.get(storeId);
       if (neighbour === undefined) return isEarly && storeId !== this.#host.storeId;
-      return (
-        !neighbour.isFull &&
-        this.#peerStoreReports.severityOf(neighbour.trouble) < this.#peerStoreReports.severityOf('disk-full')
-      );
+      return !neighbour.isFull && this.#severityOf(storeId) < this.#peerStoreReports.severityOf('disk-full');
     });
     return 2 * roomy.length > voters.length;
   }
@@ -195,6 +190,10 @@ export class StoreHealth {
     const full = voters.filter((storeId) => this.#peerStoreReports.get(storeId)?.isFull === true);
     if (2 * full.length < voters.length) return undefined;
     return `region ${region.regionId} has no majority with disk space: the disk is full on store ${full.join(' and store ')}`;
+  }
+
+  #severityOf(storeId: StoreId): number {
+    return this.#peerStoreReports.severityOf(this.#peerStoreReports.get(storeId)?.trouble);
   }
 
   #peerStoreSyncLatenciesMs(): readonly number[] {

@@ -10,7 +10,7 @@
  * rejects everything but reads of regions that have no other replica.
  */
 
-import { memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
+import { type KeyRange, memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
@@ -221,7 +221,7 @@ export class StoreLoop {
    */
   #sendHeartbeats(): void {
     const messages: RegionMessage[] = [];
-    for (const peer of this.#peersToProcess) this.#addressMessages(peer, peer.raft.takeHeartbeats(), messages);
+    for (const peer of this.#peersToProcess) this.#addressMessages(peer, peer.raft.node.takeHeartbeats(), messages);
     if (messages.length > 0) this.#host.transport.send(messages);
   }
 
@@ -379,7 +379,7 @@ export class StoreLoop {
     );
   }
 
-  #destroyRange(range: ApplyBatch['destroyedRanges'][number]['range'], done: (error: unknown) => void): void {
+  #destroyRange(range: KeyRange, done: (error: unknown) => void): void {
     const destroyed = this.#host.engine.destroyRange(range).then(
       () => done(undefined),
       (error: unknown) => {

@@ -20,7 +20,6 @@ import {
   type Tracer,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import type { Message, Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { DAMAGED_ENGINE_MESSAGE, ProposalAdmission } from './admission.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
@@ -235,18 +234,6 @@ export class Store implements StoreContext, PeerHost<Peer> {
     this.loop.scheduleIfNeeded();
   }
 
-  neighbour(regionId: RegionId): Peer | undefined {
-    return this.peers.get(regionId);
-  }
-
-  block(peer: Peer): void {
-    this.loop.block(peer);
-  }
-
-  takeSnapshot(peer: Peer): Snapshot | undefined {
-    return this.sender.take(peer);
-  }
-
   /**
    * Receives a snapshot from another store. Resolves when it is durable and has been passed to Raft. Otherwise it
    * rejects with RegionError ('server-is-busy', 'store-failed') or DiskError, and the sender retries later.
@@ -297,25 +284,15 @@ export class Store implements StoreContext, PeerHost<Peer> {
   }
 
   #isBusy(): boolean {
-    if (this.loop.hasWork) return true;
-    for (const peer of this.peers.all()) if (peer.hasUnanswered) return true;
-    return false;
+    return this.loop.hasWork || [...this.peers.all()].some((peer) => peer.hasUnanswered);
   }
 
   get gradualWrites(): GradualWrites {
     return this.loop.gradualWrites;
   }
 
-  untilRoomForMany(): Promise<void> | undefined {
-    return this.loop.room.untilFree();
-  }
-
   wake(peer: Peer): void {
     this.loop.wake(peer);
-  }
-
-  send(peer: Peer, message: Message): void {
-    this.loop.send(peer, [message]);
   }
 
   get tracer(): Tracer | undefined {
@@ -324,14 +301,6 @@ export class Store implements StoreContext, PeerHost<Peer> {
 
   monotonicMs(): number {
     return this.env.clock.monotonicMs();
-  }
-
-  attentiveMs(): number {
-    return this.clock.attentiveMs;
-  }
-
-  silenceOf(storeId: StoreId): number {
-    return this.clock.silenceOf(storeId);
   }
 
   randomBelow(bound: number): number {

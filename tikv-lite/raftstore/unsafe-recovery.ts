@@ -96,7 +96,7 @@ export class StoreRecovery {
       }
     }
     await this.#pollUntil(() => peer.isInitialised && !peer.isInstalling, untilMs);
-    peer.raft.campaign();
+    peer.raft.node.campaign();
     this.#store.wake(peer);
     await this.#pollUntil(() => peer.isServing, untilMs);
   }

@@ -164,11 +164,9 @@ function readCheckpointPart(reader: ByteReader): LogItem {
 function readEntries(reader: ByteReader): Entry[] {
   const count = reader.uvarintNumber();
   const firstIndex = reader.uvarintNumber();
-  const entries: Entry[] = [];
-  for (let i = 0; i < count; i++) {
+  return Array.from({ length: count }, (_, i): Entry => {
     const term = reader.uvarintNumber();
     const type = defined(entryTypes[reader.u8()], 'raft log entry of unknown type');
-    entries.push({ type, term, index: firstIndex + i, data: Buffer.from(reader.sizedBytes()) });
-  }
-  return entries;
+    return { type, term, index: firstIndex + i, data: Buffer.from(reader.sizedBytes()) };
+  });
 }

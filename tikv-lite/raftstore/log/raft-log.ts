@@ -17,7 +17,7 @@ import type { CheckpointTracker, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
 import type { ReplayedLog, StoredLog } from './replay.ts';
-import { createSegment, noteLastIndex, type Segment } from './segment.ts';
+import { createSegment, noteLastIndex, type Segment, type StateSegments } from './segment.ts';
 import { RECORD_HEADER_BYTES, recordLength, sealRecord } from './segment-format.ts';
 
 export interface RaftLogOptions {
@@ -45,9 +45,7 @@ export class RaftLog {
   readonly #options: RaftLogOptions;
   readonly #regions: Map<RegionId, RegionLog>;
   readonly #segments: Segment[];
-  /** The segment with the newest hard state and truncation point of each region. */
-  readonly #hardStateSegmentIds: Map<RegionId, number>;
-  readonly #truncationSegmentIds: Map<RegionId, number>;
+  readonly #stateSegments: StateSegments;
   readonly #checkpoint: CheckpointTracker;
   /** The size of the newest checkpoint, as an estimate for the next. */
   #checkpointBytes = 0;
@@ -70,8 +68,7 @@ export class RaftLog {
     this.#regions = replayed.regions;
     this.#segments = replayed.segments;
     this.#spareSegment = replayed.spare;
-    this.#hardStateSegmentIds = replayed.hardStateAt;
-    this.#truncationSegmentIds = replayed.truncatedAt;
+    this.#stateSegments = replayed.stateSegments;
     this.#checkpoint = replayed.checkpoint;
     this.#groupCommitNumber = replayed.lastGroup + 1;
     this.prepareSpare();
@@ -208,10 +205,10 @@ export class RaftLog {
   stateItems(): LogItem[] {
     const items: LogItem[] = [];
     const { id } = this.#currentSegment();
-    for (const [regionId, at] of this.#hardStateSegmentIds) {
+    for (const [regionId, at] of this.#stateSegments.hardStates) {
       if (at < id) items.push({ kind: 'hard-state', regionId, hardState: this.region(regionId).hardState });
     }
-    for (const [regionId, at] of this.#truncationSegmentIds) {
+    for (const [regionId, at] of this.#stateSegments.truncations) {
       const log = this.region(regionId);
       if (at < id) items.push({ kind: 'truncated', regionId, index: log.truncatedIndex, term: log.truncatedTerm });
     }
@@ -233,9 +230,8 @@ export class RaftLog {
   /** Removes the oldest segments that are no longer needed and returns their number. Rejects with DiskError. */
   async dropDeadSegments(): Promise<number> {
     const dead: Segment[] = [];
-    while (this.#segments.length > 1 && this.#isSegmentObsolete(this.#segments[0])) {
-      const segment = this.#segments.shift();
-      if (segment !== undefined) dead.push(segment);
+    while (this.#segments.length > 1 && this.#isSegmentObsolete(this.#segments[0]!)) {
+      dead.push(this.#segments.shift()!);
     }
     for (const segment of dead) {
       await segment.file.close();
@@ -284,10 +280,10 @@ export class RaftLog {
     await this.#spareSegment?.file.close();
   }
 
-  #isSegmentObsolete(segment: Segment | undefined): boolean {
-    if (segment === undefined || segment.id >= (this.#checkpoint.segmentId ?? segment.id + 1)) return false;
-    for (const at of this.#hardStateSegmentIds.values()) if (at === segment.id) return false;
-    for (const at of this.#truncationSegmentIds.values()) if (at === segment.id) return false;
+  #isSegmentObsolete(segment: Segment): boolean {
+    if (segment.id >= (this.#checkpoint.segmentId ?? segment.id + 1)) return false;
+    for (const at of this.#stateSegments.hardStates.values()) if (at === segment.id) return false;
+    for (const at of this.#stateSegments.truncations.values()) if (at === segment.id) return false;
     for (const [regionId, lastIndex] of segment.lastIndexes) {
       const log = this.#regions.get(regionId);
       if (log !== undefined && log.truncatedIndex < lastIndex) return false;
@@ -365,14 +361,8 @@ export class RaftLog {
   #trackItemSegment(item: LogItem): void {
     const segment = this.#currentSegment();
     noteLastIndex(segment.lastIndexes, item);
-    if (item.kind === 'hard-state') this.#hardStateSegmentIds.set(item.regionId, segment.id);
-    else if (item.kind === 'truncated') this.#truncationSegmentIds.set(item.regionId, segment.id);
-    else if (item.kind === 'applying') this.#truncationSegmentIds.set(item.replica.region.regionId, segment.id);
-    else if (item.kind === 'checkpoint' && item.isFirst) this.#checkpointSegment = segment.id;
-    else if (item.kind === 'purge') {
-      this.#hardStateSegmentIds.delete(item.regionId);
-      this.#truncationSegmentIds.delete(item.regionId);
-    }
+    this.#stateSegments.note(item, segment.id);
+    if (item.kind === 'checkpoint' && item.isFirst) this.#checkpointSegment = segment.id;
   }
 }
 

@@ -10,7 +10,7 @@ import { damagedStore, StoreError } from '../store-error.ts';
 import { type LogItem, readItems } from './log-items.ts';
 import { applyItem, getOrCreateLog, RaftLog, type RaftLogOptions } from './raft-log.ts';
 import type { RegionLog } from './region-log.ts';
-import { createSegment, noteLastIndex, Segment } from './segment.ts';
+import { createSegment, noteLastIndex, Segment, StateSegments } from './segment.ts';
 import {
   decodeFileHeader,
   FILE_HEADER_BYTES,
@@ -29,8 +29,7 @@ export interface ReplayedLog {
   /** Oldest first; the last one is written on. */
   readonly segments: Segment[];
   readonly spare: Segment | undefined;
-  readonly hardStateAt: Map<RegionId, number>;
-  readonly truncatedAt: Map<RegionId, number>;
+  readonly stateSegments: StateSegments;
   readonly checkpoint: CheckpointTracker;
   readonly lastGroup: number;
 }
@@ -202,8 +201,7 @@ function verifySegmentContinuity(previous: LoadedSegment | undefined, scan: Segm
 
 function replay(loaded: readonly LoadedSegment[], oldestPath: string): Omit<ReplayedLog, 'segments' | 'spare'> {
   const regions = new Map<RegionId, RegionLog>();
-  const hardStateAt = new Map<RegionId, number>();
-  const truncatedAt = new Map<RegionId, number>();
+  const stateSegments = new StateSegments();
   const checkpoint = new CheckpointTracker();
   const unfounded = new Map<RegionId, number>();
   for (const { id, scan, lastIndexes } of loaded) {
@@ -211,19 +209,15 @@ function replay(loaded: readonly LoadedSegment[], oldestPath: string): Omit<Repl
       for (const item of readItems(payload)) {
         noteLastIndex(lastIndexes, item);
         checkpoint.note(item, id);
-        if (item.kind === 'hard-state') hardStateAt.set(item.regionId, id);
-        else if (item.kind === 'truncated') truncatedAt.set(item.regionId, id);
-        else if (item.kind === 'applying') truncatedAt.set(item.replica.region.regionId, id);
-        else if (item.kind === 'purge') {
-          hardStateAt.delete(item.regionId);
-          truncatedAt.delete(item.regionId);
-        }
+        stateSegments.note(item, id);
         replayItem(regions, unfounded, item);
       }
     }
   }
-  requireNoGaps(unfounded, oldestPath);
-  return { regions, hardStateAt, truncatedAt, checkpoint, lastGroup: loaded.at(-1)?.scan.lastGroup ?? 0 };
+  // A hole that no truncation point explains is damage.
+  for (const [regionId, index] of unfounded)
+    throw damagedStore(`${oldestPath} is missing: the raft log lacks the entries of region ${regionId} up to ${index}`);
+  return { regions, stateSegments, checkpoint, lastGroup: loaded.at(-1)?.scan.lastGroup ?? 0 };
 }
 
 /**
@@ -246,10 +240,4 @@ function replayItem(regions: Map<RegionId, RegionLog>, unfounded: Map<RegionId, 
   if (founds || item.kind === 'purge') unfounded.delete(item.regionId);
   if (item.kind === 'applying') unfounded.delete(item.replica.region.regionId);
   applyItem(regions, item);
-}
-
-/** A hole that no truncation point explains is damage. */
-function requireNoGaps(unfounded: ReadonlyMap<RegionId, number>, oldestPath: string): void {
-  for (const [regionId, index] of unfounded)
-    throw damagedStore(`${oldestPath} is missing: the raft log lacks the entries of region ${regionId} up to ${index}`);
 }

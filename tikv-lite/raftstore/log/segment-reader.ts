@@ -60,7 +60,8 @@ function classifySegmentEnd(
   const damagedGroup = header?.group ?? lastGroup + 1;
   const later = findLaterCommitGroup(segment, offset, seed, damagedGroup);
   if (later !== undefined) return { kind: 'damaged', offset, nextValidOffset: later };
-  return header === undefined && isUnused(segment, offset) ? { kind: 'clean', offset } : { kind: 'torn', offset };
+  const isUnused = segment.subarray(offset, offset + RECORD_HEADER_BYTES).every((byte) => byte === 0);
+  return { kind: header === undefined && isUnused ? 'clean' : 'torn', offset };
 }
 
 /** Unused space is skipped in blocks of this size. */
@@ -95,10 +96,4 @@ function mayBeHeader(segment: Buffer, at: number): boolean {
     segment[at + 19] === 0 &&
     (segment[at + 20] !== 0 || segment[at + 21] !== 0 || segment[at + 22] !== 0 || segment[at + 23] !== 0)
   );
-}
-
-function isUnused(segment: Buffer, offset: number): boolean {
-  const end = Math.min(segment.byteLength, offset + RECORD_HEADER_BYTES);
-  for (let i = offset; i < end; i++) if (segment[i] !== 0) return false;
-  return true;
 }

@@ -29,6 +29,22 @@ export class Segment {
   }
 }
 
+/** The ids of the segments with the newest hard state and the newest truncation point of each region. */
+export class StateSegments {
+  readonly hardStates = new Map<RegionId, number>();
+  readonly truncations = new Map<RegionId, number>();
+
+  note(item: LogItem, segmentId: number): void {
+    if (item.kind === 'hard-state') this.hardStates.set(item.regionId, segmentId);
+    else if (item.kind === 'truncated') this.truncations.set(item.regionId, segmentId);
+    else if (item.kind === 'applying') this.truncations.set(item.replica.region.regionId, segmentId);
+    else if (item.kind === 'purge') {
+      this.hardStates.delete(item.regionId);
+      this.truncations.delete(item.regionId);
+    }
+  }
+}
+
 export function noteLastIndex(lastIndexes: Map<RegionId, number>, item: LogItem): void {
   if (item.kind !== 'entries') return;
   const last = item.entries.at(-1)?.index ?? 0;

@@ -10,14 +10,7 @@ import { assert, defined } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import { asConfChangeV2, decodeConfChange, type Entry, type EntryId, type RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
-import type {
-  AdminCommand,
-  CommitMergeCommand,
-  ComputeHashCommand,
-  PrepareMergeCommand,
-  RollbackMergeCommand,
-  SplitCommand,
-} from '../admin-codec.ts';
+import type { AdminCommand, CommitMergeCommand, ComputeHashCommand, SplitCommand } from '../admin-codec.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { decodeCommand, isCommitMerge, operationsOf } from '../command-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
@@ -60,19 +53,13 @@ export class Applier<R extends ApplyingReplica> {
   region: Region;
   /** From PrepareMerge on, until the target has taken the region over or the merge is taken back. */
   mergeState: MergeState | undefined;
-  #prepareMergeIndex: number;
   /** Committed entries that wait for the source replica of a merge. */
   #backlog: readonly Entry[] = [];
   #hasYielded = false;
   /** The end of the log at startup. While entries up to it are replayed, the engine may already have later writes. */
   readonly #replayedIndex: number;
 
-  constructor(
-    peer: R,
-    host: PeerHost<R>,
-    { region, applied, merge }: Pick<PeerInitialState, 'region' | 'applied' | 'merge'>,
-    parts: ApplierDependencies,
-  ) {
+  constructor(peer: R, host: PeerHost<R>, { region, applied, merge }: PeerInitialState, parts: ApplierDependencies) {
     this.#peer = peer;
     this.#host = host;
     this.#dependencies = parts;
@@ -81,7 +68,6 @@ export class Applier<R extends ApplyingReplica> {
     this.index = applied.index;
     this.term = applied.term;
     this.mergeState = merge;
-    this.#prepareMergeIndex = merge?.commit ?? 0;
   }
 
   get last(): EntryId {
@@ -93,7 +79,6 @@ export class Applier<R extends ApplyingReplica> {
     assert(index > this.index, 'a snapshot is ahead of what is applied');
     this.#backlog = [];
     this.mergeState = merge;
-    this.#prepareMergeIndex = merge?.commit ?? 0;
     this.index = index;
     this.term = term;
     this.region = region;
@@ -112,10 +97,7 @@ export class Applier<R extends ApplyingReplica> {
 
   /** Marks the region as merged, after which it applies nothing. */
   yieldAt(commit: number): void {
-    assert(
-      this.#prepareMergeIndex === commit && this.mergeState !== undefined,
-      'a region that is taken over was stopped',
-    );
+    assert(this.mergeState?.commit === commit, 'a region that is taken over was stopped');
     this.#hasYielded = true;
   }
 
@@ -143,7 +125,7 @@ export class Applier<R extends ApplyingReplica> {
       this.#applyEntry(entry, batch);
     }
     this.#backlog = due.slice(done);
-    if (this.isBlocked) this.#host.block(this.#peer);
+    if (this.isBlocked) this.#host.loop.block(this.#peer);
     const last = due[done - 1];
     if (last === undefined) return;
     this.index = last.index;
@@ -158,7 +140,7 @@ export class Applier<R extends ApplyingReplica> {
     assert(command.kind === 'commit-merge', 'an entry that commits a merge');
     const { version, confVer } = this.region.epoch;
     if (command.epochVersion !== version || command.confVer !== confVer) return true;
-    return this.#host.neighbour(command.source.regionId)?.applier.catchUp(command, batch) === true;
+    return this.#host.peers.get(command.source.regionId)?.applier.catchUp(command, batch) === true;
   }
 
   #applyEntry(entry: Entry, batch: ApplyBatch): void {
@@ -174,8 +156,8 @@ export class Applier<R extends ApplyingReplica> {
       return;
     }
     const command = proposal?.command ?? decodeCommand(entry.data);
+    if (command.kind === 'prepare-merge') this.#dependencies.proposals.mergeDecided();
     if (command.epochVersion !== this.region.epoch.version) {
-      if (command.kind === 'prepare-merge') this.#dependencies.proposals.mergeDecided();
       batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
@@ -201,8 +183,16 @@ export class Applier<R extends ApplyingReplica> {
         return;
       default:
         this.#host.gradualWrites.finish(batch);
-        this.#applyAdmin(command, entry, proposal, batch);
+        if (this.#isOutdatedMerge(command))
+          batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
+        else this.#applyAdmin(command, entry, proposal, batch);
     }
+  }
+
+  #isOutdatedMerge(command: AdminCommand): boolean {
+    if (command.kind === 'rollback-merge') return this.mergeState?.commit !== command.commit;
+    const isMerge = command.kind === 'prepare-merge' || command.kind === 'commit-merge';
+    return isMerge && command.confVer !== this.region.epoch.confVer;
   }
 
   #applyAdmin(command: AdminCommand, entry: Entry, proposal: Proposal | undefined, batch: ApplyBatch): void {
@@ -210,17 +200,20 @@ export class Applier<R extends ApplyingReplica> {
       case 'split':
         this.#applySplit(command, proposal, batch);
         return;
-      case 'prepare-merge':
-        this.#applyPrepareMerge(command, entry, proposal, batch);
+      case 'prepare-merge': {
+        const { target, minIndex } = command;
+        this.#applyPrepareMerge({ target, minIndex, commit: entry.index, commitTerm: entry.term }, proposal, batch);
         return;
+      }
       case 'commit-merge':
         this.#applyCommitMerge(command, proposal, batch);
         return;
       case 'rollback-merge':
-        this.#applyRollbackMerge(command, proposal, batch);
+        this.#applyRollbackMerge(proposal, batch);
         return;
       case 'compute-hash':
-        this.#applyComputeHash(command, entry, proposal, batch);
+        this.#applyComputeHash(command, entry, batch);
+        batch.effects.push(() => proposal?.resolve());
         return;
       case 'mark-diverged':
         batch.effects.push(() => {
@@ -233,37 +226,19 @@ export class Applier<R extends ApplyingReplica> {
     }
   }
 
-  #applyComputeHash(
-    command: ComputeHashCommand,
-    entry: Entry,
-    proposal: Proposal | undefined,
-    batch: ApplyBatch,
-  ): void {
+  #applyComputeHash(command: ComputeHashCommand, entry: Entry, batch: ApplyBatch): void {
     const { region } = this;
     const isReplayed = entry.index <= this.#replayedIndex;
     batch.readPoints.push({
       operationCount: batch.operations.length,
       read: (isExact) => this.#host.consistency.computeHash(this.#peer, region, command, isExact && !isReplayed),
     });
-    batch.effects.push(() => proposal?.resolve());
   }
 
-  #applyPrepareMerge(
-    command: PrepareMergeCommand,
-    entry: Entry,
-    proposal: Proposal | undefined,
-    batch: ApplyBatch,
-  ): void {
-    this.#dependencies.proposals.mergeDecided();
-    if (command.confVer !== this.region.epoch.confVer) {
-      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
-      return;
-    }
-    const { target, minIndex } = command;
+  #applyPrepareMerge(state: MergeState, proposal: Proposal | undefined, batch: ApplyBatch): void {
     const region = regionAfterPrepare(this.region);
     this.region = region;
-    this.mergeState = { target, minIndex, commit: entry.index, commitTerm: entry.term };
-    this.#prepareMergeIndex = entry.index;
+    this.mergeState = state;
     batch.effects.push(() => {
       this.#dependencies.lease.revoke();
       this.#host.changes.membersChanged(this.#peer, region);
@@ -273,12 +248,8 @@ export class Applier<R extends ApplyingReplica> {
   }
 
   #applyCommitMerge(command: CommitMergeCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
-    if (command.confVer !== this.region.epoch.confVer) {
-      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
-      return;
-    }
     const region = regionAfterMerge(this.region, command.source);
-    const source = defined(this.#host.neighbour(command.source.regionId), 'the source of a merge is here');
+    const source = defined(this.#host.peers.get(command.source.regionId), 'the source of a merge is here');
     source.applier.yieldAt(command.commit);
     this.region = region;
     batch.effects.push(() => {
@@ -287,11 +258,7 @@ export class Applier<R extends ApplyingReplica> {
     });
   }
 
-  #applyRollbackMerge({ commit }: RollbackMergeCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
-    if (this.mergeState?.commit !== commit) {
-      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
-      return;
-    }
+  #applyRollbackMerge(proposal: Proposal | undefined, batch: ApplyBatch): void {
     const region = regionAfterRollback(this.region);
     this.region = region;
     this.mergeState = undefined;

@@ -78,7 +78,10 @@ export class Leadership<R extends PeerView> {
     const able = this.#replica.region.peers.filter(({ peerId, storeId, role }) => {
       const isReplicating = progress.get(peerId)?.state === 'StateReplicate';
       return (
-        role === 'voter' && peerId !== id && isReplicating && this.#host.silenceOf(storeId) < MAX_TRANSFEREE_SILENCE_MS
+        role === 'voter' &&
+        peerId !== id &&
+        isReplicating &&
+        this.#host.clock.silenceOf(storeId) < MAX_TRANSFEREE_SILENCE_MS
       );
     });
     const stores = this.#host.health.fitterStores(able.map(({ storeId }) => storeId));

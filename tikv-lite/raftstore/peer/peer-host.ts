@@ -44,29 +44,29 @@ export interface PeerHost<P> {
     /** A consistency check has found that the replica differs from the majority. */
     mark(peer: P): void;
   };
-  /** See `RegionKv.untilRoomForMany`. */
-  untilRoomForMany(): Promise<void> | undefined;
+  /** The other replicas of the store. */
+  readonly peers: { get(regionId: RegionId): P | undefined };
+  /** `take` returns a snapshot of the region for Raft, if one is ready. */
+  readonly sender: { take(peer: P): Snapshot | undefined };
+  /** See `ReplicaClock`. `attentiveMs` is the time excluding stalls of this store. */
+  readonly clock: { readonly attentiveMs: number; silenceOf(storeId: StoreId): number };
+  readonly loop: {
+    /** See `RegionKv.untilRoomForMany`. */
+    readonly room: { untilFree(): Promise<void> | undefined };
+    /** Sends Raft messages directly, bypassing Raft's own queue. */
+    send(peer: P, messages: readonly Message[]): void;
+    /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
+    block(peer: P): void;
+  };
   readonly gradualWrites: Pick<GradualWrites, 'add' | 'finish'>;
   /** Schedules the peer for the next round of the store loop. */
   wake(peer: P): void;
-  /** Sends a Raft message directly, bypassing Raft's own queue. */
-  send(peer: P, message: Message): void;
   monotonicMs(): number;
-  /** Returns the time excluding stalls of this store; see `StallTolerantClock`. */
-  attentiveMs(): number;
-  /** Returns the time since the last message from another store. */
-  silenceOf(storeId: StoreId): number;
   randomBelow(bound: number): number;
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
   /** Wakes a replica if it is hibernated. */
   rouse(peer: P): void;
-  /** Another replica of the store. */
-  neighbour(regionId: RegionId): P | undefined;
-  /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
-  block(peer: P): void;
-  /** A snapshot of the region for raft, if one is ready. */
-  takeSnapshot(peer: P): Snapshot | undefined;
   /** Returns the regions in a range of region keys, for clients that have to reroute. */
   regionsIn(range: KeyRange): readonly Region[];
 }

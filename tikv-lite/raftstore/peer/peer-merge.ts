@@ -38,7 +38,7 @@ export class PeerMerge {
   async prepare(target: Region): Promise<void> {
     await this.#replica.leadership.prepareHandover();
     const { region, errors, proposals } = this.#replica;
-    const problem = refuseMerge(region, target, this.#host.neighbour(target.regionId));
+    const problem = refuseMerge(region, target, this.#host.peers.get(target.regionId));
     if (problem !== undefined) throw errors.refuse('invalid-change', problem);
     await proposals.change({ kind: 'prepare-merge', ...this.#epoch(), minIndex: 0, target });
   }

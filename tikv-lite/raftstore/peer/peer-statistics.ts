@@ -79,7 +79,7 @@ export class PeerStatistics {
   #peersOnSilentStores(): RegionReport['downPeers'] {
     return this.#replica.region.peers
       .filter(({ peerId }) => peerId !== this.#replica.peerId)
-      .map((peer) => ({ peer, downMs: this.#host.silenceOf(peer.storeId) }))
+      .map((peer) => ({ peer, downMs: this.#host.clock.silenceOf(peer.storeId) }))
       .filter(({ downMs }) => downMs >= PEER_DOWN_AFTER_MS);
   }
 

@@ -32,7 +32,7 @@ import { PeerStorage } from './peer-storage.ts';
 import type { PeerView } from './peer-view.ts';
 import { Proposals } from './proposals.ts';
 import { RaftDriver } from './raft-driver.ts';
-import { ReadIndex, readTsForLeader } from './read-index.ts';
+import { ReadIndex } from './read-index.ts';
 import { SnapshotInstallation } from './snapshot-installation.ts';
 
 export class Peer implements RegionAdmin, PeerView {
@@ -73,7 +73,7 @@ export class Peer implements RegionAdmin, PeerView {
       electionTick: ELECTION_TICKS,
       heartbeatTick: HEARTBEAT_TICKS,
       storage: new PeerStorage(log, confStateOf(region), applied.index, () =>
-        this.isMerging || this.isDiverged ? undefined : host.takeSnapshot(this),
+        this.isMerging || this.isDiverged ? undefined : host.sender.take(this),
       ),
       randomBelow: () => 1 + host.randomBelow(ELECTION_SPREAD_TICKS),
       applied: applied.index,
@@ -164,7 +164,7 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   readIndex(readTs?: Ts): Promise<KvReader> {
-    return this.#readIndex.read(readTsForLeader(readTs));
+    return this.#readIndex.read(readTs);
   }
 
   readApplied(): KvReader {
@@ -202,7 +202,7 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   untilRoomForMany(): Promise<void> | undefined {
-    return this.#host.untilRoomForMany();
+    return this.#host.loop.room.untilFree();
   }
 
   async destroyRange(range: KeyRange): Promise<void> {

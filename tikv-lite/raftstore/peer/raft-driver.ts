@@ -15,7 +15,6 @@ import type { PeerHost } from './peer-host.ts';
 import type { PeerHibernation } from './peer-sleep.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
 import type { PeerView } from './peer-view.ts';
-import { carriesEntries, isHeartbeat } from './raft-messages.ts';
 import type { ReadIndex } from './read-index.ts';
 
 export interface RaftDriverReplica extends PeerView {
@@ -36,7 +35,8 @@ export class RaftDriver<R extends RaftDriverReplica> {
   readonly #replica: R;
   readonly #host: PeerHost<R>;
   readonly #dependencies: RaftDriverDependencies;
-  readonly #node: RawNode;
+  /** Incoming messages and ticks must go through `step` and `tick`. */
+  readonly node: RawNode;
   readonly #elections: ElectionClock;
   /** A lease that this peer granted before a restart may last until then, so it does not vote earlier. */
   readonly #mayVoteAfterMs: number;
@@ -49,15 +49,15 @@ export class RaftDriver<R extends RaftDriverReplica> {
     this.#replica = replica;
     this.#host = host;
     this.#dependencies = parts;
-    this.#node = parts.node;
+    this.node = parts.node;
     this.#mayVoteAfterMs = parts.isNewborn ? 0 : host.monotonicMs() + LEASE_MS;
-    this.#elections = new ElectionClock(host.attentiveMs(), (bound) => host.randomBelow(bound));
+    this.#elections = new ElectionClock(host.clock.attentiveMs, (bound) => host.randomBelow(bound));
   }
 
   /** A hibernating peer needs no ticks, nor does the leader of a region without other members. */
   get needsTicks(): boolean {
     const { isRemoved, sleep, published } = this.#replica;
-    return !isRemoved && !sleep.isAsleep && !(published.isAlone && this.#node.isLeader && !this.#replica.isMerging);
+    return !isRemoved && !sleep.isAsleep && !(published.isAlone && this.node.isLeader && !this.#replica.isMerging);
   }
 
   tick(): void {
@@ -66,37 +66,37 @@ export class RaftDriver<R extends RaftDriverReplica> {
     sleep.noteTick();
     readIndex.tick();
     if (this.#replica.isInstalling) {
-      this.#node.tickQuiesced();
+      this.node.tickQuiesced();
       return;
     }
-    if (this.#replica.isDiverged && this.#node.isLeader && this.#node.leadTransferee === 0)
+    if (this.#replica.isDiverged && this.node.isLeader && this.node.leadTransferee === 0)
       this.#replica.leadership.transferToAny();
     if (sleep.isQuietLeader && lease.isFresh) return;
-    if (this.#node.isLeader && !published.isSoleVoter) lease.tick();
+    if (this.node.isLeader && !published.isSoleVoter) lease.tick();
     for (let due = this.#dueTicks(); due > 0; due--) {
-      if (this.#defersElection()) this.#node.tickQuiesced();
-      else this.#node.tick();
+      if (this.#defersElection()) this.node.tickQuiesced();
+      else this.node.tick();
     }
-    if (this.#elections.asksAgain(this.#node.isPreCandidate)) this.#node.campaign();
-    if (lease.isHandedOver && this.#node.leadTransferee === 0) this.#node.standAgain();
+    if (this.#elections.asksAgain(this.node.isPreCandidate)) this.node.campaign();
+    if (lease.isHandedOver && this.node.leadTransferee === 0) this.node.standAgain();
   }
 
   /** A diverged peer, or one on an unfit store, campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
     const isFit = this.#host.health.leaderTrouble === undefined && !this.#replica.isDiverged;
-    if (isFit || this.#node.isLeader) return false;
+    if (isFit || this.node.isLeader) return false;
     return this.#deferredTicks++ < ELECTION_TICKS + UNHEALTHY_ELECTION_TICKS;
   }
 
   /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
   noteSilence(): void {
-    for (let i = 0; i < ELECTION_TICKS; i++) this.#node.tickQuiesced();
+    for (let i = 0; i < ELECTION_TICKS; i++) this.node.tickQuiesced();
     this.#replica.stir();
   }
 
   step(message: Message): void {
     const replica = this.#replica;
-    const node = this.#node;
+    const node = this.node;
     if (message.type === 'MsgVote' || message.type === 'MsgPreVote') {
       if (this.#host.monotonicMs() < this.#mayVoteAfterMs) return;
       // Raft decides by its ticks whether the leader has been silent for long enough.
@@ -104,9 +104,13 @@ export class RaftDriver<R extends RaftDriverReplica> {
     }
     if (replica.forceLeader.isLost(message.from)) return;
     if (message.type === 'MsgTimeoutNow' && replica.isDiverged) return;
-    if (carriesEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
+    // While a snapshot is applied, these would let the log run ahead of the data.
+    const carriesEntries = message.type === 'MsgApp' || message.type === 'MsgSnap' || message.type === 'MsgTimeoutNow';
+    if (carriesEntries && (replica.isInstalling || node.hasPendingSnapshot)) return;
     if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkNoEntriesLost(message.commit);
-    if (!isHeartbeat(message) || message.term > node.term) replica.stir();
+    // Heartbeats do not wake a hibernated replica.
+    const isHeartbeat = message.type === 'MsgHeartbeat' || message.type === 'MsgHeartbeatResp';
+    if (!isHeartbeat || message.term > node.term) replica.stir();
     const from = message.from as PeerId;
     if (node.isLeader) replica.statistics.heardFrom(from);
     if (message.type === 'MsgReadIndex') this.#dependencies.readIndex.asked(message);
@@ -116,13 +120,13 @@ export class RaftDriver<R extends RaftDriverReplica> {
     if (message.from !== node.lead) return;
     replica.sleep.heardLeader();
     if (message.term !== node.term || !isFromLeader(message)) return;
-    this.#elections.heardLeader(this.#host.attentiveMs());
+    this.#elections.heardLeader(this.#host.clock.attentiveMs);
     this.#deferredTicks = 0;
   }
 
   /** A heartbeat's commit index is at most what this peer has acknowledged. Throws StoreError if the log is shorter. */
   #checkNoEntriesLost(commit: number): void {
-    const { lastIndex } = this.#node;
+    const { lastIndex } = this.node;
     if (commit <= lastIndex) return;
     throw new StoreError(
       'corrupt',
@@ -133,13 +137,13 @@ export class RaftDriver<R extends RaftDriverReplica> {
   }
 
   get hasReady(): boolean {
-    return this.#node.hasReady();
+    return this.node.hasReady();
   }
 
   /** Begins a round. `finish` must follow once its work is done. */
   ready(): Ready {
     const { lease, readIndex, steppedDown } = this.#dependencies;
-    const ready = this.#node.ready();
+    const ready = this.node.ready();
     if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
     for (const { requestContext, index } of ready.readStates) {
       if (requestContext[0] === LEASE_CONTEXT_TAG) lease.confirmed(requestContext, this.#replica.appliedIndex);
@@ -151,7 +155,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
   }
 
   finish(): void {
-    this.#node.advance();
+    this.node.advance();
   }
 
   /** Returns the hard state that has not been written yet, if there is one. */
@@ -162,46 +166,23 @@ export class RaftDriver<R extends RaftDriverReplica> {
   }
 
   get hasUnsentCommit(): boolean {
-    return !this.#replica.isRemoved && this.#node.hasUnsentCommit;
+    return !this.#replica.isRemoved && this.node.hasUnsentCommit;
   }
 
   announceCommit(): void {
-    this.#node.announceCommit();
+    this.node.announceCommit();
   }
 
   /** A former member has applied this entry, so it is committed. */
   learnCommitted(id: EntryId): void {
-    if (!this.#replica.isInstalling && this.#node.learnCommitted(id)) this.#host.wake(this.#replica);
-  }
-
-  /** Starts an election without waiting for the timeout. */
-  campaign(): void {
-    this.#node.campaign();
-  }
-
-  /** Starts an election for a region that was just split off one that this store leads, when no other peer will compete yet. */
-  campaignAfterSplit(): void {
-    this.#node.stand();
-  }
-
-  /** Sends heartbeats now. */
-  ping(): void {
-    this.#node.ping();
-  }
-
-  takeHeartbeats(): readonly Message[] {
-    return this.#node.takeHeartbeats();
-  }
-
-  reportSnapshot(to: PeerId, outcome: 'finished' | 'failed'): void {
-    this.#node.reportSnapshot(to, outcome);
+    if (!this.#replica.isInstalling && this.node.learnCommitted(id)) this.#host.wake(this.#replica);
   }
 
   /** A leader gets one tick however late it is, because it also reads the replies of its followers late. */
   #dueTicks(): number {
-    if (this.#node.isLeader) return 1;
+    if (this.node.isLeader) return 1;
     const { leader } = this.#replica;
-    const silentMs = leader && this.#host.silenceOf(leader.storeId);
-    return this.#elections.dueTicks(this.#host.attentiveMs(), silentMs !== undefined && silentMs < KEEPALIVE_MS);
+    const silentMs = leader && this.#host.clock.silenceOf(leader.storeId);
+    return this.#elections.dueTicks(this.#host.clock.attentiveMs, silentMs !== undefined && silentMs < KEEPALIVE_MS);
   }
 }

@@ -90,11 +90,12 @@ export class ReadIndex<R extends PeerView> {
   }
 
   /** Resolves when this replica has applied all that was committed when it was called. Rejects with RegionError. */
-  read(readTs: Ts): Promise<KvReader> {
+  read(readTs: Ts = NO_TS): Promise<KvReader> {
     const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) return Promise.reject(refusal);
     this.#replica.stir();
-    return this.#waitForReadIndex(readTs).then(() => this.#host.engine);
+    // A read of the latest version places no bound on later commits.
+    return this.#waitForReadIndex(readTs === MAX_TS ? NO_TS : readTs).then(() => this.#host.engine);
   }
 
   /** Returns the error, if any, for a read that began at this region version. */
@@ -174,32 +175,27 @@ export class ReadIndex<R extends PeerView> {
 
   #sendReadIndexResponse({ from, entries }: Message): void {
     const { id, term, committed } = this.#node;
-    this.#host.send(this.#replica, newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries }));
+    const response = newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries });
+    this.#host.loop.send(this.#replica, [response]);
   }
 
   /** Calls `answer` when the observers are done, if this replica is still the leader. Otherwise the sender retries. */
   #afterObserversReady(readTs: Ts, answer: () => void): void {
     const { term } = this.#node;
-    const preparing = this.#notifyReadObservers(readTs);
-    if (preparing === undefined) {
+    const { observers } = this.#host;
+    const preparing = observers.flatMap((observer) => observer.beforeReplicaRead?.(this.#replica, readTs) ?? []);
+    if (preparing.length === 0) {
       answer();
       return;
     }
     this.#awaitingObservers++;
-    preparing
+    Promise.all(preparing)
       .then(() => {
         if (this.#node.isLeader && this.#node.term === term && this.#replica.isServing) answer();
       }, reportIfBug)
       .finally(() => {
         this.#awaitingObservers--;
       });
-  }
-
-  #notifyReadObservers(readTs: Ts): Promise<unknown> | undefined {
-    const preparing = this.#host.observers.flatMap(
-      (observer) => observer.beforeReplicaRead?.(this.#replica, readTs) ?? [],
-    );
-    return preparing.length === 0 ? undefined : Promise.all(preparing);
   }
 
   /** Handles the read index for one of this replica's requests. */
@@ -254,31 +250,18 @@ export class ReadIndex<R extends PeerView> {
   }
 
   #expire(reads: readonly WaitingRead[]): void {
-    for (const { reject } of reads) {
-      this.#waitingReadCount--;
-      reject(
-        this.#replica.errors.refuse('read-index-not-ready', 'the commit index of the leader was not reached in time'),
-      );
-    }
+    this.#reject(reads, 'read-index-not-ready', 'the commit index of the leader was not reached in time');
+  }
+
+  #reject(reads: readonly WaitingRead[], kind: RegionErrorKind, message: string): void {
+    this.#waitingReadCount -= reads.length;
+    for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));
   }
 
   /** Rejects all waiting reads. */
   abandon(kind: RegionErrorKind, message: string): void {
-    if (this.#waitingReadCount === 0) return;
-    const reads = [
-      ...this.#queued,
-      ...this.#awaitingApply,
-      ...[...this.#rounds.values()].flatMap((round) => round.reads),
-    ];
-    this.#queued = [];
-    this.#awaitingApply = [];
+    const inRounds = [...this.#rounds.values()].flatMap((round) => round.reads);
     this.#rounds.clear();
-    this.#waitingReadCount = 0;
-    for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));
+    this.#reject([...this.#queued.splice(0), ...this.#awaitingApply.splice(0), ...inRounds], kind, message);
   }
-}
-
-/** Returns the timestamp to send to the leader. A read of the latest version places no bound on later commits. */
-export function readTsForLeader(ts: Ts | undefined): Ts {
-  return ts === undefined || ts === MAX_TS ? NO_TS : ts;
 }

@@ -75,16 +75,12 @@ export function* pairsOf(payload: Buffer): Generator<KvPair> {
   }
 }
 
-export type BlockHeader =
-  | { readonly kind: 'block'; readonly payloadLength: number; readonly checksum: number }
-  | { readonly kind: 'end' };
-
-export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
-  const payloadLength = bytes.readUInt32LE(at);
-  if (payloadLength === 0) return { kind: 'end' };
+/** A `payloadLength` of 0 marks the end. */
+export function readBlockHeader(bytes: Buffer): { readonly payloadLength: number; readonly checksum: number } {
+  const payloadLength = bytes.readUInt32LE(0);
   if (payloadLength > MAX_BLOCK_BYTES)
     throw new Error(`corrupt snapshot: invalid block length of ${payloadLength} bytes`);
-  return { kind: 'block', payloadLength, checksum: bytes.readUInt32LE(at + 4) };
+  return { payloadLength, checksum: bytes.readUInt32LE(4) };
 }
 
 /** Verifies snapshot contents incrementally, in chunks of any size. */
@@ -114,13 +110,11 @@ export class ContentsVerifier {
     this.#headerBytes += count;
     if (this.#headerBytes < BLOCK_HEADER_BYTES) return count;
     this.#headerBytes = 0;
-    const header = readBlockHeader(this.#header, 0);
-    if (header.kind === 'end') this.#isComplete = true;
-    else {
-      this.#payloadLeft = header.payloadLength;
-      this.#checksum = header.checksum;
-      this.#runningChecksum = 0;
-    }
+    const header = readBlockHeader(this.#header);
+    this.#isComplete = header.payloadLength === 0;
+    this.#payloadLeft = header.payloadLength;
+    this.#checksum = header.checksum;
+    this.#runningChecksum = 0;
     return count;
   }
 

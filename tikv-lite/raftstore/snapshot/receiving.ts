@@ -203,10 +203,10 @@ export class SnapshotReceiver {
   }
 
   /** Returns a region that overlaps the snapshot and would not be removed by it. */
-  #overlappingRegion({ regionId, range, ...rest }: Region): RegionId | undefined {
-    const others = this.#host.peers.overlapping(range).filter((other) => other.regionId !== regionId);
+  #overlappingRegion(region: Region): RegionId | undefined {
+    const others = this.#host.peers.overlapping(region.range).filter((other) => other.regionId !== region.regionId);
     if (others.length === 0) return undefined;
-    const replaced = this.#host.stale.replacedBy({ regionId, range, ...rest });
+    const replaced = this.#host.stale.replacedBy(region);
     return others.find((other) => !replaced.has(other))?.regionId;
   }
 

@@ -28,6 +28,8 @@ interface PreparedSnapshot {
   readonly view: KvSnapshot;
 }
 
+type SendProgress = { chunks: number; isOver: boolean };
+
 export class SnapshotSender {
   readonly #host: SendingHost;
   readonly #limiter: ByteRateLimiter;
@@ -78,7 +80,7 @@ export class SnapshotSender {
       const prepared = { snapshot, view: this.#host.engine.snapshot() };
       this.#preparedSnapshots.set(peer.regionId, prepared);
       this.#expireSnapshot(peer.regionId, prepared);
-      peer.raft.ping();
+      peer.raft.node.ping();
       this.#host.wake(peer);
     }
   }
@@ -131,7 +133,7 @@ export class SnapshotSender {
   #reportSnapshotStatus(peer: Peer, peerId: PeerId, outcome: 'finished' | 'failed'): void {
     this.#activeSendCount--;
     if (peer.isRemoved) return;
-    peer.raft.reportSnapshot(peerId, outcome);
+    peer.raft.node.reportSnapshot(peerId, outcome);
     this.#host.wake(peer);
   }
 
@@ -147,10 +149,7 @@ export class SnapshotSender {
     }
   }
 
-  async *#rateLimited(
-    contents: AsyncIterable<Uint8Array>,
-    progress: { chunks: number; isOver: boolean },
-  ): AsyncGenerator<Uint8Array> {
+  async *#rateLimited(contents: AsyncIterable<Uint8Array>, progress: SendProgress): AsyncGenerator<Uint8Array> {
     for await (const chunk of contents) {
       await this.#limiter.take(chunk.byteLength);
       if (progress.isOver) throw new Error('the snapshot transfer was aborted');
@@ -160,7 +159,7 @@ export class SnapshotSender {
   }
 
   /** Rejects if no chunk is consumed within `SNAPSHOT_STALL_MS`. */
-  #rejectOnStall(progress: { readonly chunks: number; readonly isOver: boolean }): Promise<never> {
+  #rejectOnStall(progress: SendProgress): Promise<never> {
     return new Promise((_, reject) => {
       const watch = (seen: number): void => {
         this.#host.env.timers.after(SNAPSHOT_STALL_MS, () => {

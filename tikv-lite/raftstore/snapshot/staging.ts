@@ -91,8 +91,8 @@ export class StagingArea {
     const file = await this.#disk.open(this.#pathOf(point), { create: false });
     try {
       for (let at = 0; ; ) {
-        const header = readBlockHeader(asBuffer(await file.read(at, BLOCK_HEADER_BYTES)), 0);
-        if (header.kind === 'end') return;
+        const header = readBlockHeader(asBuffer(await file.read(at, BLOCK_HEADER_BYTES)));
+        if (header.payloadLength === 0) return;
         const payload = asBuffer(await file.read(at + BLOCK_HEADER_BYTES, header.payloadLength));
         assert(payload.byteLength === header.payloadLength, 'a verified snapshot file is complete');
         yield [...pairsOf(payload)];
