@@ -11,10 +11,10 @@ import type { Clock } from '../../base/index.ts';
 const SLOW_READ_MS = 0.3;
 /** An allowance for long values, which take time even from memory. */
 const EXPECTED_READ_BYTES_PER_MS = 100_000;
-/** SLOW_READ_COUNT_THRESHOLD slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
+/** SLOW_READ_COUNT_THRESHOLD slow reads out of READS_PER_WINDOW indicate the disk, not a GC pause or another process. */
 const SLOW_READ_COUNT_THRESHOLD = 4;
 const READS_PER_WINDOW = 32;
-/** About what OF_READS reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
+/** About what READS_PER_WINDOW reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
 const MIN_EVENT_LOOP_BLOCKED_MS = 2;
 /** Synchronous reads resume after a multiple of the lost time, which grows from the first value to the second. */
 const MIN_BACK_OFF_FACTOR = 16;

@@ -19,7 +19,7 @@ export interface Tombstone {
    * removal is committed: a leader can be the one removed, and the others may need its vote until they learn that.
    */
   readonly applied: EntryId;
-  /** See `Witness`. */
+  /** See `TargetState`. */
   readonly installedVersion: number;
   /** The region that took this one over, right after that; absent when it was removed. */
   readonly mergedInto?: Region | undefined;

@@ -81,7 +81,7 @@ export interface PeerInitialState {
   readonly applied: ApplyState;
   /** Set if it has applied PrepareMerge. */
   readonly merge?: MergeState | undefined;
-  /** See `Witness`; 0 by default. */
+  /** See `TargetState`; 0 by default. */
   readonly installedVersion?: number | undefined;
   /** The replica did not exist before, so it cannot have granted a lease. */
   readonly isNewborn: boolean;

@@ -29,7 +29,7 @@ export class SnapshotInstallation {
     return this.#installCount;
   }
 
-  /** The epoch version of the last snapshot. A merge may be rolled back only with evidence that this can provide (see `Witness`). */
+  /** The epoch version of the last snapshot. A merge may be rolled back only with evidence that this can provide (see `TargetState`). */
   get version(): number {
     return this.#installedEpochVersion;
   }
