@@ -18,16 +18,21 @@ import {
 } from '../../base/index.ts';
 import { type Batch, batchBytes, bytesOfPacked, drainBatches, SqlError } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
+import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { ScanPage } from '../mvcc/read.ts';
-import { type BatchRead, LockedRead } from '../mvcc/read.ts';
-import type { RegionFastPaths, RegionService } from '../txn/region-service.ts';
+import { type BatchRead, type BypassedLocks, LockedRead, type ReadTs, type RegionReads } from '../mvcc/read.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
 import { DagEvaluation } from './dag-evaluation.ts';
 import { LARGE_SCAN_BATCH_ROWS, ROWS_PER_YIELD, TARGET_REPLY_BYTES } from './limits.ts';
 import type { CoprocessorReply, CoprocessorRequest } from './request.ts';
 
-export interface CoprocessorRegion extends Pick<RegionService, 'scan' | 'batchGet'> {
-  readonly scanPacked?: RegionFastPaths['scanPacked'];
+export interface CoprocessorRegion extends RegionReads {
+  scanPacked?(
+    range: KeyRange,
+    at: ReadTs,
+    limit: number,
+    bypass: BypassedLocks,
+  ): ValueOrPromise<PackedScanPage | undefined>;
   /** Yields to other work of the store. */
   pause(): Promise<void>;
 }

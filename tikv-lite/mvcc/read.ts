@@ -105,6 +105,19 @@ export interface ScanPage {
   readonly rest: KeyRange | undefined;
 }
 
+/** The reads of many keys in one region, which both clients and the coprocessor use. */
+export interface RegionReads {
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
+  /** Looks at up to `limit` keys of `range`, which lies inside the region. */
+  scan(
+    range: KeyRange,
+    at: ReadTs,
+    limit: number,
+    reverse: boolean,
+    bypass: BypassedLocks,
+  ): ValueOrPromise<ScanPage | LockedRead>;
+}
+
 /**
  * Reads one page at the timestamp. It examines `limit` keys and may return fewer pairs, or none. If all are deleted,
  * the remaining range also skips the tombstones that follow.

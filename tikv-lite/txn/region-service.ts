@@ -27,7 +27,7 @@ import type { KeyError } from '../mvcc/key-error.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
-import type { BatchRead, BypassedLocks, LockedRead, PointRead, ReadTs, ScanPage } from '../mvcc/read.ts';
+import type { BypassedLocks, LockedRead, PointRead, ReadTs, RegionReads } from '../mvcc/read.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
@@ -153,7 +153,7 @@ export interface RegionFastPaths {
   commitLarge(request: LargeCommitRequest): Promise<Ts | undefined>;
 }
 
-export interface RegionService {
+export interface RegionService extends RegionReads {
   readonly range: KeyRange;
   /** In a cluster, the store that the client takes for the leader. */
   readonly leaderStoreId?: StoreId;
@@ -161,16 +161,7 @@ export interface RegionService {
   readonly shortcuts?: RegionFastPaths | undefined;
 
   get(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead>;
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
   getLatest(key: Key): ValueOrPromise<PointRead>;
-  /** Looks at up to `limit` keys of `range`, which lies inside the region. */
-  scan(
-    range: KeyRange,
-    at: ReadTs,
-    limit: number,
-    reverse: boolean,
-    bypass: BypassedLocks,
-  ): ValueOrPromise<ScanPage | LockedRead>;
   /** Returns the first pages of the leading ranges. Only stores with the feature `SCANS_RANGES` know it. */
   scanRanges(request: ScanRangesRequest): Promise<ScanRangesReply>;
 
