@@ -85,7 +85,7 @@ export function compileApplyPrefetch(
   return (context) => {
     const { prefetcher } = context.locks?.first.reader ?? context.reader;
     if (prefetcher?.hasRanges !== true) return undefined;
-    const locker = ScanLocker.of(scan, context, scan.expectedRows ?? Number.POSITIVE_INFINITY, false);
+    const locker = ScanLocker.of(scan, context, scan.expectedRows ?? Number.POSITIVE_INFINITY);
     if (locker !== undefined && !(locksAll && locker.locksAhead)) return undefined;
     return {
       fetch: async (outer, from, end) => {

@@ -198,35 +198,27 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const items = sortItems(plan.items);
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
+      const topN = (input: Operator, context: ExecutionContext, bound?: TopNCutoff): Operator =>
+        new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
       if (plan.nearest !== undefined) {
-        return compileNearest(plan, plan.nearest, {
-          input: yieldingIfExpensive(plan, compilePlan(plan.child)),
-          neededRows: (context) => range(context).count + range(context).offset,
-          topN: (input, context) =>
-            new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found)),
-        });
+        const input = yieldingIfExpensive(plan, compilePlan(plan.child));
+        return compileNearest(plan, plan.nearest, { input, neededRows: rowsTaken(range), topN });
       }
       const column = items[0]?.expression.plainColumn;
       if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
         const scan = compileScan(plan.child, undefined, column);
         return (context) => {
           const bound = new TopNCutoff();
-          const rows = scan(context, bound);
-          return new TopN(rows, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
+          return topN(scan(context, bound), context, bound);
         };
       }
       const child = yieldingIfExpensive(plan, compilePlan(plan.child));
-      return (context) =>
-        new TopN(child(context), items, range(context), context.evaluation, foundRowsReporter(context, found));
+      return (context) => topN(child(context), context);
     }
     case 'limit': {
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
-      const taken: RowGoal = (context) => {
-        const { count, offset } = range(context);
-        return count + offset;
-      };
-      const child = compilePlan(plan.child, found === 'all' ? undefined : taken);
+      const child = compilePlan(plan.child, found === 'all' ? undefined : rowsTaken(range));
       return (context) =>
         new Limit(child(context), range(context), context.evaluation, foundRowsReporter(context, found));
     }
@@ -279,6 +271,13 @@ export function compileLimit(count: Expression, offset: Expression | undefined):
     count: limitValue(countOf(NO_ROW, evaluation)),
     offset: offsetOf === undefined ? 0 : limitValue(offsetOf(NO_ROW, evaluation)),
   });
+}
+
+function rowsTaken(range: LimitFunction): RowGoal {
+  return (context) => {
+    const { count, offset } = range(context);
+    return count + offset;
+  };
 }
 
 function foundRowsReporter({ statement }: ExecutionContext, found: FoundRowsMode | undefined): FoundRows | undefined {

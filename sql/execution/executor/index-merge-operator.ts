@@ -122,7 +122,7 @@ function spatialRangeFinder(plan: PhysicalScan, { geometry, readsAllIf }: Spatia
     if (wanted === null) return [];
     const window = SpatialQueryWindow.of(wanted);
     if (window === undefined) return undefined;
-    const reader = ScanLocker.of(skipping, context, 1, false) ?? context.reader;
+    const reader = ScanLocker.of(skipping, context, 1) ?? context.reader;
     const keyIn = ({ key, value }: KvPair): Buffer => codec.spatialKeyIn(key, value, timeZone);
     const ranges: KeyRange[] = [];
     const end = prefixNextKey(codec.prefix);
@@ -167,7 +167,7 @@ async function matchingRecordRanges(
   context: ExecutionContext,
 ): Promise<readonly KeyRange[] | undefined> {
   const { evaluation, statement } = context;
-  const reader = ScanLocker.of(plan, context, Number.POSITIVE_INFINITY, false) ?? context.reader;
+  const reader = ScanLocker.of(plan, context, Number.POSITIVE_INFINITY) ?? context.reader;
   const codec = tableCodec(plan.table);
   const keys: Key[] = [];
   for (const { index, ranges, keeps } of sought) {

@@ -10,7 +10,7 @@ import { type Batch, compileExpression, compilePredicate, type Operator } from '
 import type { NearestSearch, PhysicalTopN } from '../../planning/plan/physical-plan.ts';
 import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { ForwardingOperator } from './forwarding-operator.ts';
+import { ObservedInput } from './forwarding-operator.ts';
 import { batchesOf, GeneratorOperator } from './generator-operator.ts';
 import { compileRanges } from './key-ranges.ts';
 
@@ -73,16 +73,6 @@ function nearestCandidates(batches: readonly Batch[], count: number): { keys: re
   };
 }
 
-class CountingOperator extends ForwardingOperator {
-  rows = 0;
-
-  override async next(): Promise<Batch | null> {
-    const batch = await this.input.next();
-    this.rows += batch?.length ?? 0;
-    return batch;
-  }
-}
-
 async function* nearestRows(
   parts: NearestParts,
   propose: CandidateSearch,
@@ -91,12 +81,15 @@ async function* nearestRows(
   const needed = parts.neededRows(context);
   for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= CANDIDATE_GROWTH_FACTOR) {
     const hasMore = await propose(context, count);
-    const input = new CountingOperator(parts.input(context));
+    let rows = 0;
+    const input = new ObservedInput(parts.input(context), ({ length }) => {
+      rows += length;
+    });
     // A top-N has read all of its input when it returns its first batch.
     for await (const batch of batchesOf(parts.topN(input, context))) {
-      if (hasMore && input.rows < needed) break;
+      if (hasMore && rows < needed) break;
       yield batch;
     }
-    if (!hasMore || input.rows >= needed) return;
+    if (!hasMore || rows >= needed) return;
   }
 }

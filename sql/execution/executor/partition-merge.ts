@@ -3,6 +3,7 @@
 import { defined } from '../../../base/index.ts';
 import { type ColumnExpression, OrderedMerge } from '../../../engine/index.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 import { compilePartitions } from './partition-pruning.ts';
@@ -22,12 +23,10 @@ export function compilePartitionMerge(
   const scans = new Map<number, OperatorFactory>();
   const scanOf = (partition: number): OperatorFactory => {
     const partitions = { named: [partition], condition: undefined, subcondition: undefined };
-    const scan = scans.get(partition) ?? compile({ ...plan, partitions, partitionOrder: undefined });
-    scans.set(partition, scan);
-    return scan;
+    return compile({ ...plan, partitions, partitionOrder: undefined });
   };
   return (context) => {
-    const inputs = chosen(context.evaluation).map((partition) => scanOf(partition)(context));
+    const inputs = chosen(context.evaluation).map((partition) => memoized(scans, partition, scanOf)(context));
     return new OrderedMerge(inputs, output, keys);
   };
 }

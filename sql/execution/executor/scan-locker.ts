@@ -23,7 +23,7 @@ import type { StatementLocks } from '../../schema/table/statement-locks.ts';
 import { inKeyOrder, keyLocks } from '../../schema/table/statement-locks.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { KEYS_PER_LOCK_REQUEST } from '../../schema/table/write-session.ts';
-import type { ExecutionContext } from './execution-context.ts';
+import { type ExecutionContext, locksOf } from './execution-context.ts';
 import { gatherRows } from './table-access.ts';
 
 /** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
@@ -68,6 +68,14 @@ interface RowsAwaitingLock {
   from: number;
 }
 
+/** The single keys that a scan reads apart from its ranges. */
+export interface KeyReads {
+  /** Set if the index is not covering, so that the records must be read too. */
+  readonly lookup: EntryLayout | undefined;
+  /** Each range is exactly one full key. */
+  readonly hasWholeKeys: boolean;
+}
+
 export class ScanLocker {
   readonly #locks: StatementLocks;
   readonly #lock: RowLock;
@@ -86,32 +94,19 @@ export class ScanLocker {
   #rowsAwaitingLock: RowsAwaitingLock | undefined;
 
   /** `wanted` is the number of rows that the plan above is expected to take. */
-  static of(
-    plan: PhysicalScan,
-    context: ExecutionContext,
-    wanted: number,
-    readsKeys: boolean,
-    lookup?: EntryLayout,
-  ): ScanLocker | undefined {
+  static of(plan: PhysicalScan, context: ExecutionContext, wanted: number, keys?: KeyReads): ScanLocker | undefined {
     const lock = effectiveRowLock(plan.lock, context.locks);
-    return (
-      lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys, lookup)
-    );
+    return lock && new ScanLocker(plan, lock, context, wanted, keys);
   }
 
-  private constructor(
-    plan: PhysicalScan,
-    lock: RowLock,
-    locks: StatementLocks,
-    evaluation: EvaluationContext,
-    wanted: number,
-    hasWholeKeys: boolean,
-    lookup: EntryLayout | undefined,
-  ) {
+  private constructor(plan: PhysicalScan, lock: RowLock, context: ExecutionContext, wanted: number, keys?: KeyReads) {
+    const locks = locksOf(context);
+    const hasWholeKeys = keys?.hasWholeKeys === true;
+    const lookup = keys?.lookup;
     this.#plan = plan;
     this.#lock = lock;
     this.#locks = locks;
-    this.#evaluation = evaluation;
+    this.#evaluation = context.evaluation;
     this.#rowGoal = wanted;
     const isOfRecords = plan.index === undefined;
     const isSemiConsistent = lock.isSemiConsistent === true && !locks.locksGaps && isOfRecords && !hasWholeKeys;

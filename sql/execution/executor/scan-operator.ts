@@ -17,7 +17,6 @@ import {
   type Batch,
   type CompiledConjunction,
   compileConjunction,
-  type EntryLayout,
   emptyVectors,
   type FieldType,
   Filter,
@@ -44,7 +43,7 @@ import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
-import { ScanLocker } from './scan-locker.ts';
+import { type KeyReads, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
 import { batchOf, gatherRows } from './table-access.ts';
 import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
@@ -54,7 +53,7 @@ const MAX_BATCH_ROWS = 1024;
 const MIN_ESTIMATED_BATCH_ROWS = 32;
 
 /** The state that all executions of one scan share. */
-export interface CompiledScan {
+export interface CompiledScan extends KeyReads {
   readonly plan: PhysicalScan;
   readonly codec: TableCodec;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
@@ -64,10 +63,6 @@ export interface CompiledScan {
   /** The conditions from the first slow one onward. They are applied to the rows that pass `predicate`. */
   readonly slowPredicate: CompiledConjunction | undefined;
   readonly output: readonly FieldType[];
-  /** Set if the index is not covering, so that the records must be read too. */
-  readonly lookup: EntryLayout | undefined;
-  /** Each range is exactly one full key. */
-  readonly hasWholeKeys: boolean;
 }
 
 /** How many rows of an operator the plan above it is expected to take, in one execution. It may take more. */
@@ -150,7 +145,7 @@ class ScanOperator implements Operator {
       1,
       Math.min(MAX_BATCH_ROWS, isExact ? wanted : Math.min(FIRST_BATCH_ROWS, wanted * OVERFETCH_FACTOR)),
     );
-    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys, scan.lookup);
+    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan);
     // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
     const expected = this.#locker === undefined ? (scan.plan.expectedRows ?? 0) : 0;
     this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH_ROWS);

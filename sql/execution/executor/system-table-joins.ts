@@ -4,7 +4,7 @@
  * the order of its rows, stay as they are.
  */
 
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
   type CompiledExpression,
@@ -21,7 +21,7 @@ import { columnUids, isVolatile } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, JoinFilter } from './execution-context.ts';
-import { ForwardingOperator } from './forwarding-operator.ts';
+import { BufferedInput, ForwardingOperator } from './forwarding-operator.ts';
 import { conditionsOnColumn, evaluateSilently, rebindToSingleColumn, scannedColumn } from './system-table-filters.ts';
 
 /** If the input that supplies the keys has more rows than this, the other input is not filtered. */
@@ -67,7 +67,7 @@ export function compileSystemTableJoin(plan: PhysicalHashJoin): JoinInputs | und
   return (left, right, context) => {
     // A statement that locks rows must read its tables in the planned order.
     if (context.locks !== undefined) return [left, right];
-    const first = new BufferedInput(filtersRight ? left : right);
+    const first = new BufferedInput(filtersRight ? left : right, MAX_RUNTIME_FILTER_ROWS);
     const second = new FilteredInput(filtersRight ? right : left, first, filtersRight ? ofRight : ofLeft, context);
     return filtersRight ? [first, second] : [second, first];
   };
@@ -172,50 +172,6 @@ function sizeRankOfScan(scan: PhysicalVirtualScan): number {
     return size !== undefined && conditionsOnColumn(scan, position).some(isSelective) ? [size] : [];
   });
   return Math.min(INPUT_SIZE_RANK.everything, ...sizes);
-}
-
-/** Reads the first rows of an input ahead, and then returns them in their order. */
-class BufferedInput extends ForwardingOperator {
-  #batches: Batch[] = [];
-  #rows = 0;
-  #returnedBatchCount = 0;
-  #hasEnded = false;
-
-  override open(): ValueOrPromise<void> {
-    this.#batches = [];
-    this.#rows = 0;
-    this.#returnedBatchCount = 0;
-    this.#hasEnded = false;
-    return this.input.open();
-  }
-
-  /** Returns all batches of the input, or undefined if it has more than `MAX_RUNTIME_FILTER_ROWS` rows. */
-  readAhead(): ValueOrPromise<readonly Batch[] | undefined> {
-    while (!this.#hasEnded && this.#rows <= MAX_RUNTIME_FILTER_ROWS) {
-      const batch = this.input.next();
-      if (isPromise(batch)) return batch.then((arrived) => this.#bufferBatch(arrived)).then(() => this.readAhead());
-      this.#bufferBatch(batch);
-    }
-    return this.#hasEnded ? this.#batches : undefined;
-  }
-
-  #bufferBatch(batch: Batch | null): void {
-    if (batch === null) this.#hasEnded = true;
-    else this.#batches.push(batch);
-    this.#rows += batch?.length ?? 0;
-  }
-
-  override next(): ValueOrPromise<Batch | null> {
-    return chain(
-      this.readAhead(),
-      () => this.#batches[this.#returnedBatchCount++] ?? (this.#hasEnded ? null : this.input.next()),
-    );
-  }
-
-  override close(): ValueOrPromise<void> {
-    this.#batches = [];
-    return this.input.close();
-  }
 }
 
 /** Opens an input only when its first rows are needed, after giving its system tables the keys of the other input. */
