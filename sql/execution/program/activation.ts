@@ -27,13 +27,17 @@ export type Instruction = (run: ProgramCallFrame) => ValueOrPromise<number>;
  */
 export type InstructionKind = 'expression' | 'statement' | 'silent';
 
+export interface Step {
+  readonly execute: Instruction;
+  readonly kind: InstructionKind;
+  /** The handlers in scope. */
+  readonly scope: HandlerScope | undefined;
+  /** Where execution resumes after a CONTINUE handler, if not at the following step. */
+  readonly next: { readonly at: number } | undefined;
+}
+
 export interface Code {
-  readonly steps: readonly Instruction[];
-  /** For each step, the handlers in scope. */
-  readonly scopes: readonly (HandlerScope | undefined)[];
-  /** For each step, where execution resumes after a CONTINUE handler. */
-  readonly next: readonly { readonly at: number }[];
-  readonly kinds: readonly InstructionKind[];
+  readonly steps: readonly Step[];
   readonly variables: readonly Variable[];
 }
 
@@ -59,11 +63,11 @@ export class ProgramCallFrame {
   readonly handlers: ActiveHandler[] = [];
   /** The value of RETURN. */
   result: Datum | undefined;
-  readonly #compiledBody: Code;
+  readonly #steps: readonly Step[];
   #executedInstructionCount = 0;
 
   constructor(code: Code, host: ProgramHost) {
-    this.#compiledBody = code;
+    this.#steps = code.steps;
     this.host = host;
     this.values = new Array<Datum>(code.variables.length).fill(null);
   }
@@ -90,7 +94,7 @@ export class ProgramCallFrame {
   }
 
   #runFrom(first: number): ValueOrPromise<void> {
-    const { steps } = this.#compiledBody;
+    const steps = this.#steps;
     let at = first;
     while (at < steps.length) {
       if (++this.#executedInstructionCount % STEPS_PER_YIELD_CHECK === 0) {
@@ -105,9 +109,10 @@ export class ProgramCallFrame {
 
   #executeInstruction(at: number): ValueOrPromise<number> {
     const { host } = this;
-    if (this.#compiledBody.kinds[at] === 'expression') host.beginStatement();
+    const { kind, execute } = this.#steps[at] as Step;
+    if (kind === 'expression') host.beginStatement();
     try {
-      const next = (this.#compiledBody.steps[at] as Instruction)(this);
+      const next = execute(this);
       if (isPromise(next) || host.diagnostics.warningCount === 0) return next;
       return this.#handleWarnings(at, next);
     } catch (error) {
@@ -128,7 +133,7 @@ export class ProgramCallFrame {
       }
       await this.host.pause();
       for (;;) {
-        if (at >= this.#compiledBody.steps.length) return;
+        if (at >= this.#steps.length) return;
         if (++this.#executedInstructionCount % STEPS_PER_YIELD_CHECK === 0) await this.host.pause();
         const next = this.#executeInstruction(at);
         if (isPromise(next)) {
@@ -151,7 +156,7 @@ export class ProgramCallFrame {
   #handleError(error: unknown, at: number): number {
     if (!(error instanceof SqlError) || isUncatchable(error.errno)) throw error;
     const condition = conditionOf(error);
-    const handler = findHandler(this.#compiledBody.scopes[at], condition);
+    const handler = findHandler(this.#steps[at]?.scope, condition);
     if (handler === undefined) throw error;
     // Statements record their own errors. Those of expressions, SET and CALL are recorded here, for GET DIAGNOSTICS.
     const { errno, message, sqlState } = error;
@@ -159,13 +164,13 @@ export class ProgramCallFrame {
       this.host.warn({ level: 'Error', errno, message, sqlState });
     }
     this.host.rowCount = -1;
-    return this.#enterHandler(handler, condition, this.#compiledBody.next[at]?.at ?? at + 1);
+    return this.#enterHandler(handler, condition, this.#steps[at]?.next?.at ?? at + 1);
   }
 
   /** Enters the handler for the last warning that has one. Otherwise returns `next`. */
   #handleWarnings(at: number, next: number): number {
-    const scope = this.#compiledBody.scopes[at];
-    if (scope === undefined || this.#compiledBody.kinds[at] === 'silent') return next;
+    const { scope, kind } = this.#steps[at] as Step;
+    if (scope === undefined || kind === 'silent') return next;
     const { warnings } = this.host.diagnostics;
     for (let i = warnings.length - 1; i >= 0; i--) {
       const condition = conditionOfWarning(warnings[i] as (typeof warnings)[number]);

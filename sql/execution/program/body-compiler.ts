@@ -4,7 +4,7 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
-import type { Code, Instruction, InstructionKind, ProgramCallFrame } from './activation.ts';
+import type { Code, Instruction, InstructionKind, ProgramCallFrame, Step } from './activation.ts';
 import { variableAssigner } from './assigner.ts';
 import { BodyCondition, BodyExpression } from './body-expression.ts';
 import { compileSql } from './body-sql.ts';
@@ -52,10 +52,7 @@ export interface BodyContext {
 
 export class BodyCompiler {
   readonly context: BodyContext;
-  readonly #instructions: Instruction[] = [];
-  readonly #handlerScopesByInstruction: (HandlerScope | undefined)[] = [];
-  readonly #continueTargets: JumpTarget[] = [];
-  readonly #instructionKinds: InstructionKind[] = [];
+  readonly #steps: Step[] = [];
   readonly #variables: Variable[] = [];
   #names = new NameScope();
   #handlers: HandlerScope | undefined;
@@ -80,18 +77,12 @@ export class BodyCompiler {
   }
 
   finish(): Code {
-    return {
-      steps: this.#instructions,
-      scopes: this.#handlerScopesByInstruction,
-      next: this.#continueTargets,
-      kinds: this.#instructionKinds,
-      variables: this.#variables,
-    };
+    return { steps: this.#steps, variables: this.#variables };
   }
 
   /** The index of the step that will follow the next one emitted. */
   get nextStep(): number {
-    return this.#instructions.length + 1;
+    return this.#steps.length + 1;
   }
 
   /**
@@ -120,21 +111,17 @@ export class BodyCompiler {
   }
 
   /** Appends a step. `next` is where a CONTINUE handler resumes, by default the following step. */
-  emit(step: Instruction, kind: InstructionKind, next?: JumpTarget): number {
+  emit(step: Instruction, kind: InstructionKind, next?: JumpTarget): void {
     const needs = this.context.rows?.takeNeeds() ?? [];
     const checked: Instruction = (run) => {
       run.host.checkPrivileges(needs);
       return step(run);
     };
-    const at = this.#instructions.push(needs.length === 0 ? step : checked) - 1;
-    this.#handlerScopesByInstruction.push(this.#handlers);
-    this.#instructionKinds.push(kind);
-    this.#continueTargets.push(next ?? { at: at + 1 });
-    return at;
+    this.#steps.push({ execute: needs.length === 0 ? step : checked, kind, scope: this.#handlers, next });
   }
 
   #bindJumpTarget(target: JumpTarget): void {
-    target.at = this.#instructions.length;
+    target.at = this.#steps.length;
   }
 
   #emitJump(target: JumpTarget): void {
@@ -258,7 +245,7 @@ export class BodyCompiler {
   }
 
   #compileLoop(node: ast.LoopStatement): void {
-    const start: JumpTarget = { at: this.#instructions.length };
+    const start: JumpTarget = { at: this.#steps.length };
     const end: JumpTarget = { at: 0 };
     if (node.label !== undefined) this.#enterLabel(node.label, start, end);
     if (node.kind === 'while' && node.condition !== undefined) this.#emitJumpUnless(node.condition, end, end);
@@ -368,7 +355,7 @@ export class BodyCompiler {
     });
     const after: JumpTarget = { at: 0 };
     this.#emitJump(after);
-    const handler: Handler = { action: node.action, conditions, start: this.#instructions.length, exit };
+    const handler: Handler = { action: node.action, conditions, start: this.#steps.length, exit };
     const labels = this.#labels;
     this.#labels = [];
     this.compile(node.body);
