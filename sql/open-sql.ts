@@ -13,12 +13,14 @@ import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-rep
 import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
+import { idAllocatorKeys } from './execution/ddl/table-statements.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import type { QueryWorkerSettings } from './offload/helper-pool.ts';
 import { QueryOffloader } from './offload/offload.ts';
 import { Catalog } from './schema/catalog/catalog.ts';
+import { allTables } from './schema/catalog/catalog-snapshot.ts';
 import { FeatureUpgrade, type FeatureUpgradeOptions } from './schema/catalog/feature-upgrade.ts';
-import { autoIncrementKey, rowIdKey } from './schema/catalog/meta-keys.ts';
+import { autoIncrementKey } from './schema/catalog/meta-keys.ts';
 import { SchemaSync } from './schema/catalog/schema-sync.ts';
 import { capabilitiesOf } from './schema/catalog/storage-capabilities.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';
@@ -176,7 +178,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const sessions = new SqlSessionFactory(context);
   const jobs = new DdlJobRunner(env, catalog, sessions, options.onBackfillFailure);
   jobs.start();
-  const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
+  const events = new EventScheduler(context, catalog, sessions, options.onEventFailure);
   events.start();
   const expiry = new TtlScheduler(context, catalog, sessions, options.logger);
   expiry.start();
@@ -197,12 +199,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     channels,
     reload: async () => {
       await catalog.reload();
-      for (const { info, tables } of catalog.snapshot().databases.values()) {
-        for (const { id } of tables.values()) {
-          catalog.ids.forget(autoIncrementKey(info.id, id));
-          catalog.ids.forget(rowIdKey(info.id, id));
-        }
-      }
+      for (const key of allTables(catalog.snapshot().databases).flatMap(idAllocatorKeys)) catalog.ids.forget(key);
       if (sync === undefined) await recoverIdCounters(catalog, env.clock);
       await context.accounts.reload();
       await context.persisted.reload(context.globals);

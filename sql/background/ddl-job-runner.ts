@@ -38,7 +38,7 @@ export class DdlJobRunner {
   #hasSeenJobs = false;
 
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, onBackfillFailure?: BackfillFailureListener) {
-    this.#spatialBackfill = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
+    this.#spatialBackfill = new SpatialBackfill(catalog, sessions, onBackfillFailure);
     this.#catalog = catalog;
     this.#sessions = sessions;
     this.#pollTask = noticeTriggeredTask({

@@ -4,7 +4,7 @@
  * event with no further occurrences is dropped, or disabled if it has ON COMPLETION PRESERVE.
  */
 
-import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
+import { PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -33,9 +33,8 @@ const MAX_RUNNING_EVENTS = 16;
 export type EventFailureListener = (event: string, error: unknown) => void;
 
 export class EventScheduler {
-  readonly #env: Env;
   readonly #catalog: Catalog;
-  readonly #server: Pick<ServerContext, 'globals' | 'systemTimeZone'>;
+  readonly #server: ServerContext;
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: EventFailureListener | undefined;
   readonly #pollTask: PeriodicTask;
@@ -43,21 +42,14 @@ export class EventScheduler {
   readonly #startedAtSeconds: number;
   readonly #runningEvents = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
 
-  constructor(
-    env: Env,
-    catalog: Catalog,
-    server: Pick<ServerContext, 'globals' | 'systemTimeZone'>,
-    sessions: SqlSessionFactory,
-    onFailure?: EventFailureListener,
-  ) {
+  constructor(server: ServerContext, catalog: Catalog, sessions: SqlSessionFactory, onFailure?: EventFailureListener) {
     this.#onFailure = onFailure;
-    this.#env = env;
     this.#catalog = catalog;
     this.#server = server;
     this.#sessions = sessions;
-    this.#startedAtSeconds = Math.floor(env.clock.nowMs() / 1000);
+    this.#startedAtSeconds = Math.floor(server.env.clock.nowMs() / 1000);
     this.#pollTask = new PeriodicTask({
-      timers: env.timers,
+      timers: server.env.timers,
       intervalMs: POLL_MS,
       round: () => this.#runDueEvents(this.#events()),
     });
@@ -83,7 +75,7 @@ export class EventScheduler {
   }
 
   async #runDueEvents(events: readonly ProgramInfo[]): Promise<void> {
-    const now = Math.floor(this.#env.clock.nowMs() / 1000);
+    const now = Math.floor(this.#server.env.clock.nowMs() / 1000);
     for (const info of events) {
       const { event, id } = info;
       if (event === undefined || this.#runningEvents.has(id) || this.#runningEvents.size >= MAX_RUNNING_EVENTS)

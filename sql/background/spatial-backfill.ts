@@ -3,7 +3,6 @@
  * older was running. It runs `ALTER TABLE … ENABLE KEYS` on one table at a time, so each backfill is an ordinary DDL job.
  */
 
-import type { Clock } from '../../base/index.ts';
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
@@ -21,7 +20,6 @@ const SESSION_SETTINGS_SQL = `SET sql_log_bin = OFF, sql_mode = '', sql_require_
 export type BackfillFailureListener = (table: string, error: unknown) => void;
 
 export class SpatialBackfill {
-  readonly #clock: Clock;
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: BackfillFailureListener | undefined;
@@ -31,8 +29,7 @@ export class SpatialBackfill {
   #runningBackfill: Promise<void> | undefined;
   #session: ClientSession | undefined;
 
-  constructor(clock: Clock, catalog: Catalog, sessions: SqlSessionFactory, onFailure?: BackfillFailureListener) {
-    this.#clock = clock;
+  constructor(catalog: Catalog, sessions: SqlSessionFactory, onFailure?: BackfillFailureListener) {
     this.#catalog = catalog;
     this.#sessions = sessions;
     this.#onFailure = onFailure;
@@ -47,7 +44,7 @@ export class SpatialBackfill {
   async poll(): Promise<void> {
     const { version, databases } = this.#catalog.snapshot();
     if (version === this.#backfilledSchemaVersion || this.#runningBackfill !== undefined) return;
-    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
+    if (this.#catalog.clock.monotonicMs() < this.#retryAtMs) return;
     const tables = [...databases.values()].flatMap(({ info, tables }) =>
       [...tables.values()].filter(needsBackfill).map((table) => ({ database: info.name, name: table.name })),
     );
@@ -74,7 +71,7 @@ export class SpatialBackfill {
         await this.#backfill(quoteQualified(database, name));
       } catch (error) {
         if (this.#catalog.isClosing) return;
-        this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;
+        this.#retryAtMs = this.#catalog.clock.monotonicMs() + RETRY_MS;
         this.#onFailure?.(`${database}.${name}`, error);
       }
     }

@@ -23,7 +23,7 @@ import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/co
 import { type BuiltColumn, buildColumn, checkName, defaultValue, forbidsLiteralDefault } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
-import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
+import { charsetCollation, columnCollation } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
 import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
@@ -40,25 +40,20 @@ function tableCollation(draft: TableDraft): Collation {
   return findCollation(draft.table.collation) ?? defaultCollation;
 }
 
-export function applyActions(
-  context: DdlContext,
-  database: string,
-  draft: TableDraft,
-  actions: readonly ddl.AlterTableAction[],
-): void {
-  for (const action of actions) applyOption(context, draft, action);
+export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): void {
+  for (const action of actions) applyOption(draft, action);
   for (const action of actions) dropConstraints(draft, action);
   draft.dropUnusedExpressions();
   for (const action of actions) if (action.kind === 'drop-column') dropColumn(draft, action);
   const built = new Map<ddl.AlterTableAction, BuiltColumn>();
   for (const action of actions) {
-    const column = changeColumn(context, draft, action);
+    const column = changeColumn(draft, action);
     if (column !== undefined) built.set(action, column);
   }
-  draft.followNames(database);
+  draft.followNames();
   for (const action of actions) {
     if (action.kind === 'add-column') {
-      const column = addColumn(context, draft, action);
+      const column = addColumn(draft, action);
       if (column !== undefined) built.set(action, column);
     } else if ((action.kind === 'modify-column' || action.kind === 'change-column') && built.has(action)) {
       draft.move(action.column.name.name, action.position);
@@ -67,12 +62,12 @@ export function applyActions(
   checkColumnDependents(draft);
   draft.settleIndexParts();
   draft.columns = draft.columns.map((column) =>
-    column.isIndexExpression === true ? refreshHiddenColumnType(context, column, draft.columns) : column,
+    column.isIndexExpression === true ? refreshHiddenColumnType(draft.context, column, draft.columns) : column,
   );
   changeIndexes(draft, actions);
   for (const action of actions) setCheckEnforcement(draft, action);
   draft.assignOffsets();
-  addKeys(context, database, draft, actions, built);
+  addKeys(draft, actions, built);
 }
 
 /** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
@@ -82,13 +77,13 @@ function recordSkippedAction(draft: TableDraft, action: ddl.AlterTableAction): u
 }
 
 /** Applies the actions that affect neither columns nor indexes. */
-function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): void {
+function applyOption(draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
     case 'convert-charset':
-      convertCharset(context, draft, action);
+      convertCharset(draft, action);
       return;
     case 'options': {
-      const options = readOptions(context, action.options, tableCollation(draft), draft.table.name);
+      const options = readOptions(draft.context, action.options, tableCollation(draft), draft.table.name);
       const hasComment = action.options.some((option) => option.kind === 'comment');
       draft.table = {
         ...draft.table,
@@ -96,7 +91,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
         collation: options.collation.name,
         comment: hasComment ? options.comment : draft.table.comment,
         autoIncrementStart: options.autoIncrement > 0 ? options.autoIncrement : draft.table.autoIncrementStart,
-        options: optionsWithPolicy(context, { ...draft.table.options, ...options.others }, action.options),
+        options: optionsWithPolicy(draft.context, { ...draft.table.options, ...options.others }, action.options),
       };
       return;
     }
@@ -107,7 +102,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
       }
       return;
     case 'partition-placement':
-      draft.table = { ...draft.table, partitioning: partitionWithPolicy(context, draft.table, action) };
+      draft.table = { ...draft.table, partitioning: partitionWithPolicy(draft.context, draft.table, action) };
       return;
     case 'set-tiflash-replica':
       checkReplicaCount(action.count);
@@ -125,14 +120,14 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
 
 /* ------------------------------------------------------------------ columns */
 
-function addColumn(context: DdlContext, draft: TableDraft, action: ActionOf<'add-column'>): BuiltColumn | undefined {
+function addColumn(draft: TableDraft, action: ActionOf<'add-column'>): BuiltColumn | undefined {
   const name = action.column.name.name;
   if (draft.find(name) !== undefined) {
     if (action.ifNotExists) return recordSkippedAction(draft, action);
     throw sqlErrors.dupFieldName(name);
   }
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
-  const built = buildColumn(context, action.column, tableCollation(draft), place);
+  const built = buildColumn(draft.context, action.column, tableCollation(draft), place);
   draft.insert(built.column, action.position);
   return built;
 }
@@ -153,12 +148,11 @@ function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
 }
 
 /** Changes a column's definition but not its position. Returns the new definition for MODIFY and CHANGE. */
-function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): BuiltColumn | undefined {
+function changeColumn(draft: TableDraft, action: ddl.AlterTableAction): BuiltColumn | undefined {
   switch (action.kind) {
     case 'modify-column':
-      return redefineColumn(context, draft, action.column.name.name, action);
     case 'change-column':
-      return redefineColumn(context, draft, action.from.name, action);
+      return redefineColumn(draft, action);
     case 'rename-column':
       checkName(action.to.name);
       draft.replace({ ...draft.original(action.from.name), name: action.to.name });
@@ -168,7 +162,7 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
       if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
       if (action.value.kind === 'null' && !action.parenthesised && forbidsLiteralDefault(column.type))
         throw sqlErrors.blobCantHaveDefault(column.name);
-      draft.replace({ ...column, default: defaultValue(context, column.name, column.type, action) });
+      draft.replace({ ...column, default: defaultValue(draft.context, column.name, column.type, action) });
       return undefined;
     }
     case 'drop-default':
@@ -177,7 +171,7 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
     case 'set-vector-format': {
       const column = columnByCurrentName(draft, action.column.name);
       if (column.type.vector === undefined) throw sqlErrors.wrongFieldSpec(column.name);
-      if (context.knowsVectorFormats === false)
+      if (draft.context.knowsVectorFormats === false)
         throw sqlErrors.notSupportedYet('VECTOR FORMAT before the upgrade of the cluster is complete');
       draft.replace({ ...column, type: withVectorFormat(column.type, action.format) });
       return undefined;
@@ -198,15 +192,14 @@ function columnByCurrentName(draft: TableDraft, name: string): ColumnInfo {
 }
 
 function redefineColumn(
-  context: DdlContext,
   draft: TableDraft,
-  from: string,
   action: ActionOf<'modify-column' | 'change-column'>,
 ): BuiltColumn | undefined {
+  const from = (action.kind === 'change-column' ? action.from : action.column.name).name;
   if (action.ifExists && draft.findOriginal(from) === undefined) return recordSkippedAction(draft, action);
   const old = draft.original(from);
   const place = { id: old.id, offset: old.offset };
-  const built = buildColumn(context, action.column, tableCollation(draft), place);
+  const built = buildColumn(draft.context, action.column, tableCollation(draft), place);
   const inPrimary = draft.indexes.some(
     ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
   );
@@ -239,17 +232,17 @@ function checkColumnDependents(draft: TableDraft): void {
   }
 }
 
-function convertCharset(context: DdlContext, draft: TableDraft, action: ActionOf<'convert-charset'>): void {
+function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>): void {
   const collation =
     action.collation === undefined
-      ? charsetCollation(context, action.charset ?? draft.table.charset)
+      ? charsetCollation(draft.context, action.charset ?? draft.table.charset)
       : checkedCollation(action.collation, action.charset);
   draft.table = { ...draft.table, charset: collation.charset, collation: collation.name };
   draft.columns = draft.columns.map((column): ColumnInfo => {
     const { type } = column;
     if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
     const charset = findCharset(collation.charset) ?? type.charset;
-    const own = columnCollation(context, collation);
+    const own = columnCollation(draft.context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
     const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(own) : undefined;
     const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
@@ -359,8 +352,6 @@ function setCheckEnforcement(draft: TableDraft, action: ddl.AlterTableAction): v
 
 /** Adds the indexes and constraints from column definitions and ADD actions, in statement order. */
 function addKeys(
-  context: DdlContext,
-  database: string,
   draft: TableDraft,
   actions: readonly ddl.AlterTableAction[],
   built: ReadonlyMap<ddl.AlterTableAction, BuiltColumn>,
@@ -378,13 +369,13 @@ function addKeys(
   const { name } = draft.table;
   const checkNames = ConstraintNames.forChecks(name, draft.before.checks);
   const keyNames = ConstraintNames.forForeignKeys(name, draft.before.foreignKeys);
-  for (const check of keys.checks) draft.checks.push(buildCheck(context, check, draft.columns, name, checkNames));
-  for (const key of keys.foreignKeys) draft.foreignKeys.push(buildForeignKey(key, database, keyNames));
-  for (const request of withoutRedundantIndexes(keys.indexes)) addIndex(context, draft, request);
+  for (const check of keys.checks) draft.checks.push(buildCheck(draft.context, check, draft.columns, name, checkNames));
+  for (const key of keys.foreignKeys) draft.foreignKeys.push(buildForeignKey(key, draft.database, keyNames));
+  for (const request of withoutRedundantIndexes(keys.indexes)) addIndex(draft, request);
   draft.dropRedundantIndexes();
 }
 
-function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest): void {
+function addIndex(draft: TableDraft, request: IndexRequest): void {
   if (request.type === 'primary') makeNotNull(draft, request.parts);
   const serving = request.implied === true ? draft.servingIndex(request) : undefined;
   const isTwin = serving?.info.implied === true && serving.parts.length === request.parts.length;
@@ -392,7 +383,7 @@ function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest)
   // The implicit index of another foreign key is reused for the new one, including its entries.
   if (serving !== undefined) draft.indexes = draft.indexes.filter((index) => index !== serving);
   const existing = draft.indexes.map(({ info }) => info);
-  draft.addIndex(buildIndex(request, draft, existing, serving?.info.id ?? draft.nextIndexId, context));
+  draft.addIndex(buildIndex(request, draft, existing, serving?.info.id ?? draft.nextIndexId, draft.context));
 }
 
 /** The columns of a primary key become NOT NULL. */

@@ -19,13 +19,12 @@ import type * as ddl from '../../../parser/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { DdlJob } from '../../schema/catalog/ddl-job.ts';
-import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { rethrowMappingJobLost } from '../../schema/catalog/job-recorder.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
-import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { beginTableCopy, endTableCopy } from '../../schema/catalog/unfinished-changes.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
+import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
@@ -43,7 +42,7 @@ import { changeSchema, type DdlContext, qualify, type TableChange } from './ddl-
 import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { onlineChange } from './online-change.ts';
-import { shadowTable } from './online-copy.ts';
+import { carryOverIdCounters, shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, mayDropOnline, requireUnchanged, SMALL_ROWS } from './online-index.ts';
 import { errorOf, OnlineJob, tableBeforeJob } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
@@ -80,17 +79,17 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   }
   const before = resumed === undefined ? currentTable(context, database, name) : tableBeforeJob(resumed);
   if (node.actions.some(affectsPartitions)) {
-    await changePartitions(context, database, before, node.actions);
+    await changePartitions(context, { database, table: before }, node);
     return 0;
   }
-  const draft = new TableDraft(before);
   // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
   // The applier has given a replicated statement its source's meaning, and the source has accepted it.
   const isReplicated = context.statement.replicatedStep !== undefined;
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
-  applyActions({ ...context, hasSpatialEntries }, database, draft, actions);
-  const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
+  const draft = new TableDraft({ ...context, hasSpatialEntries }, database, before);
+  applyActions(draft, actions);
+  const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, { database, before, after: expiring });
   const partitioned = await withPartitioning(context, expiring, node.actions);
   const sharded = await withAlteredSharding(context, before, partitioned, node.actions);
@@ -153,12 +152,8 @@ function affectsPartitions(action: ddl.AlterTableAction): boolean {
 }
 
 /** Runs a partition management action, which must be the only action of the statement. */
-async function changePartitions(
-  context: DdlContext,
-  database: string,
-  table: TableInfo,
-  actions: readonly ddl.AlterTableAction[],
-): Promise<void> {
+async function changePartitions(context: DdlContext, target: WrittenTable, { actions }: ddl.AlterTable): Promise<void> {
+  const { table } = target;
   const [action, ...others] = actions;
   if (action === undefined || others.length > 0) {
     throw sqlErrors.notSupportedYet('ALTER TABLE of partitions together with other changes');
@@ -166,14 +161,14 @@ async function changePartitions(
   checkPartitionsMatchSource(context, table, action);
   if (isPartitionAction(action)) {
     logPartitionChange(context, table);
-    return managePartitions(context, database, table, action);
+    return managePartitions(context, target, action);
   }
   if (action.kind !== 'exchange-partition') return;
-  const place = qualify(context, action.table);
-  const other = { place, table: currentTable(context, place.database, place.name) };
-  logPartitionChange(context, table, [{ place: { database, name: table.name }, table }, other]);
+  const { database, name } = qualify(context, action.table);
+  const other = { database, table: currentTable(context, database, name) };
+  logPartitionChange(context, table, [target, other]);
   if (other.table.job !== undefined) throw new TableIsChanging(other.table.job);
-  await exchangePartition(context, database, table, action, other);
+  await exchangePartition(context, target, action, other);
 }
 
 /**
@@ -308,10 +303,9 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
     requireUnchanged(schema, before);
     replaceTable(context, schema, { database, before, after: writeOnly });
   });
-  const zone = context.statement.evaluation.timeZone;
   const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
-    await backfillIndexes(context.catalog.storage, writeOnly, stored, zone);
+    await backfillIndexes(context, writeOnly, stored);
     context.job?.reach({ state: 'synced', schemaState: 'public' });
     await changeSchema(context, (schema) => replaceTable(context, schema, { database, before: writeOnly, after }));
   } catch (error) {
@@ -342,16 +336,13 @@ async function alterByCopy(
   const evaluation = asInsertEvaluation(context.statement.evaluation);
   let mayBeSwapped = false;
   try {
-    const mapping = rowMapping(context, before, after, evaluation);
-    const { timeZone } = evaluation;
-    const sorted = order ?? (mapping.numbering.column && clusteredOrder(before));
+    const { map, numbering } = rowMapping(context, before, after, evaluation);
+    const sorted = order ?? (numbering.column && clusteredOrder(before));
     const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
     const rows = await (keys === undefined
-      ? copyTable(context.catalog, before, after, mapping.map, timeZone, {
-          rows: mapping.numbering.column && implicitPrimaryKey(before),
-        })
-      : copyRowsInKeyOrder(storage, before, after, mapping.map, timeZone, keys));
-    if (mapping.numbering.hasGenerated) log('numbered');
+      ? copyTable(context, { from: before, to: after, map, rows: numbering.column && implicitPrimaryKey(before) })
+      : copyRowsInKeyOrder(context, { from: before, to: after, map }, keys));
+    if (numbering.hasGenerated) log('numbered');
 
     // The mapping has evaluated the checks, so only new foreign keys remain.
     await checkExistingRows(context, { database, before: { ...after, foreignKeys: before.foreignKeys }, after });
@@ -360,27 +351,16 @@ async function alterByCopy(
       replaceTable(context, schema, { database, before, after });
       endTableCopy(schema, ...copyIds);
       mayBeSwapped = true;
-      const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
-      const used = mapping.numbering.last > handedOut ? mapping.numbering.last : handedOut;
-      if (used > 0n) schema.transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(used));
+      await carryOverIdCounters(context.catalog, schema, { before, after }, BigInt(rows), numbering.last);
       schema.discardTable(before);
     });
     context.catalog.statistics.add(after.id, rows);
-    await bumpRowIds(context, before, after, rows);
     forgetAllocators(context, before);
     return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
     await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
     throw error;
   }
-}
-
-/** Advances the new table's row id allocator past the ids that the copy used. */
-async function bumpRowIds(context: DdlContext, before: TableInfo, after: TableInfo, rows: number): Promise<void> {
-  const { ids } = context.catalog;
-  const last = (await ids.peek(rowIdKey(before.databaseId, before.id))) - 1n;
-  const used = last > BigInt(rows) ? last : BigInt(rows);
-  if (used > 0n) await ids.rebase(rowIdKey(after.databaseId, after.id), used);
 }
 
 /* ---- origin defaults ---- */

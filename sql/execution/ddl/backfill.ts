@@ -31,6 +31,7 @@ import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter, valueAt } from '../../schema/table/table-writer.ts';
+import type { DdlContext } from './ddl-context.ts';
 
 const BATCH_ROWS = 512;
 const LOCK_WAIT_MS = 50_000;
@@ -75,14 +76,9 @@ export async function backfillInOneTransaction(
 }
 
 /** Backfills `indexes` and returns the number of rows. Throws 1062 on a duplicate in a unique index. */
-export function backfillIndexes(
-  storage: Storage,
-  table: TableInfo,
-  indexes: readonly IndexInfo[],
-  zone: TimeZone,
-): Promise<number> {
-  const write = indexEntryWriter(table, indexes, zone);
-  return forEachBatch(storage, recordRanges(table), async (transaction, records) => {
+export function backfillIndexes(context: DdlContext, table: TableInfo, indexes: readonly IndexInfo[]): Promise<number> {
+  const write = indexEntryWriter(table, indexes, context.statement.evaluation.timeZone);
+  return forEachBatch(context.catalog.storage, recordRanges(table), async (transaction, records) => {
     const keys = records.map((record) => record.key);
     await transaction.lockKeys(keys, { forUpdateTs: transaction.startTs, waitTimeoutMs: LOCK_WAIT_MS });
     await write(transaction, records);
@@ -92,25 +88,25 @@ export function backfillIndexes(
 /** Converts a row of the old table to a row of the new one. Throws if it cannot be converted. */
 export type RowMapping = (row: readonly Datum[], rowNumber: number) => Datum[];
 
+export interface TableCopy {
+  readonly from: TableInfo;
+  readonly to: TableInfo;
+  readonly map: RowMapping;
+}
+
+interface ScanningCopy extends TableCopy {
+  readonly rows?: readonly KeyRange[] | IndexInfo | undefined;
+  readonly nextRowId?: () => ValueOrPromise<bigint>;
+}
+
 /**
  * Copies all rows of `from`, or those in the key ranges `rows`, into the table `to`, and builds its indexes. If `rows`
  * is an index of `from`, all rows are copied in its order. Hidden row ids come from `nextRowId` if it is given,
  * and are otherwise preserved. Throws 1062 on a duplicate key.
  */
-export function copyTable(
-  { storage, ids }: Pick<Catalog, 'storage' | 'ids'>,
-  from: TableInfo,
-  to: TableInfo,
-  map: RowMapping,
-  zone: TimeZone,
-  {
-    rows = recordRanges(from),
-    nextRowId,
-  }: {
-    readonly rows?: readonly KeyRange[] | IndexInfo | undefined;
-    readonly nextRowId?: () => ValueOrPromise<bigint>;
-  } = {},
-): Promise<number> {
+export function copyTable({ catalog: { storage, ids }, statement }: DdlContext, copy: ScanningCopy): Promise<number> {
+  const { from, to, map, rows = recordRanges(from), nextRowId } = copy;
+  const zone = statement.evaluation.timeZone;
   const source = tableCodec(from);
   const target = new TableWriter(to);
   const decoder = source.rowDecoder();
@@ -161,13 +157,11 @@ export async function preservedRowHandle(
 
 /** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */
 export async function copyRowsInKeyOrder(
-  storage: Storage,
-  from: TableInfo,
-  to: TableInfo,
-  map: RowMapping,
-  zone: TimeZone,
+  { catalog: { storage }, statement }: DdlContext,
+  { from, to, map }: TableCopy,
   keys: AsyncIterable<readonly Key[]>,
 ): Promise<number> {
+  const zone = statement.evaluation.timeZone;
   const source = tableCodec(from);
   const target = new TableWriter(to);
   const decoder = source.rowDecoder();

@@ -5,9 +5,7 @@ import { type Expression, nodesOfKind, parseExpression } from '../../../parser/i
 
 /** Returns the lower-case names of the columns that an expression references. */
 export function columnsOf(expression: Expression): ReadonlySet<string> {
-  const names = new Set<string>();
-  for (const { name } of nodesOfKind(expression, 'column')) names.add(name.name.toLowerCase());
-  return names;
+  return new Set(nodesOfKind(expression, 'column').map(({ name }) => name.name.toLowerCase()));
 }
 
 /** Like `columnsOf`, for an expression stored as SQL text. */

@@ -151,8 +151,6 @@ const emptyType: Omit<ast.DataType, 'name'> = {
 
 function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
-  const isSized = ['char', 'varchar', 'binary', 'varbinary', 'decimal', 'bit'].includes(type.name);
-  const isTimed = ['datetime', 'timestamp', 'time'].includes(type.name);
   const isNumber = type.class === 'int' || type.class === 'decimal' || type.class === 'real';
   if (type.name === 'null') return { ...emptyType, name: 'binary' };
   if (type.vector !== undefined) return { ...emptyType, name: 'vector', length: type.vector.dimension };
@@ -164,13 +162,7 @@ function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   const isFixedReal = type.class === 'real' && type.scale < 31;
   return {
     name: isShort ? 'int' : type.name,
-    length: isFixedReal
-      ? type.length
-      : isSized
-        ? Math.max(type.length, 0)
-        : isTimed && type.scale > 0
-          ? type.scale
-          : undefined,
+    length: isFixedReal ? type.length : declaredLength(type),
     scale: type.name === 'decimal' || isFixedReal ? type.scale : undefined,
     unsigned: isNumber && type.unsigned && type.name !== 'year' && type.name !== 'bit',
     zerofill: type.zerofill && type.name !== 'year',
@@ -179,4 +171,10 @@ function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
     binaryCollation: false,
     elements: type.elements,
   };
+}
+
+/** Returns the number in parentheses after the type's name, if it has one. */
+function declaredLength({ name, length, scale }: FieldType): number | undefined {
+  if (['char', 'varchar', 'binary', 'varbinary', 'decimal', 'bit'].includes(name)) return Math.max(length, 0);
+  return ['datetime', 'timestamp', 'time'].includes(name) && scale > 0 ? scale : undefined;
 }

@@ -136,3 +136,9 @@ export function throwOrAddNote(isTolerated: boolean, { statement }: DdlContext, 
 export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
   return items.find((item) => item.name.toLowerCase() === name.toLowerCase());
 }
+
+/** Checks a privilege on a table, or on its database if no table is named. */
+export function requirePrivilege({ statement }: DdlContext, privilege: string, database: string, table?: string): void {
+  const need = { database, privileges: [privilege] };
+  statement.access.check([table === undefined ? { kind: 'database', ...need } : { kind: 'table', ...need, table }]);
+}

@@ -1,6 +1,6 @@
 /** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
-import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -9,6 +9,7 @@ import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 import { lockTimeoutMs } from '../executor/table-guard.ts';
+import { triggerTable } from './program-statements.ts';
 
 function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
@@ -51,16 +52,14 @@ function tableOfTrigger(
     return statement.definition.kind === 'trigger'
       ? snapshot.table(database, statement.definition.table.name.name)
       : undefined;
-  const identity = snapshot.program('trigger', database, statement.name.name.name)?.trigger?.table;
-  return [...(snapshot.database(database)?.tables.values() ?? [])].find((table) => stableTableId(table) === identity);
+  const trigger = snapshot.program('trigger', database, statement.name.name.name);
+  return trigger && triggerTable(snapshot, trigger);
 }
 
 function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
   const snapshot = catalog.snapshot();
-  if (statement.kind === 'drop-database') {
-    return [...(snapshot.database(statement.name.name)?.tables.values() ?? [])].map(({ id }) => id);
-  }
-  if (statement.kind === 'alter-database' && statement.tiflashReplicas !== undefined) {
+  const { kind } = statement;
+  if (kind === 'drop-database' || (kind === 'alter-database' && statement.tiflashReplicas !== undefined)) {
     const name = statement.name?.name ?? context.currentDatabase() ?? '';
     return [...(snapshot.database(name)?.tables.values() ?? [])].map(({ id }) => id);
   }

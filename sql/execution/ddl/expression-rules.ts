@@ -25,66 +25,61 @@ export interface ExpressionOwner {
   readonly isAdded?: boolean | undefined;
 }
 
+/** Each error takes the name of the owner. */
 interface OwnerErrors {
-  unknownColumn(name: string): SqlError;
-  query(): SqlError;
-  namedFunction(name: string): SqlError;
-  row(): SqlError;
-  variable(): SqlError;
-  autoIncrement(): SqlError;
+  unknownColumn(owner: string, column: string, isAdded?: boolean): SqlError;
+  query(owner: string): SqlError;
+  namedFunction(owner: string, called: string): SqlError;
+  row(owner: string): SqlError;
+  variable(owner: string): SqlError;
+  autoIncrement(owner: string): SqlError;
 }
 
-function errorsFor({ kind, name, isAdded }: ExpressionOwner): OwnerErrors {
-  switch (kind) {
-    case 'generated column':
-      return {
-        unknownColumn: (column) => sqlErrors.badField(column, 'generated column function'),
-        query: () => sqlErrors.generatedColumnFunctionIsNotAllowed(name),
-        namedFunction: (called) => sqlErrors.generatedColumnNamedFunctionIsNotAllowed(name, called),
-        row: () => sqlErrors.generatedColumnRowValue(name),
-        variable: () => sqlErrors.defaultValGeneratedVariables(name),
-        autoIncrement: () => sqlErrors.generatedColumnRefAutoInc(name),
-      };
-    case 'default':
-      return {
-        unknownColumn: (column) => sqlErrors.badField(column, 'default value expression'),
-        query: () => sqlErrors.defaultValGeneratedFunctionIsNotAllowed(name),
-        namedFunction: (called) => sqlErrors.defaultValGeneratedNamedFunctionIsNotAllowed(name, called),
-        row: () => sqlErrors.defaultValGeneratedRowValue(name),
-        variable: () => sqlErrors.defaultValGeneratedVariables(name),
-        autoIncrement: () => sqlErrors.defaultValGeneratedRefAutoInc(name),
-      };
-    case 'check':
-      return {
-        unknownColumn: (column) =>
-          isAdded
-            ? sqlErrors.badField(column, `check constraint ${name} expression`)
-            : sqlErrors.checkConstraintRefersUnknownColumn(name, column),
-        query: () => sqlErrors.checkConstraintFunctionIsNotAllowed(name),
-        namedFunction: (called) => sqlErrors.checkConstraintNamedFunctionIsNotAllowed(name, called),
-        row: () => sqlErrors.checkConstraintRowValue(name),
-        variable: () => sqlErrors.checkConstraintVariables(name),
-        autoIncrement: () => sqlErrors.checkConstraintRefersAutoIncrementColumn(name),
-      };
-    case 'functional index':
-      return {
-        unknownColumn: (column) => sqlErrors.badField(column, 'functional index'),
-        query: () => sqlErrors.functionalIndexFunctionIsNotAllowed(name),
-        namedFunction: () => sqlErrors.functionalIndexFunctionIsNotAllowed(name),
-        row: () => sqlErrors.functionalIndexRowValueIsNotAllowed(name),
-        variable: () => sqlErrors.defaultValGeneratedVariables(name),
-        autoIncrement: () => sqlErrors.functionalIndexRefAutoIncrement(name),
-      };
-  }
-}
+const ERRORS: Readonly<Record<ExpressionOwner['kind'], OwnerErrors>> = {
+  'generated column': {
+    unknownColumn: (_owner, column) => sqlErrors.badField(column, 'generated column function'),
+    query: sqlErrors.generatedColumnFunctionIsNotAllowed,
+    namedFunction: sqlErrors.generatedColumnNamedFunctionIsNotAllowed,
+    row: sqlErrors.generatedColumnRowValue,
+    variable: sqlErrors.defaultValGeneratedVariables,
+    autoIncrement: sqlErrors.generatedColumnRefAutoInc,
+  },
+  default: {
+    unknownColumn: (_owner, column) => sqlErrors.badField(column, 'default value expression'),
+    query: sqlErrors.defaultValGeneratedFunctionIsNotAllowed,
+    namedFunction: sqlErrors.defaultValGeneratedNamedFunctionIsNotAllowed,
+    row: sqlErrors.defaultValGeneratedRowValue,
+    variable: sqlErrors.defaultValGeneratedVariables,
+    autoIncrement: sqlErrors.defaultValGeneratedRefAutoInc,
+  },
+  check: {
+    unknownColumn: (owner, column, isAdded) =>
+      isAdded
+        ? sqlErrors.badField(column, `check constraint ${owner} expression`)
+        : sqlErrors.checkConstraintRefersUnknownColumn(owner, column),
+    query: sqlErrors.checkConstraintFunctionIsNotAllowed,
+    namedFunction: sqlErrors.checkConstraintNamedFunctionIsNotAllowed,
+    row: sqlErrors.checkConstraintRowValue,
+    variable: sqlErrors.checkConstraintVariables,
+    autoIncrement: sqlErrors.checkConstraintRefersAutoIncrementColumn,
+  },
+  'functional index': {
+    unknownColumn: (_owner, column) => sqlErrors.badField(column, 'functional index'),
+    query: sqlErrors.functionalIndexFunctionIsNotAllowed,
+    namedFunction: (owner) => sqlErrors.functionalIndexFunctionIsNotAllowed(owner),
+    row: sqlErrors.functionalIndexRowValueIsNotAllowed,
+    variable: sqlErrors.defaultValGeneratedVariables,
+    autoIncrement: sqlErrors.functionalIndexRefAutoIncrement,
+  },
+};
 
 const SUBQUERY_NODE_KINDS: ReadonlySet<string> = new Set(['subquery', 'exists', 'in-subquery', 'quantified', 'match']);
 const VARIABLE_NODE_KINDS: ReadonlySet<string> = new Set(['user-variable', 'system-variable', 'variable-assignment']);
 
 export function checkExpression(owner: ExpressionOwner, expression: Expression, columns: readonly ColumnInfo[]): void {
-  const errors = errorsFor(owner);
+  const errors = ERRORS[owner.kind];
   if (owner.kind === 'check' && !isCondition(expression)) throw sqlErrors.nonBooleanExprForCheckConstraint(owner.name);
-  if (expression.kind === 'row') throw errors.row();
+  if (expression.kind === 'row') throw errors.row(owner.name);
   checkSubexpressions(owner, errors, expression);
   for (const name of columnsOf(expression)) checkColumn(owner, errors, name, columns);
 }
@@ -92,24 +87,25 @@ export function checkExpression(owner: ExpressionOwner, expression: Expression, 
 function checkSubexpressions(owner: ExpressionOwner, errors: OwnerErrors, tree: unknown): void {
   for (const value of treeNodes(tree)) {
     if (typeof value.kind !== 'string') continue;
-    if (SUBQUERY_NODE_KINDS.has(value.kind)) throw errors.query();
-    if (VARIABLE_NODE_KINDS.has(value.kind)) throw errors.variable();
+    if (SUBQUERY_NODE_KINDS.has(value.kind)) throw errors.query(owner.name);
+    if (VARIABLE_NODE_KINDS.has(value.kind)) throw errors.variable(owner.name);
     if (value.kind === 'aggregate') throw sqlErrors.invalidGroupFuncUse();
     if (value.kind === 'window-function') throw sqlErrors.windowInvalidWindowFuncUse((value as WindowFunction).name);
-    if (value.kind === 'inserted-value') throw errors.namedFunction('values');
+    if (value.kind === 'inserted-value') throw errors.namedFunction(owner.name, 'values');
     if (value.kind === 'call' && 'name' in value && typeof value.name === 'string') {
       const { name } = value;
-      if (isStoredCall(value as FunctionCall)) throw errors.namedFunction(quoteIdentifier(name));
+      if (isStoredCall(value as FunctionCall)) throw errors.namedFunction(owner.name, quoteIdentifier(name));
       const use = functionTraits(name).inTableDefinitions;
-      if (use === 'refused' || (use === 'defaults only' && owner.kind !== 'default')) throw errors.namedFunction(name);
+      if (use === 'refused' || (use === 'defaults only' && owner.kind !== 'default'))
+        throw errors.namedFunction(owner.name, name);
     }
   }
 }
 
 function checkColumn(owner: ExpressionOwner, errors: OwnerErrors, name: string, columns: readonly ColumnInfo[]): void {
   const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
-  if (column === undefined) throw errors.unknownColumn(name);
-  if (column.autoIncrement) throw errors.autoIncrement();
+  if (column === undefined) throw errors.unknownColumn(owner.name, name, owner.isAdded);
+  if (column.autoIncrement) throw errors.autoIncrement(owner.name);
   const own = owner.column;
   if (own === undefined) return;
   if (owner.kind === 'check' && column.id !== own.id) {

@@ -40,24 +40,19 @@ import {
   nullRow,
   type Operator,
   type PackedRows,
-  type RowDecoder,
   Sort,
   spatialKeyOf,
   storedIds,
   type TableInfo,
   tableIdOfKey,
 } from '../../../engine/index.ts';
-import {
-  type BulkWrite,
-  type Scanner,
-  type Snapshot,
-  type Storage,
-  TransactionError,
-} from '../../../tikv-lite/index.ts';
+import { type BulkWrite, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { encodePartitionId } from '../../schema/partition/partition-keys.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
+import { GeneratorOperator } from '../executor/generator-operator.ts';
+import { batchOf } from '../executor/table-access.ts';
 
 /** The number of rows per read. */
 const ROWS_PER_READ = 1024;
@@ -139,11 +134,18 @@ interface LoadedRange {
   readonly isCommitted: Promise<boolean>;
 }
 
+interface ScanProgress {
+  count: number;
+  lastHandle: Datum;
+}
+
 class RangeLoader {
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
   readonly #source: TableCodec;
   readonly #index: IndexCodec;
+  /** The types of the indexed columns, followed by that of the handle. */
+  readonly #types: readonly FieldType[];
 
   /** The rows are read from `source`, which is `table` or one of its partitions. */
   constructor(load: IndexLoad, source: TableInfo, table: TableInfo, index: IndexInfo) {
@@ -151,6 +153,8 @@ class RangeLoader {
     this.#source = tableCodec(source);
     this.#writer = new TableWriter(table);
     this.#index = this.#writer.codec.indexCodec(index);
+    const handleType = table.isCommonHandle ? fieldTypes.longtext() : fieldTypes.bigint();
+    this.#types = [...this.#index.columnOffsets.map((offset) => table.columns[offset]!.type), handleType];
   }
 
   /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
@@ -164,26 +168,62 @@ class RangeLoader {
 
   /** Writes the entries of the first window of a range and begins to commit them. */
   async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<LoadedRange> {
-    const { storage, evaluation } = this.#load;
+    const { storage } = this.#load;
     const ts = await storage.currentTs();
     const bulk = storage.beginBulkWrite(ts);
     const limit = Math.min(maxRows, bulk.preferredPairs);
+    const read: ScanProgress = { count: 0, lastHandle: null };
     try {
-      const rows = new IndexedColumnScan(storage.snapshot(ts), range, limit, this.#source, this.#index, evaluation);
-      await this.#writeSorted(rows, bulk);
+      const scanner = storage.snapshot(ts).scan(range, Number.isFinite(limit) ? { limit } : {});
+      const rows = new GeneratorOperator(this.#types, () => this.#scan(scanner, limit, read));
+      await this.#writeSorted(rows, bulk).finally(() => scanner.close());
       const isCommitted = commitsWithoutConflict(bulk.commit());
       // The caller may fail for another reason before it awaits this.
       isCommitted.catch(reportIfBug);
-      const next = rows.rest;
+      const next = read.count < limit ? undefined : nextKey(this.#source.recordKey(handleOf(read.lastHandle)));
       if (next !== undefined) this.#load.onFullWindow?.();
-      return { range: { start: range.start, end: next ?? range.end }, rows: rows.count, next, isCommitted };
+      return { range: { start: range.start, end: next ?? range.end }, rows: read.count, next, isCommitted };
     } catch (error) {
       await bulk.abort();
       throw error;
     }
   }
 
-  async #writeSorted(rows: IndexedColumnScan, bulk: BulkWrite): Promise<void> {
+  /**
+   * Yields the indexed columns of up to `limit` rows, followed by their handles. An integer handle is output as a number,
+   * and the geometry of a spatial index as its spatial key.
+   */
+  async *#scan(scanner: Scanner, limit: number, read: ScanProgress): AsyncGenerator<Batch, void> {
+    const { timeZone } = this.#load.evaluation;
+    const { isCommonHandle } = this.#source.table;
+    const decoder = this.#source.decoder(this.#index.columnOffsets);
+    while (read.count < limit) {
+      const wanted = Math.min(ROWS_PER_READ, limit - read.count);
+      const columns = emptyVectors(this.#types.length);
+      const handles = columns[columns.length - 1]!;
+      const packed = await scanner.nextPacked?.(wanted);
+      if (packed !== undefined) {
+        decoder.appendAll(columns.slice(0, -1), packed, timeZone);
+        if (isCommonHandle) appendCommonHandles(handles, packed, this.#source.recordPrefix.length);
+        else appendIntHandles(handles, packed);
+        packed.release?.();
+      } else {
+        for (const { key, value } of await scanner.next(wanted)) {
+          const handle = this.#source.handleOf(key);
+          const values = decoder.decode(handle, value, timeZone);
+          for (let i = 0; i < values.length; i++) columns[i]!.push(values[i]!);
+          handles.push(isCommonHandle ? handle : decodeIntHandle(handle));
+        }
+      }
+      if (handles.length === 0) return;
+      if (this.#index.index.kind === 'spatial') columns[0] = columns[0]!.map(spatialKeyOf);
+      read.count += handles.length;
+      read.lastHandle = handles.at(-1)!;
+      yield batchOf(columns, this.#types, handles.length);
+    }
+  }
+
+  async #writeSorted(rows: Operator, bulk: BulkWrite): Promise<void> {
     const { evaluation } = this.#load;
     const keys = columnExpressions(rows.output);
     const { columns } = this.#index.index;
@@ -217,86 +257,7 @@ async function commitsWithoutConflict(commit: ValueOrPromise<unknown>): Promise<
   }
 }
 
-/**
- * An operator that outputs the indexed columns of each row, followed by its handle. An integer handle is output as a
- * number, and the geometry of a spatial index as its spatial key.
- */
-class IndexedColumnScan implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #scanner: Scanner;
-  readonly #codec: TableCodec;
-  readonly #decoder: RowDecoder;
-  readonly #evaluation: EvaluationContext;
-  readonly #limit: number;
-  readonly #isSpatial: boolean;
-  #lastHandle: Datum | undefined;
-  count = 0;
-
-  constructor(
-    snapshot: Snapshot,
-    range: KeyRange,
-    limit: number,
-    codec: TableCodec,
-    { columnOffsets: offsets, index }: IndexCodec,
-    evaluation: EvaluationContext,
-  ) {
-    const { table } = codec;
-    this.output = [
-      ...offsets.map((offset) => table.columns[offset]!.type),
-      table.isCommonHandle ? fieldTypes.longtext() : fieldTypes.bigint(),
-    ];
-    this.#scanner = snapshot.scan(range, Number.isFinite(limit) ? { limit } : {});
-    this.#limit = limit;
-    this.#isSpatial = index.kind === 'spatial';
-    this.#codec = codec;
-    this.#decoder = codec.decoder(offsets);
-    this.#evaluation = evaluation;
-  }
-
-  /** The key at which the unread rows start, or undefined if the range was read to its end. */
-  get rest(): Key | undefined {
-    return this.count < this.#limit ? undefined : nextKey(this.#codec.recordKey(handleOf(this.#lastHandle!)));
-  }
-
-  open(): void {}
-
-  async next(): Promise<Batch | null> {
-    const wanted = Math.min(ROWS_PER_READ, this.#limit - this.count);
-    if (wanted <= 0) return null;
-    const { timeZone } = this.#evaluation;
-    const { isCommonHandle } = this.#codec.table;
-    const columns = emptyVectors(this.output.length);
-    const handles = columns[columns.length - 1]!;
-    const packed = await this.#scanner.nextPacked?.(wanted);
-    if (packed !== undefined) {
-      this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
-      if (isCommonHandle) appendCommonHandles(handles, packed, this.#codec.recordPrefix.length);
-      else appendIntHandles(handles, packed);
-      packed.release?.();
-    } else {
-      for (const { key, value } of await this.#scanner.next(wanted)) {
-        const handle = this.#codec.handleOf(key);
-        const values = this.#decoder.decode(handle, value, timeZone);
-        for (let i = 0; i < values.length; i++) columns[i]!.push(values[i]!);
-        handles.push(isCommonHandle ? handle : decodeIntHandle(handle));
-      }
-    }
-    if (handles.length === 0) return null;
-    if (this.#isSpatial) columns[0] = columns[0]!.map(spatialKeyOf);
-    this.count += handles.length;
-    this.#lastHandle = handles.at(-1);
-    return {
-      length: handles.length,
-      columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i]!, values })),
-    };
-  }
-
-  close(): ValueOrPromise<void> {
-    this.#scanner.close();
-  }
-}
-
-/** Converts a value of the last column of `IndexedColumnScan`. */
+/** Converts a value of the last column of `RangeLoader.#scan`. */
 function handleOf(value: Datum): Handle {
   return typeof value === 'string' ? (value as Handle) : encodeIntHandle(value as number | bigint);
 }
@@ -347,7 +308,7 @@ class EntryWriter {
     return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
   }
 
-  /** Adds rows of `IndexedColumnScan`, which must arrive in index order. */
+  /** Adds rows of `RangeLoader.#scan`, which must arrive in index order. */
   async add(batch: Batch): Promise<void> {
     const even = this.codec.encodeEvenly(batch);
     if (even !== undefined) {

@@ -20,13 +20,5 @@ export function dropIndex(context: DdlContext, node: DropIndex): Promise<number>
 
 function alter(context: DdlContext, node: CreateIndex | DropIndex, action: AlterTableAction): Promise<number> {
   const { table, algorithm, lock, start, end } = node;
-  return alterTable(context, {
-    kind: 'alter-table',
-    table,
-    actions: [action],
-    algorithm,
-    lock,
-    start,
-    end,
-  });
+  return alterTable(context, { kind: 'alter-table', table, actions: [action], algorithm, lock, start, end });
 }

@@ -117,18 +117,19 @@ export async function onlineCopy(context: DdlContext, plan: CopyPlan): Promise<O
   };
 }
 
-/** Continues the AUTO_INCREMENT and row id counters under the table's new id. */
-async function carryOverIdCounters(
+/** Continues the AUTO_INCREMENT and row id counters under the table's new id, past the ids that the copy has assigned. */
+export async function carryOverIdCounters(
   { ids }: Catalog,
   { transaction }: SchemaEdit,
   { before, after }: Pick<TableChange, 'before' | 'after'>,
-  lastCopiedRowId: bigint,
+  lastRowId: bigint,
+  lastAutoIncrement = 0n,
 ): Promise<void> {
-  const last = async (key: typeof rowIdKey): Promise<bigint> =>
-    (await ids.peek(key(before.databaseId, before.id))) - 1n;
-  const numbered = await last(autoIncrementKey);
-  const rowId = await last(rowIdKey);
-  const used = rowId > lastCopiedRowId ? rowId : lastCopiedRowId;
-  if (numbered > 0n) transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(numbered));
-  if (used > 0n) transaction.put(rowIdKey(after.databaseId, after.id), encodeCounter(used));
+  const carryOver = async (key: typeof rowIdKey, assigned: bigint): Promise<void> => {
+    const allocated = (await ids.peek(key(before.databaseId, before.id))) - 1n;
+    const used = allocated > assigned ? allocated : assigned;
+    if (used > 0n) transaction.put(key(after.databaseId, after.id), encodeCounter(used));
+  };
+  await carryOver(autoIncrementKey, lastAutoIncrement);
+  await carryOver(rowIdKey, lastRowId);
 }

@@ -11,6 +11,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import {
   type ProgramInfo,
@@ -28,6 +29,7 @@ import {
   nowSeconds,
   qualify,
   reportAsWarning,
+  requirePrivilege,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
@@ -304,15 +306,15 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
       throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }
-    if (kind === 'trigger') checkTriggerRight(context, schema, program);
+    // The table is known only after the trigger has been looked up.
+    const table = triggerTable(schema.snapshot, program);
+    if (table !== undefined) requirePrivilege(context, 'TRIGGER', program.database, table.name);
     schema.dropProgram(databaseFor(schema, context, database).info, program);
   });
 }
 
-/** Checks the TRIGGER privilege. The table is known only after the trigger has been looked up. */
-function checkTriggerRight({ statement }: DdlContext, schema: SchemaEdit, { database, trigger }: ProgramInfo): void {
-  for (const table of schema.snapshot.database(database)?.tables.values() ?? []) {
-    if (stableTableId(table) !== trigger?.table) continue;
-    statement.access.check([{ kind: 'table', database, table: table.name, privileges: ['TRIGGER'] }]);
-  }
+/** Returns the table of a trigger, and undefined for any other program. */
+export function triggerTable(snapshot: CatalogSnapshot, { database, trigger }: ProgramInfo): TableInfo | undefined {
+  const tables = snapshot.database(database)?.tables.values() ?? [];
+  return trigger && [...tables].find((table) => stableTableId(table) === trigger.table);
 }

@@ -30,6 +30,8 @@ export interface DraftIndex {
 }
 
 export class TableDraft {
+  readonly context: DdlContext;
+  readonly database: string;
   /** The table before the statement. */
   readonly before: TableInfo;
   columns: ColumnInfo[];
@@ -47,7 +49,9 @@ export class TableDraft {
   /** The ids of the columns that a new primary key has made NOT NULL. */
   readonly madeNotNull = new Set<number>();
 
-  constructor(table: TableInfo) {
+  constructor(context: DdlContext, database: string, table: TableInfo) {
+    this.context = context;
+    this.database = database;
     this.before = table;
     this.table = table;
     this.columns = [...table.columns];
@@ -140,10 +144,10 @@ export class TableDraft {
   }
 
   /** Applies column renames to foreign keys, on both sides if a key is self-referencing. */
-  followNames(database: string): void {
+  followNames(): void {
     const follow = (name: string): string => this.findOriginal(name)?.name ?? name;
     this.foreignKeys = this.foreignKeys.map((key) => {
-      const isSelf = key.referencedTable === this.before.name && key.referencedDatabase === database;
+      const isSelf = key.referencedTable === this.before.name && key.referencedDatabase === this.database;
       const referencedColumns = isSelf ? key.referencedColumns.map(follow) : key.referencedColumns;
       return { ...key, columns: key.columns.map(follow), referencedColumns };
     });
@@ -171,7 +175,7 @@ export class TableDraft {
   }
 
   /** Returns the new table definition, with final ids and offsets. */
-  finish(context: DdlContext): TableInfo {
+  finish(): TableInfo {
     const { columns } = this;
     const offsets = new Map(columns.map((column) => [column.id as number, column.offset]));
     const indexes = this.indexes.map(({ info, parts }) => ({
@@ -181,7 +185,7 @@ export class TableDraft {
     return {
       ...this.table,
       columns,
-      indexes: sortIndexes(context, indexes, columns, this.madeNotNull),
+      indexes: sortIndexes(this.context, indexes, columns, this.madeNotNull),
       foreignKeys: this.foreignKeys,
       checks: this.checks,
       ...rowKeyKind(columns, indexes),

@@ -7,7 +7,14 @@ import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { type DdlContext, evaluateConstant, findNamed, reportAsWarning, type TableChange } from './ddl-context.ts';
+import {
+  type DdlContext,
+  evaluateConstant,
+  findNamed,
+  reportAsWarning,
+  requirePrivilege,
+  type TableChange,
+} from './ddl-context.ts';
 
 const DEFAULTS = { isEnabled: true, jobInterval: '24h', jobIntervalMs: 86_400_000 };
 const MIN_JOB_INTERVAL_MS = 1000;
@@ -71,10 +78,9 @@ export function withAlteredTtl(
 }
 
 /** Expiry jobs delete with the server's privileges, so an ALTER TABLE that decides which rows expire needs DELETE. */
-export function checkExpiryPrivilege({ statement }: DdlContext, { database, before, after }: TableChange): void {
+export function checkExpiryPrivilege(context: DdlContext, { database, before, after }: TableChange): void {
   const rule = expiryRule(after);
-  if (rule !== undefined && rule !== expiryRule(before))
-    statement.access.check([{ kind: 'table', database, table: before.name, privileges: ['DELETE'] }]);
+  if (rule !== undefined && rule !== expiryRule(before)) requirePrivilege(context, 'DELETE', database, before.name);
 }
 
 function expiryRule(table: TableInfo): string | undefined {

@@ -27,7 +27,7 @@ export function nameColumns(query: QueryExpression, names: readonly string[], ha
   // With several wildcards, columns cannot be matched to items, so the names are left unchanged.
   const width = wildcards === 1 ? names.length - items.length + 1 : 1;
   const itemAt =
-    wildcards > 1 ? [] : items.flatMap((item) => Array<SelectItem>(isWildcard(item) ? width : 1).fill(item));
+    wildcards > 1 ? [] : items.flatMap((item) => Array<SelectItem>(item.kind === 'wildcard' ? width : 1).fill(item));
   const columns = names.map((name, i): Column => {
     const item = itemAt[i];
     const isMade = item?.kind === 'expression' && item.alias === undefined && item.expression.kind !== 'column';
@@ -45,10 +45,6 @@ export function nameColumns(query: QueryExpression, names: readonly string[], ha
     }),
   }));
   return { query: named, names: columns.map(({ name }) => name) };
-}
-
-function isWildcard({ kind }: SelectItem): boolean {
-  return kind === 'wildcard';
 }
 
 function deduplicateColumnNames(columns: readonly Column[]): void {

@@ -206,7 +206,7 @@ class EventApplier {
   async #insert(images: readonly RowImage[]): Promise<void> {
     const session = this.#session;
     const { writer, table } = this.#rowChanger;
-    await this.#advanceAutoIncrement(images);
+    await advancePastIds(this.#catalog, this.#rowChanger, images);
     const claimsAhead = this.#rowChanger.needsOnlyKeys(session);
     for (let first = 0; first < images.length; first += LOCK_BATCH_ROWS) {
       const made: NewRow[] = [];
@@ -230,18 +230,6 @@ class EventApplier {
       const existing = await writer.read(this.#session, handle);
       if (existing !== undefined) await this.#rowChanger.remove(this.#session, [existing]);
     }
-  }
-
-  /** Advances AUTO_INCREMENT past the ids in the event. */
-  async #advanceAutoIncrement(images: readonly RowImage[]): Promise<void> {
-    const { rules, table } = this.#rowChanger;
-    const column = rules.autoIncrement;
-    if (column === undefined) return;
-    const largest = images.reduce((most, image) => {
-      const id = counterValueOfId(column, idAsBigInt((image[column.offset] ?? 0) as number | bigint));
-      return id > most ? id : most;
-    }, 0n);
-    if (largest > 0n) await this.#catalog.ids.follow(table, largest);
   }
 
   #makeRow(image: RowImage): ValueOrPromise<NewRow> {
@@ -328,4 +316,15 @@ function mapRowsToTable(
 
 function isConversionAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {
   return match.kind === 'converted' && conversions.has(match.isLossy ? 'ALL_LOSSY' : 'ALL_NON_LOSSY');
+}
+
+/** Advances AUTO_INCREMENT past the ids in the rows. */
+export async function advancePastIds({ ids }: Catalog, changer: RowChanger, rows: readonly RowImage[]): Promise<void> {
+  const column = changer.rules.autoIncrement;
+  if (column === undefined) return;
+  const largest = rows.reduce((most, image) => {
+    const id = counterValueOfId(column, idAsBigInt(image[column.offset] ?? 0));
+    return id > most ? id : most;
+  }, 0n);
+  if (largest > 0n) await ids.follow(changer.table, largest);
 }

@@ -18,9 +18,8 @@ import {
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
-import { counterValueOfId, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import { shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import { isCascading, type RowChanger, type RowChangers } from '../../schema/table/row-changer.ts';
 import { isSameRow, isSameValue, type StoredRow } from '../../schema/table/stored-row.ts';
@@ -29,6 +28,7 @@ import { type NewRow, TableWriter } from '../../schema/table/table-writer.ts';
 import { KEYS_PER_LOCK_REQUEST, WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
+import { advancePastIds } from './replay-plan.ts';
 import { declaredColumns, type FlashbackTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
@@ -128,7 +128,6 @@ class TableFlashback {
   /** For each column of one version of the table, its offset in the other. It is -1 for the column of a functional index. */
   readonly #pastColumnOffsets: readonly number[];
   readonly #currentColumnOffsets: readonly number[];
-  readonly #hasRowId: boolean;
   /** The values that were written and those that were removed, if foreign keys need to be checked for them. */
   readonly #writtenRows: SpillableRowBuffer | undefined;
   readonly #removedRows: SpillableRowBuffer | undefined;
@@ -144,7 +143,6 @@ class TableFlashback {
     this.#pastTableWriter = new TableWriter(past);
     this.#pastColumnOffsets = columnOffsetsIn(past, table);
     this.#currentColumnOffsets = columnOffsetsIn(table, past);
-    this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     const types = table.columns.map(({ type }) => type);
     const buffer = (): SpillableRowBuffer => new SpillableRowBuffer(types, checking.evaluation);
     this.#writtenRows = changer.foreignKeys.isParentNeeded(checking) ? buffer() : undefined;
@@ -166,7 +164,7 @@ class TableFlashback {
   /** Returns the key that a row has in the other version of the table, or undefined if the rows cannot be paired. */
   #keyInOtherVersion(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
-    if (this.#hasRowId) return undefined;
+    if (this.#writer.codec.hasRowId) return undefined;
     const values = reorderColumnValues(
       this.#decode(from, pair),
       from === this.#pastTableWriter ? this.#pastColumnOffsets : this.#currentColumnOffsets,
@@ -250,7 +248,9 @@ class TableFlashback {
       const handle = key === undefined ? await this.#newHandle(values) : this.#writer.codec.handleOf(key);
       rows.push(this.#writer.encode(session, { handle, values }));
     }
-    await this.#advanceAutoIncrement(rows);
+    // TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since.
+    const images = rows.map(({ values }) => values);
+    await advancePastIds(this.#rewindContext.catalog, this.changer, images);
     for (let at = 0; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
       const some = rows.slice(at, at + KEYS_PER_LOCK_REQUEST);
       const claimed = await this.#writer.claimAhead(session, some);
@@ -272,15 +272,6 @@ class TableFlashback {
       shardedRowId(table, rowId, this.#session.transaction.startTs),
       this.#session.evaluation.timeZone,
     );
-  }
-
-  /** TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since. */
-  async #advanceAutoIncrement(rows: readonly StoredRow[]): Promise<void> {
-    const column = this.changer.rules.autoIncrement;
-    if (column === undefined) return;
-    const ids = rows.map(({ values }) => counterValueOfId(column, idAsBigInt(values[column.offset] ?? 0)));
-    const largest = ids.reduce((most, id) => (id > most ? id : most), 0n);
-    if (largest > 0n) await this.#rewindContext.catalog.ids.follow(this.#target.table, largest);
   }
 
   async #bufferRows(buffer: SpillableRowBuffer | undefined, rows: readonly StoredRow[]): Promise<void> {

@@ -5,6 +5,8 @@ import type * as ddl from '../../../../parser/index.ts';
 import { type CompatibilityHost, type IgnoredFeature, reportIgnored } from '../../../statement/compatibility.ts';
 import type { SchemaChange } from '../../../statement/traits.ts';
 
+export type TableStatement = ddl.CreateTable | ddl.AlterTable;
+
 const NOT_ENCRYPTED = 'data is stored unencrypted';
 const IN_DATA_DIRECTORY = 'all tables are stored in the data directory';
 const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
@@ -22,20 +24,16 @@ function ignoredClauses(statement: SchemaChange): readonly IgnoredFeature[] {
     ];
   }
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
-  const all = [
-    ...optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []),
-    ...(hasClusteredGlobalKey(statement)
-      ? [{ what: 'GLOBAL with CLUSTERED', instead: 'the primary key is local' }]
-      : []),
-    ...(statement.kind === 'create-table' && statement.deletesRowsOnCommit
-      ? [{ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' }]
-      : []),
-  ];
+  const all = optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []);
+  if (hasClusteredGlobalKey(statement))
+    all.push({ what: 'GLOBAL with CLUSTERED', instead: 'the primary key is local' });
+  if (statement.kind === 'create-table' && statement.deletesRowsOnCommit)
+    all.push({ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' });
   // Each partition may repeat an option.
   return [...new Map(all.map((ignored) => [ignored.what, ignored])).values()];
 }
 
-function hasClusteredGlobalKey(statement: ddl.CreateTable | ddl.AlterTable): boolean {
+function hasClusteredGlobalKey(statement: TableStatement): boolean {
   return [
     ...constraintsOf(statement).flatMap((constraint) => (constraint.kind === 'index' ? [constraint.options] : [])),
     ...columnsOf(statement).flatMap(({ options }) => options.filter((option) => option.kind === 'primary-key')),
@@ -64,7 +62,7 @@ function ignoredOption(option: ddl.TableOption): IgnoredFeature | undefined {
 }
 
 /** The columns that the statement defines or redefines. */
-export function columnsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.ColumnDefinition[] {
+export function columnsOf(statement: TableStatement): readonly ddl.ColumnDefinition[] {
   if (statement.kind === 'create-table') return statement.columns;
   return statement.actions.flatMap((action) =>
     action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
@@ -74,31 +72,24 @@ export function columnsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly
 }
 
 /** The keys and constraints that the statement defines apart from its columns. */
-export function constraintsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableConstraint[] {
+export function constraintsOf(statement: TableStatement): readonly ddl.TableConstraint[] {
   if (statement.kind === 'create-table') return statement.constraints;
   return statement.actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
 }
 
 /** The options of the table and of its partitions. */
-export function optionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableOption[] {
+export function optionsOf(statement: TableStatement): readonly ddl.TableOption[] {
   const owners =
     statement.kind === 'create-table' ? [statement] : statement.actions.filter((action) => action.kind === 'options');
   const partitions = partitionsOf(statement).flatMap((partition) => [partition, ...partition.subpartitions]);
   return [...owners, ...partitions].flatMap(({ options }) => options);
 }
 
-export function partitionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.PartitionDefinition[] {
+export function partitionsOf(statement: TableStatement): readonly ddl.PartitionDefinition[] {
   if (statement.kind === 'create-table') return statement.partitioning?.definitions ?? [];
   return statement.actions.flatMap((action) => {
-    switch (action.kind) {
-      case 'partition-by':
-        return action.partitioning.definitions;
-      case 'add-partition':
-        return action.definitions;
-      case 'reorganize-partition':
-        return action.into;
-      default:
-        return [];
-    }
+    if (action.kind === 'partition-by') return action.partitioning.definitions;
+    if (action.kind === 'add-partition') return action.definitions;
+    return action.kind === 'reorganize-partition' ? action.into : [];
   });
 }

@@ -9,6 +9,7 @@ import { DdlTextEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
+import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
 import type { DefaultClause } from '../column-definition.ts';
 import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
@@ -17,7 +18,7 @@ import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreat
 import { engineOf, isShownOption } from '../table-options.ts';
 import { needsForeignKeyChecksOff } from './foreign-key-columns.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
-import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
+import { columnsOf, constraintsOf, optionsOf, partitionsOf, type TableStatement } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, nonMysqlOptionClauses, replicasText } from './logged-extensions.ts';
 import {
@@ -68,7 +69,7 @@ function isMysqlDefault({ value, parenthesised }: DefaultClause): boolean {
   return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
 }
 
-function editOptions(editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
+function editOptions(editor: DdlTextEditor, node: TableStatement, table: TableInfo): void {
   const engine = `ENGINE=${engineOf(table)}`;
   editor.replace('obsolete-engine', engine);
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
@@ -89,7 +90,7 @@ function editOptions(editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTab
 }
 
 /** MySQL 8.0 does not take the parent's primary key for a missing list of columns. */
-function nameReferencedColumns(editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
+function nameReferencedColumns(editor: DdlTextEditor, node: TableStatement, table: TableInfo): void {
   for (const constraint of constraintsOf(node)) {
     if (constraint.kind !== 'foreign-key' || constraint.references.columns.length > 0) continue;
     const own = constraint.columns.map(({ name }) => name.toLowerCase()).join();
@@ -112,7 +113,7 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
 const CALENDAR_FUNCTIONS: ReadonlySet<string> = new Set(['to_days', 'to_seconds', 'year']);
 
 /** Replaces partition bounds that may depend on the session, such as UNIX_TIMESTAMP('…'), by their values. */
-function evaluateBounds(context: DdlContext, editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable): void {
+function evaluateBounds(context: DdlContext, editor: DdlTextEditor, node: TableStatement): void {
   const literalOf = (expression: ddl.Expression): string => {
     if (expression.kind === 'row') return `(${expression.items.map(literalOf).join(', ')})`;
     const bound = bindRowExpression(expression, '', [], context.environment);
@@ -336,11 +337,7 @@ function editAddedColumn(editor: DdlTextEditor, { name, options }: ddl.ColumnDef
 }
 
 /** Normalizes partition management statements. `exchanged` holds the two tables of EXCHANGE PARTITION. */
-export function logPartitionChange(
-  context: DdlContext,
-  table: TableInfo,
-  exchanged: readonly { readonly place: QualifiedName; readonly table: TableInfo }[] = [],
-): void {
+export function logPartitionChange(context: DdlContext, table: TableInfo, exchanged: WrittenTable[] = []): void {
   const { job } = context;
   if (job === undefined) return;
   const editor = editorOf(context, job);
@@ -349,12 +346,13 @@ export function logPartitionChange(
   editOptions(editor, editor.statement as ddl.AlterTable, table);
   evaluateBounds(context, editor, editor.statement as ddl.AlterTable);
   const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
-  const statements = [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()];
+  const alter = (each: WrittenTable): string => `ALTER TABLE ${quoteQualified(each.database, each.table.name)}`;
+  const statements = [...rebuilt.map((each) => `${alter(each)} FORCE`), editor.toString()];
   const [, other] = exchanged;
   const keys = other && exchangedKeyActions(table, other.table);
   if (other !== undefined && keys !== undefined) {
-    statements.unshift(`ALTER TABLE ${nameText(other.place)} ${keys.demote}`);
-    statements.push(`ALTER TABLE ${nameText(other.place)} ${keys.restore}`);
+    statements.unshift(`${alter(other)} ${keys.demote}`);
+    statements.push(`${alter(other)} ${keys.restore}`);
   }
   if (editor.isEdited || statements.length > 1) job.logAs({ statements });
 }

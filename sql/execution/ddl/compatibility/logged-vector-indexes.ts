@@ -4,7 +4,7 @@ import { isVectorIndex, type TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { indexLine } from '../show-create.ts';
 import { isVectorRequest } from '../vector-index.ts';
-import { constraintsOf } from './ignored-clauses.ts';
+import { constraintsOf, type TableStatement } from './ignored-clauses.ts';
 
 /** Returns the vector indexes of the table in the order of their creation, so those of the last statement come last. */
 function vectorIndexLines(table: TableInfo): string[] {
@@ -15,11 +15,7 @@ function vectorIndexLines(table: TableInfo): string[] {
 }
 
 /** `node` has only the actions that took effect, and `table` is their result. */
-export function editVectorIndexes(
-  editor: ddl.DdlTextEditor,
-  node: ddl.CreateTable | ddl.AlterTable,
-  table: TableInfo,
-): void {
+export function editVectorIndexes(editor: ddl.DdlTextEditor, node: TableStatement, table: TableInfo): void {
   const lines = vectorIndexLines(table);
   for (const constraint of constraintsOf(node).toReversed()) {
     if (constraint.kind === 'index' && isVectorRequest(constraint)) editor.replace(constraint, lines.pop() ?? '');

@@ -5,18 +5,14 @@ import type * as ast from '../../../../parser/index.ts';
 import { type DdlTextEditor, nodesOfKind } from '../../../../parser/index.ts';
 import { isStoredCall } from '../../../planning/binder/stored-calls.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { columnsOf } from './ignored-clauses.ts';
+import { columnsOf, type TableStatement } from './ignored-clauses.ts';
 
 /** Returns whether the type comes from the binlog of an earlier version of Shoal, in which VECTOR held any bytes. */
 export function isLegacyVectorType({ statement }: DdlContext, { name, followsBlob }: ast.DataType): boolean {
   return name === 'vector' && followsBlob !== true && statement.replicatedStep?.isFromShoal === true;
 }
 
-export function editVectorColumns(
-  context: DdlContext,
-  editor: DdlTextEditor,
-  node: ast.CreateTable | ast.AlterTable,
-): void {
+export function editVectorColumns(context: DdlContext, editor: DdlTextEditor, node: TableStatement): void {
   if (columnsOf(node).some(({ type }) => isLegacyVectorType(context, type))) editor.replace('vector-type', 'LONGBLOB');
   else editor.commentOutVectorTypes();
 }

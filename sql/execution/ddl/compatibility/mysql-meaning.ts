@@ -7,7 +7,7 @@ import type { CatalogDatabase } from '../../../schema/catalog/catalog-snapshot.t
 import type { SourceServer } from '../../../statement/source-stream.ts';
 import { engineOf } from '../table-options.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
-import { columnsOf, constraintsOf, optionsOf } from './ignored-clauses.ts';
+import { columnsOf, constraintsOf, optionsOf, type TableStatement } from './ignored-clauses.ts';
 
 export interface SourceServerRules {
   readonly server: SourceServer;
@@ -16,8 +16,6 @@ export interface SourceServerRules {
   /** The table's database on this server. */
   readonly database: CatalogDatabase | undefined;
 }
-
-type TableStatement = ddl.CreateTable | ddl.AlterTable;
 
 /** The first versions in which REFERENCES in a column definition creates a foreign key. */
 const INLINE_REFERENCES_MIN_VERSION = { mysql: 90_000, mariadb: 100_500, shoal: 0 };

@@ -23,9 +23,10 @@ import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
+import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { copyTable } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
-import { changeSchema, type DdlContext, databaseFor, type QualifiedName } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
 import { scanRows } from '../scan-rows.ts';
 import { showCreateTable } from '../show-create.ts';
@@ -37,10 +38,9 @@ type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partiti
 /** Throws 1062, 1505, 1526, 1732 to 1737, or 1740. */
 export async function exchangePartition(
   context: DdlContext,
-  database: string,
-  table: TableInfo,
+  { database, table }: WrittenTable,
   action: Exchange,
-  other: { readonly place: QualifiedName; readonly table: TableInfo },
+  other: WrittenTable,
 ): Promise<void> {
   const { partitioning } = table;
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
@@ -55,14 +55,12 @@ export async function exchangePartition(
   context.catalog.statistics.forget(other.table.id);
 }
 
-interface ExchangedPair {
-  readonly database: string;
-  readonly table: TableInfo;
+interface ExchangedPair extends WrittenTable {
   readonly partitioning: PartitioningInfo;
   /** The partition's position among the leaves, and its id. */
   readonly at: number;
   readonly old: TableId;
-  readonly other: { readonly place: QualifiedName; readonly table: TableInfo };
+  readonly other: WrittenTable;
 }
 
 function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Exchange): Promise<void> {
@@ -88,8 +86,6 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
 }
 
 function exchangeByCopying(context: DdlContext, pair: ExchangedPair): Promise<void> {
-  const { catalog } = context;
-  const { timeZone } = context.statement.evaluation;
   const { database, table, partitioning, at, old } = pair;
   const other = pair.other.table;
   let otherCopy = other;
@@ -97,9 +93,9 @@ function exchangeByCopying(context: DdlContext, pair: ExchangedPair): Promise<vo
   const copyRows = async (after: TableInfo): Promise<void> => {
     // A copy routes each row by the partition function, so it needs validation even under WITHOUT VALIDATION.
     await checkRows(context, table, at, other);
-    const nextRowId = () => catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
-    await copyTable(catalog, other, after, (row) => [...row], timeZone, { nextRowId });
-    await copyTable(catalog, table, otherCopy, (row) => [...row], timeZone, { rows: [recordRange(old)] });
+    const nextRowId = () => context.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    await copyTable(context, { from: other, to: after, map: (row) => [...row], nextRowId });
+    await copyTable(context, { from: table, to: otherCopy, map: (row) => [...row], rows: [recordRange(old)] });
     counters = await mergeIdCounters(context, pair);
   };
   const publish = (schema: SchemaEdit): void => {
@@ -144,12 +140,12 @@ async function mergeIdCounters(
 function publishExchangedTable(
   context: DdlContext,
   schema: SchemaEdit,
-  { other: { place, table: before } }: ExchangedPair,
+  { other: { database, table: before } }: ExchangedPair,
   after: TableInfo,
   counters: readonly IdCounter[],
 ): void {
   requireUnchanged(schema, before);
-  const { info } = databaseFor(schema, context, place.database);
+  const { info } = databaseFor(schema, context, database);
   schema.putTable(info, { ...withoutInstantChanges(after), identity: stableTableId(before) });
   schema.transaction.delete(tableKey(before.databaseId, before.id));
   for (const { key, used } of counters) {
@@ -184,13 +180,13 @@ function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): Pa
 /* ---- compatibility checks ---- */
 
 function checkTablesExchangeable(
-  { environment }: DdlContext,
+  context: DdlContext,
   table: TableInfo,
-  { place, table: other }: { readonly place: QualifiedName; readonly table: TableInfo },
+  { database, table: other }: WrittenTable,
 ): void {
   if (other.partitioning !== undefined) throw sqlErrors.partitionExchangePartTable(other.name);
   if (isTemporaryTable(other)) throw sqlErrors.partitionExchangeTempTable(other.name);
-  if (other.foreignKeys.length > 0 || environment.catalog.referencing(place.database, place.name).length > 0) {
+  if (other.foreignKeys.length > 0 || context.environment.catalog.referencing(database, other.name).length > 0) {
     throw sqlErrors.partitionExchangeForeignKey(other.name);
   }
   const differs = ['row_format', 'key_block_size', 'max_rows', 'min_rows'].find(

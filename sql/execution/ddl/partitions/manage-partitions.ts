@@ -14,6 +14,7 @@ import {
 import type * as ddl from '../../../../parser/index.ts';
 import { emptyPartitions } from '../../../schema/partition/new-ranges.ts';
 import { boundKey, partitionFunction } from '../../../schema/partition/partition-function.ts';
+import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { findNamed } from '../ddl-context.ts';
 import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
@@ -46,8 +47,7 @@ interface PartitionChangeResult {
 /** Throws MySQL's errors for invalid actions. */
 export async function managePartitions(
   context: DdlContext,
-  database: string,
-  table: TableInfo,
+  { database, table }: WrittenTable,
   action: PartitionAction,
 ): Promise<void> {
   const { partitioning } = table;
@@ -165,15 +165,12 @@ function withPartitionsTruncated(
   names: ddl.PartitionNames,
   nextId: () => number,
 ): PartitioningInfo {
-  const wanted = names === 'all' ? undefined : new Set(names.map(({ name }) => name.toLowerCase()));
-  const known = new Set(
-    before.partitions
-      .flatMap((partition) => [partition, ...partition.subpartitions])
-      .map(({ name }) => name.toLowerCase()),
-  );
-  const unknown = names === 'all' ? undefined : names.find(({ name }) => !known.has(name.toLowerCase()));
+  const known = before.partitions.flatMap((partition) => [partition, ...partition.subpartitions]);
+  const knownNames = new Set(known.map(({ name }) => name.toLowerCase()));
+  const unknown = names === 'all' ? undefined : names.find(({ name }) => !knownNames.has(name.toLowerCase()));
   if (unknown !== undefined) throw sqlErrors.unknownPartition(unknown.name, table.name);
-  const isWanted = ({ name }: { readonly name: string }): boolean => wanted?.has(name.toLowerCase()) ?? true;
+  const wanted = names === 'all' ? knownNames : new Set(names.map(({ name }) => name.toLowerCase()));
+  const isWanted = ({ name }: { readonly name: string }): boolean => wanted.has(name.toLowerCase());
   const empty = <P extends { readonly id: TableId }>(part: P): P => ({ ...part, id: nextId() as TableId });
   return {
     ...before,

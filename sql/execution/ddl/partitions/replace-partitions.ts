@@ -28,6 +28,7 @@ import { pagesOf } from '../../../schema/catalog/range-scans.ts';
 import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';
+import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../../schema/table/stored-row.ts';
 import { tableCodec } from '../../../schema/table/table-codec.ts';
 import { RangesScanner } from '../../../schema/table/table-scan.ts';
@@ -39,9 +40,7 @@ import { requireUnchanged, SMALL_ROWS } from '../online-index.ts';
 import { OnlineJob } from '../online-job.ts';
 import { hasFewerRowsThan } from '../scan-rows.ts';
 
-export interface PartitionChange {
-  readonly database: string;
-  readonly table: TableInfo;
+export interface PartitionChange extends WrittenTable {
   /** Returns the new partitioning. It takes the ids of all new key ranges from `nextId`, always in the same order. */
   partitioning(nextId: () => number): PartitioningInfo;
   /** The old partitions whose rows go to new partitions, and those whose rows leave the table. */
@@ -153,10 +152,8 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
   const target = { ...table, partitioning, indexes };
   let mayBeSwapped = false;
   try {
-    const { timeZone } = context.statement.evaluation;
-    await copyTable(catalog, table, target, intoNewPartitions(table, target, timeZone), timeZone, {
-      rows: moved.map(recordRange),
-    });
+    const map = intoNewPartitions(table, target, context.statement.evaluation.timeZone);
+    await copyTable(context, { from: table, to: target, map, rows: moved.map(recordRange) });
     await exchange?.copyRows(target);
     await changeSchema(context, async (schema) => {
       await swap(schema, partitioning);

@@ -8,12 +8,11 @@ import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
-import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
 import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, databaseFor, qualify } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify, requirePrivilege } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
 import { forgetAllocators, idAllocatorKeys } from '../table-statements.ts';
@@ -46,14 +45,6 @@ async function runRecovery(
   return tables.length;
 }
 
-async function findInRecycleBin(
-  { catalog }: DdlContext,
-  { transaction }: SchemaEdit,
-  isWanted: (entry: RecycledObject) => boolean,
-): Promise<readonly RecycledObject[]> {
-  return listRecycled(transaction, await oldestRecoverable(catalog.storage), isWanted);
-}
-
 /* ------------------------------------------------------------------ tables */
 
 /** Brings back the table that was last dropped or truncated under the name. */
@@ -62,11 +53,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
   const to = qualify(context, flashbackTarget(node));
   checkTableName(to.name);
   await runRecovery(context, async (schema, recovery) => {
-    const [entry] = await findInRecycleBin(
-      context,
-      schema,
-      (each) => each.database === from.database && each.table === from.name,
-    );
+    const [entry] = await recovery.findRecycled((each) => each.database === from.database && each.table === from.name);
     if (entry === undefined)
       throw sqlErrors.notInRecycleBin('dropped/truncated table', `${from.database}.${from.name}`);
     const { info } = databaseFor(schema, context, to.database);
@@ -74,7 +61,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
     const before = defined(past.tableById(entry.id), 'a recycled table exists at the time of its entry');
     const occupant = schema.table(to.database, to.name);
     if (occupant !== undefined) {
-      await undoTruncate(context, schema, recovery, { database: info, occupant, before, entry });
+      await undoTruncate(context, recovery, { database: info, occupant, before, entry });
       return;
     }
     const renamed = withParentsFollowed(renamedTable(before, to.name), to.database, past, schema);
@@ -95,9 +82,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
         );
         continue;
       }
-      context.statement.access.check([
-        { kind: 'table', database: to.database, table: to.name, privileges: ['TRIGGER'] },
-      ]);
+      requirePrivilege(context, 'TRIGGER', to.database, to.name);
       await recovery.putProgram(info, onTable(trigger, table));
     }
     await recovery.log({ tables: [table] });
@@ -116,12 +101,9 @@ interface TruncateUndo extends Omit<RecoveredTable, 'table'> {
 }
 
 /** Undoes a TRUNCATE in place. That loses nothing only if the table is still empty and has the same definition. */
-async function undoTruncate(
-  context: DdlContext,
-  schema: SchemaEdit,
-  recovery: SchemaObjectRecovery,
-  { database, occupant, before, entry }: TruncateUndo,
-): Promise<void> {
+async function undoTruncate(context: DdlContext, recovery: SchemaObjectRecovery, undo: TruncateUndo): Promise<void> {
+  const { database, occupant, before, entry } = undo;
+  const { schema } = recovery;
   const { transaction } = schema;
   const shown = (table: TableInfo): string => showCreateTable(database.name, table, 1n);
   const isSame = stableTableId(occupant) === stableTableId(before) && shown(occupant) === shown(before);
@@ -160,13 +142,10 @@ function withParentsFollowed(table: TableInfo, database: string, past: CatalogSn
 /** Brings back the database that was last dropped under the name. Returns the number of its stored tables. */
 export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDatabase): Promise<number> {
   const [from, to] = [node.name.name, (node.to ?? node.name).name];
-  const { access } = context.statement;
-  const require = (database: string, privilege: string): void =>
-    access.check([{ kind: 'database', database, privileges: [privilege] }]);
   checkDatabaseName(to);
   return runRecovery(context, async (schema, recovery) => {
     if (schema.snapshot.hasDatabase(to)) throw sqlErrors.flashbackOntoDatabase(to);
-    const entries = await findInRecycleBin(context, schema, ({ database }) => database === from);
+    const entries = await recovery.findRecycled(({ database }) => database === from);
     const own = entries.find(({ table }) => table === undefined);
     if (own === undefined) throw sqlErrors.notInRecycleBin('dropped database', from);
     const past = await context.catalog.snapshotAt(own.ts);
@@ -178,9 +157,9 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       const moved = withDatabaseRenamed(old, from, to);
       const entry = entryOf.get(old.id);
       if (old.view !== undefined) {
-        require(from, 'SHOW VIEW');
-        require(to, 'CREATE VIEW');
-        access.check([{ kind: 'definer', account: old.view.definer }]);
+        requirePrivilege(context, 'SHOW VIEW', from);
+        requirePrivilege(context, 'CREATE VIEW', to);
+        context.statement.access.check([{ kind: 'definer', account: old.view.definer }]);
         tables.push(recovery.addTable(info, moved));
       } else if (entry === undefined) {
         recovery.warn(`The table '${old.name}' is left out, because FLASHBACK TABLE has already recovered it`);
@@ -194,7 +173,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
     for (const program of before.programs?.values() ?? []) {
       const table = program.trigger && byIdentity.get(program.trigger.table);
       if (program.trigger !== undefined && table === undefined) continue;
-      for (const database of [from, to]) require(database, PROGRAM_PRIVILEGES[program.kind]);
+      for (const database of [from, to]) requirePrivilege(context, PROGRAM_PRIVILEGES[program.kind], database);
       const placed = table === undefined ? program : onTable(program, table);
       await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed));
     }

@@ -11,7 +11,6 @@ import {
   generatesIds,
   type SqlError,
   sqlErrors,
-  stableTableId,
   type TableInfo,
 } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
@@ -34,6 +33,7 @@ import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { extensionStatements, nonMysqlOptionClauses } from '../compatibility/logged-extensions.ts';
 import { programForReplicas } from '../compatibility/logged-program.ts';
 import type { DdlContext } from '../ddl-context.ts';
+import { triggerTable } from '../program-statements.ts';
 import { showCreateProgram } from '../program-text.ts';
 import { showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
 import { currentViewColumns } from '../view-columns.ts';
@@ -139,9 +139,8 @@ function createTableSql(database: string, table: TableInfo, nextId: bigint): str
 }
 
 function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Definition {
-  const { database, trigger, event } = program;
-  const tables = trigger === undefined ? [] : [...(catalog.database(database)?.tables.values() ?? [])];
-  const table = tables.find((each) => stableTableId(each) === trigger?.table);
+  const { database, event } = program;
+  const table = triggerTable(catalog, program);
   const zone = event && findTimeZone(event.timeZone);
   const variables = {
     ...DUMP_SETTINGS,

@@ -25,6 +25,7 @@ import {
 } from '../../../schema/catalog/meta-keys.ts';
 import type { Policies } from '../../../schema/catalog/policy-store.ts';
 import type { RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
+import { listRecycled, oldestRecoverable } from '../../../schema/catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
 import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/placed-table.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
@@ -54,7 +55,7 @@ export class SchemaObjectRecovery {
   /** They are reported after the commit, because a change may be repeated. */
   readonly warnings: SqlError[] = [];
   readonly #context: DdlContext;
-  readonly #schema: SchemaEdit;
+  readonly schema: SchemaEdit;
   readonly #policies: Policies;
   readonly #programs: ProgramInfo[] = [];
   readonly #addedTables: { readonly database: string; readonly table: TableInfo }[] = [];
@@ -63,7 +64,7 @@ export class SchemaObjectRecovery {
 
   constructor(context: DdlContext, schema: SchemaEdit, policies: Policies) {
     this.#context = context;
-    this.#schema = schema;
+    this.schema = schema;
     this.#policies = policies;
     this.#existingTableIdentities = new Set(allTables(schema.databases()).map(stableTableId));
   }
@@ -72,32 +73,36 @@ export class SchemaObjectRecovery {
     this.warnings.push(sqlErrors.recoveredDifferently(message));
   }
 
+  async findRecycled(isWanted: (entry: RecycledObject) => boolean): Promise<readonly RecycledObject[]> {
+    return listRecycled(this.schema.transaction, await oldestRecoverable(this.#context.catalog.storage), isWanted);
+  }
+
   addDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
     const wanted = before.placement?.name;
     const policy =
       wanted !== undefined && this.#hasPolicy(wanted, name) ? this.#policies.get(wanted.toLowerCase()) : undefined;
-    const id = this.#schema.allocateId() as DatabaseId;
+    const id = this.schema.allocateId() as DatabaseId;
     const info = { ...before, id, name, placement: policy && { id: policy.id, name: policy.name } };
-    this.#schema.putDatabase(info);
+    this.schema.putDatabase(info);
     return info;
   }
 
   putDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
-    this.#schema.transaction.delete(recycleBinKey(before.id));
+    this.schema.transaction.delete(recycleBinKey(before.id));
     return this.addDatabase(before, name);
   }
 
   /** Adds a table or a view, and returns it as it is stored. */
   addTable(database: DatabaseInfo, definition: TableInfo): TableInfo {
     const table = { ...this.#withKnownPolicies(definition), databaseId: database.id, filledFrom: undefined };
-    this.#schema.putTable(database, table);
+    this.schema.putTable(database, table);
     this.#addedTables.push({ database: database.name, table });
     return table;
   }
 
   /** Constraint names are unique within a database, so those that another table has get generated names. */
   withFreeConstraintNames(database: string, table: TableInfo): TableInfo {
-    const others = [...(this.#schema.databases().get(database)?.tables.values() ?? [])];
+    const others = [...(this.schema.databases().get(database)?.tables.values() ?? [])];
     const free = <T extends { readonly name: string }>(
       own: readonly T[],
       taken: readonly T[],
@@ -122,13 +127,13 @@ export class SchemaObjectRecovery {
   /** Returns the identity for a table that comes back. After TRUNCATE, its successor has the old one. */
   identityFor(table: TableInfo): TableId {
     return this.#existingTableIdentities.has(stableTableId(table))
-      ? (this.#schema.allocateId() as TableId)
+      ? (this.schema.allocateId() as TableId)
       : stableTableId(table);
   }
 
   /** Takes a table out of the recycle bin. `definition` is `before` with the names and identity that it has from now on. */
   async putTable(database: DatabaseInfo, { table: definition, before, entry }: RecoveredTable): Promise<TableInfo> {
-    const { transaction } = this.#schema;
+    const { transaction } = this.schema;
     const table = this.addTable(database, definition);
     transaction.delete(recycleBinKey(entry.id));
     for (const id of entry.ranges) transaction.delete(discardedRangeKey(id));
@@ -181,14 +186,14 @@ export class SchemaObjectRecovery {
   /** The program keeps its definer, so the account must be allowed to name that definer. */
   addProgram(database: DatabaseInfo, before: ProgramInfo): ProgramInfo {
     this.#context.statement.access.check([{ kind: 'definer', account: before.definer }]);
-    const program = { ...before, id: this.#schema.allocateId(), databaseId: database.id, database: database.name };
-    this.#schema.putProgram(database, program);
+    const program = { ...before, id: this.schema.allocateId(), databaseId: database.id, database: database.name };
+    this.schema.putProgram(database, program);
     this.#programs.push(program);
     return program;
   }
 
   async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
-    const { transaction } = this.#schema;
+    const { transaction } = this.schema;
     const program = this.addProgram(database, before);
     const lastDue = before.event && (await transaction.get(eventLastDueKey(before.id)));
     if (lastDue !== undefined) {
@@ -202,7 +207,7 @@ export class SchemaObjectRecovery {
    * Checking the rows would read the whole table, so a warning says that this was not done.
    */
   checkForeignKeys(): void {
-    const schema = this.#schema;
+    const schema = this.schema;
     const recovered = new Set<TableId | undefined>(this.#addedTables.map(({ table }) => table.id));
     for (const { database, table } of this.#addedTables) {
       if (schema.snapshot.referencing(database, table.name).length > 0)
@@ -228,7 +233,7 @@ export class SchemaObjectRecovery {
   async log(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
     this.#context.job?.logAs({ statements: [] });
     this.warnings.push(
-      ...(await logRecoveredObjects(this.#schema, this.#context, { ...objects, programs: this.#programs })),
+      ...(await logRecoveredObjects(this.schema, this.#context, { ...objects, programs: this.#programs })),
     );
   }
 }

@@ -23,7 +23,7 @@ import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, databaseFor, reportAsWarning } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, reportAsWarning, requirePrivilege } from '../ddl-context.ts';
 import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
@@ -196,7 +196,7 @@ export class ObjectRestore {
       const { to, selection, copies } = item;
       let database = schema.databases().get(to.database)?.info;
       if (database === undefined) {
-        this.#requirePrivilege({ database: to.database }, 'CREATE');
+        requirePrivilege(this.#context, 'CREATE', to.database);
         database = recovery.addDatabase(selection.database, to.database);
         databases.push(database);
       }
@@ -212,7 +212,7 @@ export class ObjectRestore {
       }
       for (const program of selection.programs) {
         const table = program.trigger && byIdentity.get(program.trigger.table);
-        this.#putProgram(schema, recovery, item, table === undefined ? program : onTable(program, table));
+        this.#putProgram(recovery, item, table === undefined ? program : onTable(program, table));
       }
     }
     recovery.checkForeignKeys();
@@ -220,16 +220,9 @@ export class ObjectRestore {
     return recovery;
   }
 
-  #requirePrivilege({ database, table }: ObjectName, privilege: string): void {
-    const privileges = [privilege];
-    this.#context.statement.access.check([
-      table === undefined ? { kind: 'database', database, privileges } : { kind: 'table', database, table, privileges },
-    ]);
-  }
-
   #putTable(recovery: SchemaObjectRecovery, { to }: PlacedItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
     if (copy.view !== undefined) {
-      this.#requirePrivilege(to, 'CREATE VIEW');
+      requirePrivilege(this.#context, 'CREATE VIEW', to.database, to.table);
       this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);
     }
     if (to.table === undefined) return recovery.addTable(database, this.#withDatabasesRenamed(copy));
@@ -254,12 +247,8 @@ export class ObjectRestore {
     return renames.reduce((each, { to }, at) => withDatabaseRenamed(each, interim(at), to.database), hidden);
   }
 
-  #putProgram(
-    schema: SchemaEdit,
-    recovery: SchemaObjectRecovery,
-    { from, to }: PlacedItem,
-    program: ProgramInfo,
-  ): void {
+  #putProgram(recovery: SchemaObjectRecovery, { from, to }: PlacedItem, program: ProgramInfo): void {
+    const { schema } = recovery;
     const { kind, name, body } = program;
     if (
       to.table !== undefined &&
@@ -268,7 +257,7 @@ export class ObjectRestore {
       recovery.warn(`The trigger '${name}' was not restored, because another trigger has its name`);
       return;
     }
-    this.#requirePrivilege(to, PROGRAM_PRIVILEGES[kind]);
+    requirePrivilege(this.#context, PROGRAM_PRIVILEGES[kind], to.database, to.table);
     const isMoved = from.database !== to.database;
     if (isMoved && mayReferenceDatabase(body, from.database))
       recovery.warn(

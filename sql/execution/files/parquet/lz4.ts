@@ -51,11 +51,5 @@ export function uncompressHadoopLz4(input: Uint8Array, length: number): Uint8Arr
     blocks.push(block);
   }
   if (at !== input.length || total !== length) return uncompressLz4(input, length);
-  const output = new Uint8Array(length);
-  let filled = 0;
-  for (const block of blocks) {
-    output.set(uncompressLz4(block.bytes, block.length), filled);
-    filled += block.length;
-  }
-  return output;
+  return Buffer.concat(blocks.map((block) => uncompressLz4(block.bytes, block.length)));
 }
