@@ -3,7 +3,7 @@
  * equivalent are omitted, and only their children appear.
  */
 
-import { type Expression, printExpression } from '../../../engine/index.ts';
+import { printExpression } from '../../../engine/index.ts';
 import { explainCost } from '../../planning/optimizer/physical-cost.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 
@@ -14,12 +14,8 @@ interface JsonObject {
 
 /** Returns the JSON document for a statement's plan and its initial subqueries. */
 export function explainJson(plan: PhysicalPlan | undefined, subqueries: readonly PhysicalPlan[]): string {
-  const block = {
-    ...queryBlock(plan, 1),
-    ...(subqueries.length === 0
-      ? {}
-      : { optimized_away_subqueries: subqueries.map((sub, i) => subqueryJson(sub, i + 2)) }),
-  };
+  const computedFirst = subqueries.map((subquery, i) => subqueryJson(subquery, i + 2));
+  const block = { ...queryBlock(plan, 1), ...(subqueries.length > 0 && { optimized_away_subqueries: computedFirst }) };
   return JSON.stringify({ query_block: block }, undefined, 2);
 }
 
@@ -60,13 +56,10 @@ function planNodeJson(plan: PhysicalPlan): JsonObject {
     case 'top-n':
       return { ordering_operation: { using_filesort: true, ...planNodeJson(plan.child) } };
     case 'aggregate':
-      return {
-        grouping_operation: { using_temporary_table: true, using_filesort: false, ...planNodeJson(plan.child) },
-      };
-    case 'distinct':
-      return {
-        duplicates_removal: { using_temporary_table: true, using_filesort: false, ...planNodeJson(plan.child) },
-      };
+    case 'distinct': {
+      const step = { using_temporary_table: true, using_filesort: false, ...planNodeJson(plan.child) };
+      return plan.kind === 'aggregate' ? { grouping_operation: step } : { duplicates_removal: step };
+    }
     case 'window':
       return { windowing: planNodeJson(plan.child) };
     case 'set-operation':
@@ -92,20 +85,13 @@ function tableAccessJson(access: TableAccess, type: string, { estimatedRows, pas
   return {
     table_name: access.alias,
     access_type: type,
-    ...(key === undefined
-      ? {}
-      : { key: key.name, used_key_parts: names(key.columns.map((part) => part.columnOffset)) }),
+    ...(key && { key: key.name, used_key_parts: names(key.columns.map((part) => part.columnOffset)) }),
     rows_examined_per_scan: Math.ceil(rows),
     rows_produced_per_join: Math.ceil(passing),
     filtered: ((100 * passing) / rows).toFixed(2),
     used_columns: names(offsets),
-    ...attachedCondition(conditions),
+    ...(conditions.length > 0 && { attached_condition: conditions.map((each) => printExpression(each)).join(' and ') }),
   };
-}
-
-function attachedCondition(conditions: readonly Expression[]): JsonObject {
-  if (conditions.length === 0) return {};
-  return { attached_condition: conditions.map((condition) => printExpression(condition)).join(' and ') };
 }
 
 function accessTypeOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {

@@ -81,6 +81,8 @@ export function explainRowForInsert(type: string, table: string): TableRow {
 }
 
 function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
+  const fullScan = (table: string, Extra: string | null = null): TableRow =>
+    buildExplainRow(above, { table, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra });
   switch (plan.kind) {
     case 'scan':
       return [explainRowForAccess(plan, above, above.counts.get(plan))];
@@ -95,26 +97,19 @@ function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
     case 'text-search':
       return [buildExplainRow(above, { Extra: 'No tables used' })];
     case 'virtual-scan':
-      return [buildExplainRow(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100 })];
-    case 'json-table': {
-      const Extra = 'Table function: json_table; Using temporary';
-      return [
-        buildExplainRow(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra }),
-      ];
-    }
+      return [fullScan(plan.alias)];
+    case 'json-table':
+      return [fullScan(plan.alias, 'Table function: json_table; Using temporary')];
     case 'cte-scan': {
-      const name = plan.plan === undefined ? plan.alias : `<derived${above.id + 1}>`;
-      const own = buildExplainRow(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
-      if (plan.plan === undefined) return [own];
+      if (plan.plan === undefined) return [fullScan(plan.alias)];
+      const own = fullScan(`<derived${above.id + 1}>`);
       return [own, ...rowsOf(plan.plan, { ...above, id: above.id + 1, type: 'DERIVED', extra: [] })];
     }
     case 'hash-join':
-      return [
-        ...rowsOf(plan.left, above),
-        ...rowsOf(plan.right, { ...above, extra: ['Using join buffer (hash join)'] }),
-      ];
-    case 'loop-join':
-      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: ['Using join buffer'] })];
+    case 'loop-join': {
+      const extra = [plan.kind === 'hash-join' ? 'Using join buffer (hash join)' : 'Using join buffer'];
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra })];
+    }
     case 'index-join':
     case 'apply': {
       if (plan.right.kind === 'stored-call' || plan.right.kind === 'values') return rowsOf(plan.left, above);

@@ -77,9 +77,7 @@ function formatNumber(value: number): string {
 
 type Inputs = readonly PhysicalPlan[];
 
-const NO_INPUT: Inputs = [];
-
-function expressionListText(expressions: readonly Expression[], inputs: Inputs = NO_INPUT): string {
+function expressionListText(expressions: readonly Expression[], inputs: Inputs = []): string {
   return expressions.map((expression) => printWithColumnNames(expression, inputs)).join(', ');
 }
 
@@ -202,9 +200,7 @@ function orderText(items: readonly SortItem[], inputs: Inputs): string {
 }
 
 function limitText({ count, offset }: { readonly count: Expression; readonly offset: Expression | undefined }): string {
-  return offset === undefined
-    ? expressionListText([count])
-    : `${expressionListText([count])}/${expressionListText([offset])}`;
+  return expressionListText([count]) + (offset === undefined ? '' : `/${expressionListText([offset])}`);
 }
 
 /* ------------------------------------------------------------------ tables */
