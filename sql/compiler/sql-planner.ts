@@ -27,7 +27,7 @@ import { decidingVectorFormats, hasUndecidedFormat } from '../execution/ddl/vect
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
-import { MetadataLockedWrite } from '../execution/dml/guarded-write.ts';
+import { metadataLockedWrite } from '../execution/dml/guarded-write.ts';
 import { InsertPlan } from '../execution/dml/insert.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { ReplayPlan, type ReplaySettings } from '../execution/dml/replay-plan.ts';
@@ -198,7 +198,7 @@ export class SqlPlanner implements StatementPlanner {
         (table) => this.#catalogOf(table),
         () => plan.execute(statement),
       );
-    return new MetadataLockedWrite({
+    return metadataLockedWrite({
       locksReads: readsSnapshot ? 'above-read-committed' : 'always',
       catalog: this.catalog,
       newest: () => this.schema(),
@@ -479,7 +479,7 @@ export class SqlPlanner implements StatementPlanner {
     plan: Pick<ExecutablePlan, 'execute'>,
     targets: readonly WrittenTable[],
   ): ExecutablePlan {
-    return new MetadataLockedWrite({
+    return metadataLockedWrite({
       catalog: this.catalog,
       newest: () => this.schema(),
       snapshot: environment.catalog,

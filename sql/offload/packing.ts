@@ -62,7 +62,7 @@ export function pack(value: unknown, options?: PackOptions): Buffer {
 }
 
 export function unpack<T>(bytes: Uint8Array): T {
-  return new Deserializer().unpack(deserialize(bytes)) as T;
+  return restore(deserialize(bytes), new Map()) as T;
 }
 
 class Serializer {
@@ -125,52 +125,46 @@ class Serializer {
 }
 
 /** Restores deserialized values in place, which is safe because nothing else refers to them. */
-class Deserializer {
-  readonly #deserializedObjects = new Map<object, object>();
-
-  unpack(value: unknown): unknown {
-    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-    return this.#deserializedObjects.get(value) ?? this.#unpackObject(value);
+function restore(object: unknown, restored: Map<object, object>): unknown {
+  if (typeof object !== 'object' || object === null || object instanceof Uint8Array) return object;
+  const seen = restored.get(object);
+  if (seen !== undefined) return seen;
+  if (TYPE_TAG in object) {
+    const made = reviveTaggedValue(object as TaggedValue, restored);
+    restored.set(object, made);
+    return made;
   }
-
-  #unpackObject(object: object): object {
-    if (TYPE_TAG in object) {
-      const made = this.#reviveTaggedValue(object as TaggedValue);
-      this.#deserializedObjects.set(object, made);
-      return made;
-    }
-    this.#deserializedObjects.set(object, object);
-    if (Array.isArray(object)) {
-      for (let i = 0; i < object.length; i++) object[i] = this.unpack(object[i]);
-    } else if (object instanceof Map) {
-      const entries = [...object];
-      object.clear();
-      for (const [key, value] of entries) object.set(this.unpack(key), this.unpack(value));
-    } else if (object instanceof Set) {
-      const items = [...object];
-      object.clear();
-      for (const item of items) object.add(this.unpack(item));
-    } else {
-      const plain = object as Record<string, unknown>;
-      for (const name of Object.keys(plain)) plain[name] = this.unpack(plain[name]);
-    }
-    return object;
+  restored.set(object, object);
+  if (Array.isArray(object)) {
+    for (let i = 0; i < object.length; i++) object[i] = restore(object[i], restored);
+  } else if (object instanceof Map) {
+    const entries = [...object];
+    object.clear();
+    for (const [key, value] of entries) object.set(restore(key, restored), restore(value, restored));
+  } else if (object instanceof Set) {
+    const items = [...object];
+    object.clear();
+    for (const item of items) object.add(restore(item, restored));
+  } else {
+    const plain = object as Record<string, unknown>;
+    for (const name of Object.keys(plain)) plain[name] = restore(plain[name], restored);
   }
+  return object;
+}
 
-  #reviveTaggedValue(marked: TaggedValue): object {
-    switch (marked[TYPE_TAG]) {
-      case 'collation':
-        return findCollation(marked.name) as Collation;
-      case 'stored-collation':
-        return findCollation(marked.name)?.stored as Collation;
-      case 'charset':
-        return findCharset(marked.name) as Charset;
-      case 'decimal':
-        return new Decimal(marked.coefficient, marked.scale);
-      case 'date-time':
-        return new DateTime(marked.date, marked.micros, marked.repeatSeconds);
-      case 'json':
-        return new Json(this.unpack(marked.root) as Json['root']);
-    }
+function reviveTaggedValue(marked: TaggedValue, restored: Map<object, object>): object {
+  switch (marked[TYPE_TAG]) {
+    case 'collation':
+      return findCollation(marked.name) as Collation;
+    case 'stored-collation':
+      return findCollation(marked.name)?.stored as Collation;
+    case 'charset':
+      return findCharset(marked.name) as Charset;
+    case 'decimal':
+      return new Decimal(marked.coefficient, marked.scale);
+    case 'date-time':
+      return new DateTime(marked.date, marked.micros, marked.repeatSeconds);
+    case 'json':
+      return new Json(restore(marked.root, restored) as Json['root']);
   }
 }

@@ -19,7 +19,7 @@ import {
 import { gtidsOf } from '../../session/replication/channels/channel-status.ts';
 import { ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
 import type { ServerContext } from '../../session/state/server-context.ts';
-import type { StreamDecoder } from '../../statement/source-stream.ts';
+import type { SourceTransaction, StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
 import { ApplyFailure, isLockConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
 import { ChannelFilter } from './channel-filter.ts';
@@ -151,6 +151,8 @@ export class RunningChannel {
     const receiver = new Receiver(server, channel.source, openDecoder());
     const warn = (message: string): void => this.#options.logger?.warn(this.#names, message);
     const delayMs = channel.source.SOURCE_DELAY * 1000;
+    const remainingMs = ({ seconds }: SourceTransaction): number =>
+      seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs();
     const applier = new Applier({
       ...{ server, sessions, progress, executed, warn },
       channel: channel.name,
@@ -159,14 +161,7 @@ export class RunningChannel {
       filter: new ChannelFilter(new ReplicationFilter(channel.filter), warn),
       until: channel.until,
       ignoredServerIds: [globals.number('server_id'), ...channel.source.IGNORE_SERVER_IDS],
-      delay:
-        delayMs === 0
-          ? undefined
-          : {
-              remainingMs: ({ seconds }) =>
-                seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs(),
-              sleep: (ms) => this.#sleep(ms),
-            },
+      delay: delayMs === 0 ? undefined : { remainingMs, sleep: (ms) => this.#sleep(ms) },
       onCommit: (transactions) => this.#onCommitted(transactions),
     });
     [this.#receiver, this.#applier] = [receiver, applier];

@@ -28,7 +28,6 @@ import {
   databaseFor,
   nowSeconds,
   qualify,
-  reportAsWarning,
   requirePrivilege,
   throwOrAddNote,
 } from './ddl-context.ts';
@@ -116,10 +115,8 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     const { info: current } = databaseFor(schema, context, database);
     const twin = find(schema, database, kind, name);
     if (twin !== undefined) {
-      const error = alreadyExistsError(kind, name);
-      if (!node.ifNotExists) throw error;
-      if (twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
-      reportAsWarning(statement, error, 'Note');
+      if (node.ifNotExists && twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
+      throwOrAddNote(node.ifNotExists, context, alreadyExistsError(kind, name));
       return;
     }
     const program: ProgramInfo = { ...made, id: schema.allocateId() };

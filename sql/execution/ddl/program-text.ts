@@ -6,6 +6,7 @@ import {
   quoteAccount,
   quoteAnsiIdentifier,
   quoteIdentifier,
+  quoteQualified,
   quoteShownString,
 } from '../../../parser/index.ts';
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
@@ -57,13 +58,12 @@ function routineText(routine: RoutineInfo, comment: string, body: string): strin
 function scheduleText({ at, every, starts, ends, isPreserved, status }: EventInfo, zone: TimeZone): string {
   const time = (seconds: number): string => `'${localTimeText(seconds, zone)}'`;
   const states = { ENABLED: 'ENABLE', DISABLED: 'DISABLE', REPLICA_SIDE_DISABLED: 'DISABLE ON SLAVE' } as const;
-  const when =
-    every === undefined
-      ? `AT ${time(at ?? 0)}`
-      : `EVERY ${/\D/.test(every.amount) ? `'${every.amount}'` : every.amount} ${every.unit}${
-          starts === undefined ? '' : ` STARTS ${time(starts)}`
-        }${ends === undefined ? '' : ` ENDS ${time(ends)}`}`;
-  return `${when} ON COMPLETION ${isPreserved ? '' : 'NOT '}PRESERVE ${states[status]}`;
+  const completion = `ON COMPLETION ${isPreserved ? '' : 'NOT '}PRESERVE ${states[status]}`;
+  if (every === undefined) return `AT ${time(at ?? 0)} ${completion}`;
+  const amount = /\D/.test(every.amount) ? `'${every.amount}'` : every.amount;
+  const start = starts === undefined ? '' : ` STARTS ${time(starts)}`;
+  const end = ends === undefined ? '' : ` ENDS ${time(ends)}`;
+  return `EVERY ${amount} ${every.unit}${start}${end} ${completion}`;
 }
 
 export function localTimeText(seconds: number, zone: TimeZone): string {
@@ -87,9 +87,7 @@ export function loggedDefinition(node: CreateProgram, definer: string, text: str
   const head = `CREATE DEFINER=${quoteAccount(definer)} `;
   const written = CREATE_TRIGGER_OR_EVENT.exec(text)?.[1];
   if (written !== undefined) return head + written;
-  const fullName = [...(name.schema === undefined ? [] : [name.schema]), name.name]
-    .map((part) => quoteIdentifier(part.name))
-    .join('.');
+  const fullName = quoteQualified(name.schema?.name, name.name.name);
   const start = `${head}${type.toUpperCase()} ${ifNotExists ? 'IF NOT EXISTS ' : ''}${fullName}`;
   if (routine === undefined || definition.kind !== 'routine')
     return `${start}${body.startsWith('(') ? '' : ' '}${body}`;

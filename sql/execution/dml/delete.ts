@@ -29,6 +29,14 @@ import { isIgnorable, okOutcome } from './write-outcome.ts';
 
 const NO_COLUMNS: ReadonlySet<number> = new Set();
 
+/** The deletion of buffered rows from one table. */
+interface TargetDeletion {
+  readonly target: TargetRows;
+  readonly session: WriteSession;
+  /** The rows that have already been deleted. */
+  readonly seen: Set<Handle>;
+}
+
 export class DeletePlan {
   readonly readsWholeTable: boolean;
   readonly #boundDelete: BoundWrite;
@@ -92,22 +100,16 @@ export class DeletePlan {
   async #removeAll(held: SpillableRowBuffer, session: WriteSession): Promise<StatementOutcome> {
     const removed: [TargetRows, number][] = [];
     for (const target of this.#targets) {
-      const seen = new Set<Handle>();
+      const deletion = { target, session, seen: new Set<Handle>() };
       await target.changer.rowsAreLocked(session);
       const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#deleteParentRows;
-      await eachBatch(held.reader(), session.evaluation, (batch) => remove(target, session, rowsOf(batch), seen));
-      removed.push([target, seen.size]);
+      await eachBatch(held.reader(), session.evaluation, (batch) => remove(deletion, rowsOf(batch)));
+      removed.push([target, deletion.seen.size]);
     }
     return this.#buildOutcome(session, removed);
   }
 
-  /** `seen` holds the rows that have already been deleted. */
-  readonly #removeRows = (
-    target: TargetRows,
-    session: WriteSession,
-    input: readonly Row[],
-    seen: Set<Handle>,
-  ): ValueOrPromise<void> => {
+  readonly #removeRows = ({ target, session, seen }: TargetDeletion, input: readonly Row[]): ValueOrPromise<void> => {
     const rows: StoredRow[] = [];
     for (const values of input) {
       const row = target.find(session, values);
@@ -119,14 +121,10 @@ export class DeletePlan {
   };
 
   /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
-  readonly #deleteParentRows = async (
-    target: TargetRows,
-    session: WriteSession,
-    input: readonly Row[],
-    seen: Set<Handle>,
-  ): Promise<void> => {
+  readonly #deleteParentRows = async (deletion: TargetDeletion, input: readonly Row[]): Promise<void> => {
+    const { target, session } = deletion;
     const { changer } = target;
-    const process = (at: number): Promise<void> => this.#deleteParentRow(target, session, input[at] as Row, seen);
+    const process = (at: number): Promise<void> => this.#deleteParentRow(deletion, input[at] as Row);
     if (input.length < MIN_ROWS_AHEAD || !mayLockAhead(session, changer)) {
       for (let at = 0; at < input.length; at++) await process(at);
       return;
@@ -139,7 +137,7 @@ export class DeletePlan {
     });
   };
 
-  async #deleteParentRow(target: TargetRows, session: WriteSession, values: Row, seen: Set<Handle>): Promise<void> {
+  async #deleteParentRow({ target, session, seen }: TargetDeletion, values: Row): Promise<void> {
     const row = target.find(session, values);
     if (row === undefined || seen.has(row.handle)) return;
     let mark = this.#boundDelete.ignore ? session.transaction.checkpoint() : undefined;

@@ -9,7 +9,6 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
-import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import {
   type ExecutablePlan,
   SchemaChangedError,
@@ -21,16 +20,13 @@ import { lockTables, type TableLockModes } from '../executor/table-guard.ts';
 /** Returns the catalog that holds a table: the cluster's, or the session's for a temporary table. */
 export type CatalogLookup = (table: TableInfo) => Catalog;
 
-export interface MetadataLockedWriteOptions {
+export interface MetadataLockedWriteOptions extends Pick<ExecutablePlan, 'cacheable' | 'fixedSlots' | 'needs'> {
   readonly catalog: Catalog;
   /** Returns the latest schema of the session that made the plan. */
   readonly newest: () => CatalogSnapshot;
   /** The schema the plan was made for. */
   readonly snapshot: CatalogSnapshot;
   readonly targets: readonly WrittenTable[];
-  readonly cacheable: boolean;
-  readonly fixedSlots: readonly number[];
-  readonly needs: readonly PrivilegeRequirement[];
   /** The ids of all tables that the statement names, including its targets. */
   readonly namedTables: ReadonlySet<number>;
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
@@ -65,45 +61,34 @@ export function affectedTables(snapshot: CatalogSnapshot, targets: readonly Writ
   return [...reached.values()];
 }
 
-export class MetadataLockedWrite implements ExecutablePlan {
-  readonly columns = [];
-  readonly isWrite = true;
-  readonly cacheable: boolean;
-  readonly fixedSlots: readonly number[];
-  readonly needs: readonly PrivilegeRequirement[];
-  readonly #options: MetadataLockedWriteOptions;
-  /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
-  readonly #tables: TableLockModes;
-  readonly writesOwnOnly: boolean;
-  readonly readsWholeTable: boolean | undefined;
-  readonly locksReads: ExecutablePlan['locksReads'];
-  readonly namedTables: ReadonlySet<number>;
-
-  constructor(options: MetadataLockedWriteOptions) {
-    this.#options = options;
-    this.cacheable = options.cacheable;
-    this.fixedSlots = options.fixedSlots;
-    this.needs = options.needs;
-    this.readsWholeTable = options.plan.readsWholeTable;
-    this.namedTables = options.namedTables;
-    this.locksReads = options.locksReads ?? 'always';
-    const written = affectedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
-    this.#tables = new Map([
-      ...Array.from(options.namedTables, (id) => [id, 'read'] as const),
-      ...(options.lockingReads ?? []),
-      ...written.map(({ table }) => [table.id, 'write'] as const),
-    ]);
-    this.writesOwnOnly = written.length === 0;
-  }
-
-  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    for (const { table } of this.#options.targets) statement.refuseNamedOutside(table);
+export function metadataLockedWrite(options: MetadataLockedWriteOptions): ExecutablePlan {
+  const { catalog, newest, snapshot, targets, namedTables, plan } = options;
+  // Temporary tables are not locked, because they have no other writers.
+  const written = affectedTables(snapshot, targets).filter(({ table }) => !isTemporaryTable(table));
+  const tables: TableLockModes = new Map([
+    ...Array.from(namedTables, (id) => [id, 'read'] as const),
+    ...(options.lockingReads ?? []),
+    ...written.map(({ table }) => [table.id, 'write'] as const),
+  ]);
+  const execute = (statement: StatementContext): ValueOrPromise<StatementOutcome> => {
+    for (const { table } of targets) statement.refuseNamedOutside(table);
     return chain(statement.transaction.writable(), (transaction) => {
-      const wait = lockTables(this.#options.catalog.metadataLocks, this.#tables, transaction, statement);
-      if (isPromise(wait)) return wait.then(() => this.execute(statement));
-      const { newest, snapshot, plan } = this.#options;
+      const wait = lockTables(catalog.metadataLocks, tables, transaction, statement);
+      if (isPromise(wait)) return wait.then(() => execute(statement));
       if (newest().version !== snapshot.version) throw new SchemaChangedError();
       return plan.execute(statement);
     });
-  }
+  };
+  return {
+    columns: [],
+    isWrite: true,
+    cacheable: options.cacheable,
+    fixedSlots: options.fixedSlots,
+    needs: options.needs,
+    writesOwnOnly: written.length === 0,
+    readsWholeTable: plan.readsWholeTable,
+    locksReads: options.locksReads ?? 'always',
+    namedTables,
+    execute,
+  };
 }

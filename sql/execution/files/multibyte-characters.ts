@@ -6,24 +6,19 @@
 /** True when the two bytes are one character. */
 export type MultibyteTest = (lead: number, tail: number) => boolean;
 
-const LEAD_BYTE_RANGES: Readonly<Record<string, readonly (readonly [number, number])[]>> = {
-  big5: [[0xa1, 0xf9]],
-  gbk: [[0x81, 0xfe]],
-  gb18030: [[0x81, 0xfe]],
-  sjis: [
-    [0x81, 0x9f],
-    [0xe0, 0xfc],
-  ],
-  cp932: [
-    [0x81, 0x9f],
-    [0xe0, 0xfc],
-  ],
+const isGbkLead = (byte: number): boolean => byte >= 0x81 && byte <= 0xfe;
+const isShiftJisLead = (byte: number): boolean => (byte >= 0x81 && byte <= 0x9f) || (byte >= 0xe0 && byte <= 0xfc);
+
+const LEAD_BYTE_TESTS: Readonly<Record<string, (byte: number) => boolean>> = {
+  big5: (byte) => byte >= 0xa1 && byte <= 0xf9,
+  gbk: isGbkLead,
+  gb18030: isGbkLead,
+  sjis: isShiftJisLead,
+  cp932: isShiftJisLead,
 };
 
 /** Returns undefined for character sets without this problem, such as UTF-8. */
 export function multibyteTestFor(charset: string): MultibyteTest | undefined {
-  const leads = LEAD_BYTE_RANGES[charset];
-  if (leads === undefined) return undefined;
-  return (lead, tail) =>
-    lead >= 0x80 && tail >= 0x40 && tail !== 0x7f && leads.some(([first, last]) => lead >= first && lead <= last);
+  const isLead = LEAD_BYTE_TESTS[charset];
+  return isLead && ((lead, tail) => lead >= 0x80 && tail >= 0x40 && tail !== 0x7f && isLead(lead));
 }

@@ -10,6 +10,7 @@ import {
   canonicalInt,
   DateTime,
   Decimal,
+  EPOCH_DAY_NUMBER,
   type FieldType,
   fieldTypes,
   sqlErrors,
@@ -34,7 +35,6 @@ export const NANOSECONDS_CUT = 'nanoseconds were cut to microseconds';
 type TimeUnit = 'MILLIS' | 'MICROS' | 'NANOS';
 
 const MICROS_PER_DAY = 86_400_000_000n;
-const EPOCH_DAY = DateTime.of(1970, 1, 1).dayNumber;
 const DATETIME = fieldTypes.datetime(6);
 const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
 
@@ -59,12 +59,8 @@ function textOrBytes(value: unknown): string | Uint8Array {
 /** Returns the converter for a primitive column. Throws 1235 for unsupported types. */
 export function fieldConverter(element: SchemaElement, conversion: ConversionContext): FieldConverter {
   const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
-  const unit =
-    logical?.type === 'TIMESTAMP' || logical?.type === 'TIME'
-      ? logical.unit
-      : converted?.endsWith('_MILLIS') === true
-        ? 'MILLIS'
-        : 'MICROS';
+  const legacyUnit = converted?.endsWith('_MILLIS') === true ? 'MILLIS' : 'MICROS';
+  const unit = logical?.type === 'TIMESTAMP' || logical?.type === 'TIME' ? logical.unit : legacyUnit;
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
     return (value) => new Decimal(canonicalInt(unscaledDecimal(value)), scale).toString();
   }
@@ -82,7 +78,8 @@ export function fieldConverter(element: SchemaElement, conversion: ConversionCon
   if (logical?.type === 'UUID') return (value) => (value as Buffer).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
   if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array), conversion);
   if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'VARIANT') {
-    throw unsupportedColumn(element, `of type ${logical?.type ?? converted}`);
+    const meaning = logical?.type ?? converted;
+    throw sqlErrors.notSupportedYet(`column ${element.name} of the Parquet file, which is of type ${meaning}`);
   }
   switch (type) {
     case 'BOOLEAN':
@@ -130,7 +127,7 @@ function timestampConverter(unit: TimeUnit, conversion: ConversionContext): Fiel
 /** A date outside MySQL's range becomes a string that no date column accepts. */
 function dateTimeText(micros: bigint, type: FieldType): string {
   const day = floorDivide(micros, MICROS_PER_DAY);
-  const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY, Number(micros - day * MICROS_PER_DAY));
+  const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY_NUMBER, Number(micros - day * MICROS_PER_DAY));
   return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
 }
 
@@ -139,8 +136,4 @@ function unscaledDecimal(value: unknown): bigint {
   if (typeof value === 'bigint' || typeof value === 'number') return BigInt(value);
   const bytes = value as Buffer;
   return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));
-}
-
-function unsupportedColumn({ name }: SchemaElement, what: string): Error {
-  return sqlErrors.notSupportedYet(`column ${name} of the Parquet file, which is ${what}`);
 }
