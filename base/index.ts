@@ -15,7 +15,7 @@ export {
   writeBinary,
   writeUtf8,
 } from './codec/bytes.ts';
-export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange } from './codec/key.ts';
+export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, rangesOverlap } from './codec/key.ts';
 export {
   type Decoded,
   decodeBytes,
@@ -168,7 +168,7 @@ export {
 } from './scheduler/task.ts';
 export { isMuchSlower, medianLatency, SLOW_DISK_DEBOUNCE_MS, SyncLatency } from './slow-disk.ts';
 export { SoftMap } from './soft-map.ts';
-export { cooperativeSort } from './sort/cooperative-sort.ts';
+export { compareStrings, cooperativeSort } from './sort/cooperative-sort.ts';
 export { ExternalSort } from './sort/external-sort.ts';
 export {
   arrayOrder,

@@ -3,7 +3,7 @@
  * `shoal_<folder>_<what>_<unit>`.
  */
 
-import { collectDefaultMetrics, Gauge, type Metric, Registry } from 'prom-client';
+import { collectDefaultMetrics, type Gauge, type Metric, Registry } from 'prom-client';
 import { monitorEventLoopDelay } from './env/real/event-loop-delay.ts';
 import type { ValueOrPromise } from './value-or-promise.ts';
 
@@ -72,12 +72,7 @@ export class Metrics {
   /** `read` is called when the metrics are scraped, so that counting costs nothing on hot paths. */
   gauge(name: string, help: string, read: () => ValueOrPromise<number>): void {
     this.#readers.set(name, read);
-    const gauge: Gauge = new Gauge({
-      name,
-      help,
-      registers: [this.#registry],
-      collect: async () => gauge.set(await read()),
-    });
+    this.#add(name, help, 'gauge', async () => [{ value: await read(), labels: {} }]);
   }
 
   /** Registers a counter with one label. `read` is called when the metrics are scraped. */

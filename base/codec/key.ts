@@ -35,3 +35,7 @@ export function prefixNextKey(prefix: Key): Key | undefined {
 export function prefixRange(prefix: Key): KeyRange {
   return { start: prefix, end: prefixNextKey(prefix) };
 }
+
+export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
+  return (a.end === undefined || b.start < a.end) && (b.end === undefined || a.start < b.end);
+}

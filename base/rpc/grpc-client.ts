@@ -3,7 +3,7 @@
  * automatically. Calls fail with 'unavailable' while the address is unreachable.
  */
 
-import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
+import { Client, type ClientWritableStream, connectivityState, Metadata, type requestCallback } from '@grpc/grpc-js';
 import type { Clock, Timers } from '../env/env.ts';
 import type { Logger } from '../log.ts';
 import { ClientSecurity } from './client-security.ts';
@@ -190,38 +190,23 @@ export class GrpcChannel {
     }
     if (method.requestStream) {
       return (options?: CallOptions) => {
-        const { promise, callback } = pendingResponse(this.#security);
-        const call = this.#client.makeClientStreamRequest(
-          path,
-          serialize,
-          deserialize,
-          this.#metadata(),
-          this.#deadline(options),
-          callback,
-        );
-        const grpcCall = call as unknown as GrpcCall;
-        const stream = new GrpcStream(grpcCall, { writable: call }, () => call.cancel());
+        let call!: ClientWritableStream<Message>;
+        const response = this.#callForResponse(options, (...rest) => {
+          call = this.#client.makeClientStreamRequest(path, serialize, deserialize, ...rest);
+        });
+        const stream = new GrpcStream(call as unknown as GrpcCall, { writable: call }, () => call.cancel());
         call.on('error', () => undefined);
-        promise.then(
+        response.then(
           () => stream.closed(undefined),
           (error: unknown) => stream.closed(error),
         );
-        return { stream, response: promise };
+        return { stream, response };
       };
     }
-    return (request: Message, options: CallOptions) => {
-      const { promise, callback } = pendingResponse(this.#security);
-      this.#client.makeUnaryRequest(
-        path,
-        serialize,
-        deserialize,
-        request,
-        this.#metadata(),
-        this.#deadline(options),
-        callback,
+    return (request: Message, options: CallOptions) =>
+      this.#callForResponse(options, (...rest) =>
+        this.#client.makeUnaryRequest(path, serialize, deserialize, request, ...rest),
       );
-      return promise;
-    };
   }
 
   #metadata(headers: Readonly<Record<string, string>> = {}): Metadata {
@@ -230,8 +215,18 @@ export class GrpcChannel {
     return metadata;
   }
 
-  #deadline(options: CallOptions | undefined): { deadline?: number } {
-    return options === undefined ? {} : { deadline: this.#clock.nowMs() + options.timeoutMs };
+  /** Starts a call that has a single response. An exception of `start`, as on a closed channel, is thrown directly. */
+  #callForResponse(
+    options: CallOptions | undefined,
+    start: (metadata: Metadata, deadline: { deadline?: number }, callback: requestCallback<Message>) => void,
+  ): Promise<Message> {
+    let callback!: requestCallback<Message>;
+    const response = new Promise<Message>((resolve, reject) => {
+      callback = (error, value) => (error === null ? resolve(value!) : reject(this.#security.explain(error)));
+    });
+    const deadline = options === undefined ? {} : { deadline: this.#clock.nowMs() + options.timeoutMs };
+    start(this.#metadata(), deadline, callback);
+    return response;
   }
 }
 
@@ -268,15 +263,4 @@ function streamOf(
     else readable.once('end', () => stream.closed(undefined));
   });
   return stream;
-}
-
-function pendingResponse(security: ClientSecurity): {
-  readonly promise: Promise<Message>;
-  readonly callback: (error: Error | null, value?: Message) => void;
-} {
-  let callback!: (error: Error | null, value?: Message) => void;
-  const promise = new Promise<Message>((resolve, reject) => {
-    callback = (error, value) => (error === null ? resolve(value!) : reject(security.explain(error)));
-  });
-  return { promise, callback };
 }

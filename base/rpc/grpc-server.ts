@@ -129,18 +129,20 @@ export class GrpcServer {
       const handler = handlers[name] as AnyHandler | undefined;
       const filters = this.isTikvOnly ? tikvFiltersOf(service.fullName, method.name) : undefined;
       if (handler === undefined || (this.isTikvOnly && filters === undefined)) continue;
+      const path = pathOf(service, method);
       const codecs = {
-        path: pathOf(service, method),
+        path,
         requestStream: method.requestStream,
         responseStream: method.responseStream,
         requestSerialize: serializerOf(method.requestType),
         requestDeserialize: deserializerOf(method.requestType),
-        responseSerialize: this.#responseSerializer(method.responseType, pathOf(service, method)),
+        responseSerialize: this.#responseSerializer(method.responseType, path),
         responseDeserialize: deserializerOf(method.responseType),
       };
       definition[name] = filters === undefined ? codecs : withFilters(codecs, filters);
-      implementation[name] = this.#wrapHandler(method, handler, pathOf(service, method));
-      if (method.requestStream) this.#directStreamAcceptor?.add(pathOf(service, method), method, handler);
+      const isUnary = !method.requestStream && !method.responseStream;
+      implementation[name] = isUnary ? this.#unary(handler, path) : this.#streaming(method, handler, path);
+      if (method.requestStream) this.#directStreamAcceptor?.add(path, method, handler);
     }
     if (Object.keys(definition).length > 0) this.#server.addService(definition, implementation);
   }
@@ -180,10 +182,12 @@ export class GrpcServer {
     };
   }
 
-  #wrapHandler(method: MethodDefinition, unguarded: AnyHandler, path: string): UntypedHandleCall {
-    const handler = this.guard === undefined ? unguarded : withIdentityCheck(this.guard, method, unguarded, path);
-    if (!method.requestStream && !method.responseStream) return this.#unary(handler, path);
-    return streamingHandler(method, handler);
+  #streaming(method: MethodDefinition, handler: AnyHandler, path: string): UntypedHandleCall {
+    return streamingHandler(method, (call, requestOrReply) => {
+      const stream = call as MessageStream<unknown, unknown>;
+      const refusal = this.guard?.checkCall(stream, path);
+      return refusal === undefined ? handler(stream, requestOrReply) : stream.cancel(refusal);
+    });
   }
 
   #unary(handler: AnyHandler, path: string): handleUnaryCall<Message, Message> {
@@ -193,10 +197,10 @@ export class GrpcServer {
     };
     return (call, callback) => {
       try {
-        const response = handler(call.request, {
-          peer: call.getPeer(),
-          header: (name: string) => headerOf(call.metadata, name),
-        }) as Message | Promise<Message>;
+        const caller: UnaryCall = { peer: call.getPeer(), header: (name) => headerOf(call.metadata, name) };
+        const refusal = this.guard?.checkCall(caller, path);
+        if (refusal !== undefined) throw refusal;
+        const response = handler(call.request, caller) as Message | Promise<Message>;
         if (!isPromise(response)) callback(null, response);
         else
           response.then(
@@ -208,26 +212,6 @@ export class GrpcServer {
       }
     };
   }
-}
-
-function withIdentityCheck(
-  guard: IdentityGuard,
-  method: MethodDefinition,
-  handler: AnyHandler,
-  path: string,
-): AnyHandler {
-  if (!method.requestStream && !method.responseStream) {
-    return (request, call) => {
-      const refusal = guard.checkCall(call as UnaryCall, path);
-      if (refusal !== undefined) throw refusal;
-      return handler(request, call);
-    };
-  }
-  return (call, ...rest) => {
-    const stream = call as MessageStream<unknown, unknown>;
-    const refusal = guard.checkCall(stream, path);
-    return refusal === undefined ? handler(stream, ...rest) : stream.cancel(refusal);
-  };
 }
 
 function withFilters(method: GrpcServiceDefinition[string], filters: MessageFilters): GrpcServiceDefinition[string] {

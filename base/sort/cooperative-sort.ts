@@ -7,7 +7,8 @@ import { arrayOrder, KWayMerge, singleBatch } from './k-way-merge.ts';
 const ITEMS_PER_SORTED_RUN = 2048;
 const ITEMS_PER_MERGE_STEP = 4096;
 
-function compareStrings<T>(left: T, right: T): number {
+/** Orders strings by their code units, as keys are ordered. */
+export function compareStrings<T>(left: T, right: T): number {
   return left < right ? -1 : left === right ? 0 : 1;
 }
 

@@ -44,14 +44,10 @@ function isRunning(pid: number): boolean {
 }
 
 async function readHolder(path: string): Promise<Holder | undefined> {
-  try {
-    const [pid = '', startedAt = '', descriptor] = (await fs.readFile(path, 'utf8')).trim().split(' ');
-    if (!/^\d+$/.test(pid)) return undefined;
-    return { pid: Number(pid), startedAt, descriptor: descriptor === undefined ? undefined : Number(descriptor) };
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
+  const text = await fs.readFile(path, 'utf8').catch(recoverWith(() => ''));
+  const [pid = '', startedAt = '', descriptor] = text.trim().split(' ');
+  if (!/^\d+$/.test(pid)) return undefined;
+  return { pid: Number(pid), startedAt, descriptor: descriptor === undefined ? undefined : Number(descriptor) };
 }
 
 /** The locks that this process holds, for systems that do not report process start times. */
@@ -59,12 +55,7 @@ const locksOfThisProcess = new Set<string>();
 
 /** Returns true if that cannot be determined, as for another process on a system without /proc. */
 async function isOpenIn(pid: number, descriptor: number, path: string): Promise<boolean> {
-  try {
-    if (pid !== process.pid) await fs.readdir(`/proc/${pid}/fd`);
-  } catch (error) {
-    reportIfBug(error);
-    return true;
-  }
+  if (pid !== process.pid && (await fs.readdir(`/proc/${pid}/fd`).catch(reportIfBug)) === undefined) return true;
   try {
     const open = pid === process.pid ? fstatSync(descriptor) : await fs.stat(`/proc/${pid}/fd/${descriptor}`);
     const file = await fs.stat(path);

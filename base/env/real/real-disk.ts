@@ -270,6 +270,11 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+async function fileSystemBytes(path: string, blocks: 'bavail' | 'blocks'): Promise<number> {
+  const stats = await withDiskErrors(path, () => fs.statfs(path));
+  return stats[blocks] * stats.bsize;
+}
+
 export const realDisk: Disk = {
   open: (path, options) =>
     withDiskErrors(path, async () => {
@@ -315,14 +320,6 @@ export const realDisk: Disk = {
   remove: (path) => withDiskErrors(path, () => fs.rm(path, { recursive: true, force: true })),
   syncDirectory: (path) => withDiskErrors(path, () => syncDirectory(path)),
   lock: (path) => lockFile(path),
-  freeBytes: (path) =>
-    withDiskErrors(path, async () => {
-      const stats = await fs.statfs(path);
-      return stats.bavail * stats.bsize;
-    }),
-  totalBytes: (path) =>
-    withDiskErrors(path, async () => {
-      const stats = await fs.statfs(path);
-      return stats.blocks * stats.bsize;
-    }),
+  freeBytes: (path) => fileSystemBytes(path, 'bavail'),
+  totalBytes: (path) => fileSystemBytes(path, 'blocks'),
 };

@@ -3,7 +3,8 @@
  * response packets.
  */
 
-import { connect, createServer, isIP, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, isIP, type Socket } from 'node:net';
 import type { Address, Connection, Listener, Network, TlsClientOptions } from '../env.ts';
 
 export function wrapSocket(socket: Socket): Connection {
@@ -41,30 +42,19 @@ async function startTls(socket: Socket, { verifies, ...options }: TlsClientOptio
 }
 
 export const realNetwork: Network = {
-  listen(address: Address, accept: (connection: Connection) => void): Promise<Listener> {
-    return new Promise((resolve, reject) => {
-      const server = createServer((socket) => accept(wrapSocket(socket)));
-      server.once('error', reject);
-      server.listen(address.port, address.host, () => {
-        server.off('error', reject);
-        const bound = server.address();
-        const port = bound !== null && typeof bound === 'object' ? bound.port : address.port;
-        resolve({
-          address: { host: address.host, port },
-          close: () => new Promise((done) => server.close(() => done())),
-        });
-      });
-    });
+  async listen({ host, port }: Address, accept: (connection: Connection) => void): Promise<Listener> {
+    const server = createServer((socket) => accept(wrapSocket(socket)));
+    await once(server.listen(port, host), 'listening');
+    return {
+      address: { host, port: (server.address() as AddressInfo).port },
+      close: () => new Promise((done) => server.close(() => done())),
+    };
   },
-  connect(address: Address): Promise<Connection> {
-    return new Promise((resolve, reject) => {
-      const socket = connect(address.port, address.host);
-      socket.once('error', reject);
-      socket.once('connect', () => {
-        socket.off('error', reject);
-        resolve(wrapSocket(socket));
-      });
-    });
+
+  async connect({ host, port }: Address): Promise<Connection> {
+    const socket = connect(port, host);
+    await once(socket, 'connect');
+    return wrapSocket(socket);
   },
   fetch: (url, request, timeoutMs) =>
     fetch(url, { ...request, redirect: 'manual', signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }),
