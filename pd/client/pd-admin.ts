@@ -7,7 +7,7 @@ import { BASELINE_FEATURE_VERSION, type ProcessVersion } from '../../base/index.
 import type { ClusterHealth } from '../health/cluster-problems.ts';
 import type { RegionFault } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
-import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
+import type { PeerDescriptor, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
 import type { StoreFault } from '../protocol/store-trouble.ts';
 import type { DataLossReport } from '../recovery/recovery.ts';
@@ -64,12 +64,7 @@ export interface RegionResponse {
   readonly endKey: string;
   readonly epoch: RegionEpoch;
   readonly leaderStoreId: number | null;
-  readonly peers: readonly {
-    readonly peerId: number;
-    readonly storeId: number;
-    readonly role: PeerRole;
-    readonly state: 'normal' | 'pending' | 'down';
-  }[];
+  readonly peers: readonly (PeerDescriptor & { readonly state: 'normal' | 'pending' | 'down' })[];
   readonly approximateBytes: number;
   readonly approximateKeys: number;
   readonly faults: readonly RegionFault[];

@@ -11,6 +11,7 @@ import type {
   RegionInstruction,
   RegionWithLeader,
   SplitIds,
+  SplitResult,
   StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
@@ -62,9 +63,7 @@ export interface PdClient extends TimestampOracle, PdAdmin {
    * Splits regions at the given region keys and waits up to a few seconds for the splits. Returns the regions that then
    * start at one of the keys. A key that is already a region boundary counts as done, except on TiKV's PD.
    */
-  splitRegions(
-    keys: readonly Key[],
-  ): Promise<{ readonly regionIds: readonly RegionId[]; readonly isComplete: boolean }>;
+  splitRegions(keys: readonly Key[]): Promise<SplitResult>;
   /** Spreads the peers and leaders of regions over the stores. */
   scatterRegions(regionIds: readonly RegionId[]): Promise<void>;
 

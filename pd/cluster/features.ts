@@ -4,14 +4,7 @@
  * comparisons of TiKV versions ignore it.
  */
 
-import {
-  type ActiveFeatures,
-  BASELINE_FEATURE_VERSION,
-  commonVersion,
-  featuresAt,
-  type ProcessVersion,
-  type StoreId,
-} from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, commonVersion, type ProcessVersion, type StoreId } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 
@@ -43,10 +36,6 @@ export function storeVersions(stores: Iterable<StoreDescriptor>): readonly Proce
 
 export function activeVersionOf({ featureVersion, stores }: FeatureVersionState): number {
   return featureVersion ?? Math.min(BASELINE_FEATURE_VERSION, commonVersion(storeVersions(stores.values())));
-}
-
-export function featuresOf(state: FeatureVersionState): ActiveFeatures {
-  return featuresAt(activeVersionOf(state));
 }
 
 /** Activates `version` if it is newer than the active one, and all stores and PD `members` support it. */

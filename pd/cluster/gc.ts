@@ -8,6 +8,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
+import type { GcState } from '../protocol/messages.ts';
 
 /** The service id that represents the transaction safe point in the older service safe point API. */
 export const GC_WORKER = 'gc_worker';
@@ -21,9 +22,7 @@ export interface GcBarrier {
   readonly expiresAtMs: number | undefined;
 }
 
-export interface FullGcState {
-  readonly gcSafePoint: Ts;
-  readonly txnSafePoint: Ts;
+export interface FullGcState extends GcState {
   readonly barriers: readonly GcBarrier[];
 }
 

@@ -84,17 +84,14 @@ export function isVoterInNewConfig({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'incoming-voter';
 }
 
-function isDown(info: RegionInfo, peer: PeerDescriptor): boolean {
-  return info.downPeers.some((down) => down.peer.peerId === peer.peerId);
-}
-
-function isPending(info: RegionInfo, peer: PeerDescriptor): boolean {
-  return info.pendingPeers.some(({ peerId }) => peerId === peer.peerId);
+export function peerState(info: RegionInfo, { peerId }: PeerDescriptor): 'normal' | 'pending' | 'down' {
+  if (info.downPeers.some(({ peer }) => peer.peerId === peerId)) return 'down';
+  return info.pendingPeers.some((peer) => peer.peerId === peerId) ? 'pending' : 'normal';
 }
 
 /** Returns whether the peer is neither down nor pending. */
 export function isPeerHealthy(info: RegionInfo, peer: PeerDescriptor): boolean {
-  return !isDown(info, peer) && !isPending(info, peer);
+  return peerState(info, peer) === 'normal';
 }
 
 /** Returns whether the region has no down or pending peers. */

@@ -5,7 +5,15 @@
  */
 
 import sortedBtree from 'sorted-btree';
-import { assert, type Key, type KeyRange, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
+import {
+  assert,
+  compareStrings,
+  type Key,
+  type KeyRange,
+  MIN_KEY,
+  type RegionId,
+  type StoreId,
+} from '../../base/index.ts';
 import type { Region } from '../protocol/meta.ts';
 import { type RegionInfo, regionWeightBytes } from './region-info.ts';
 import { type RegionEntry, type StoreLoad, StoreRegions } from './store-regions.ts';
@@ -13,10 +21,6 @@ import { type RegionEntry, type StoreLoad, StoreRegions } from './store-regions.
 const { default: BTree } = sortedBtree;
 
 const NO_LOAD: StoreLoad = { peerCount: 0, leaderCount: 0, pendingCount: 0, peerBytes: 0 };
-
-function compareKeys(a: Key, b: Key): number {
-  return a < b ? -1 : a === b ? 0 : 1;
-}
 
 function isBelowEnd(key: Key, end: Key | undefined): boolean {
   return end === undefined || key < end;
@@ -28,7 +32,7 @@ function isBelowEnd(key: Key, end: Key | undefined): boolean {
  */
 export class RegionTree {
   readonly #byId = new Map<RegionId, RegionEntry>();
-  readonly #byStart = new BTree<Key, RegionEntry>(undefined, compareKeys);
+  readonly #byStart = new BTree<Key, RegionEntry>(undefined, compareStrings);
   readonly #stores = new Map<StoreId, StoreRegions>();
   #reportedRegionCount = 0;
 
@@ -48,19 +52,16 @@ export class RegionTree {
 
   /** Returns the left neighbour of the region that contains `key`. */
   findPrevious(key: Key): RegionInfo | undefined {
-    const current = this.find(key);
-    return current === undefined ? undefined : this.neighbours(current).left;
+    const start = this.find(key)?.region.range.start;
+    if (start === undefined) return undefined;
+    const before = this.#byStart.nextLowerPair(start)?.[1].info;
+    return before?.region.range.end === start ? before : undefined;
   }
 
-  /** Returns the adjacent regions. A side is undefined at the end of the key space or if the neighbour is not known. */
-  neighbours({ region }: RegionInfo): {
-    readonly left: RegionInfo | undefined;
-    readonly right: RegionInfo | undefined;
-  } {
-    const { start, end } = region.range;
-    const before = this.#byStart.nextLowerPair(start)?.[1].info;
-    const left = before?.region.range.end === start ? before : undefined;
-    return { left, right: end === undefined ? undefined : this.#byStart.get(end)?.info };
+  /** Returns the known regions that are adjacent to a region of the tree, in key order. */
+  neighbours({ region: { range } }: RegionInfo): readonly RegionInfo[] {
+    const right = range.end === undefined ? undefined : this.#byStart.get(range.end)?.info;
+    return [this.findPrevious(range.start), right].filter((other) => other !== undefined);
   }
 
   /** Returns the regions that overlap `range`, in key order. */

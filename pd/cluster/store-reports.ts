@@ -63,9 +63,4 @@ export class StoreReports {
     }
     return found;
   }
-
-  /** Returns the milliseconds since the store's last heartbeat. */
-  silentMs(storeId: StoreId, nowMs: number): number {
-    return Math.max(0, nowMs - this.expect(storeId, nowMs).heardAtMs);
-  }
 }

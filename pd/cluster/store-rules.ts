@@ -4,7 +4,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { PdError } from '../protocol/messages.ts';
+import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
 import { compareVersions, isCompatible, parseVersion, type StoreVersion } from './version.ts';
 
@@ -12,12 +12,8 @@ export type Stores = ReadonlyMap<StoreId, StoreDescriptor>;
 
 /** Returns the lowest version among the stores that are not tombstones, or undefined if there are none. */
 export function clusterVersion(stores: Stores): StoreVersion | undefined {
-  let oldest: StoreVersion | undefined;
-  for (const { state, version } of stores.values()) {
-    const parsed = state === 'tombstone' ? undefined : parseVersion(version);
-    if (parsed !== undefined && (oldest === undefined || compareVersions(parsed, oldest) < 0)) oldest = parsed;
-  }
-  return oldest;
+  const current = [...stores.values()].filter(({ state }) => state !== 'tombstone');
+  return current.flatMap(({ version }) => parseVersion(version) ?? []).sort(compareVersions)[0];
 }
 
 /**
@@ -33,11 +29,11 @@ export function withRegisteredStore(
   checkDisplaced: (former: StoreDescriptor) => void,
 ): Stores {
   const { storeId, address } = store;
-  if (storeId === 0) throw new PdError('invalid-value', 'store id 0 is not valid');
+  if (storeId === 0) rejectPdRequest('store id 0 is not valid');
   const known = stores.get(storeId);
   if (known?.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
   const version = parseVersion(store.version);
-  if (version === undefined) throw new PdError('invalid-value', `${store.version} is not a semantic version`);
+  if (version === undefined) rejectPdRequest(`${store.version} is not a semantic version`);
   const oldest = clusterVersion(stores);
   if (oldest !== undefined && !isCompatible(oldest, version)) {
     throw new PdError(
@@ -70,10 +66,16 @@ export function isRegisteredAtAddress(stores: Stores, { storeId, address, labels
   return known?.address === address && JSON.stringify(known.labels) === JSON.stringify(labels);
 }
 
+/** Throws PdError 'store-not-found'. */
+export function knownStore(stores: Stores, storeId: number): StoreDescriptor {
+  const found = stores.get(storeId as StoreId);
+  if (found === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
+  return found;
+}
+
 /** Changes the state of a store. Throws PdError if the store is unknown or a tombstone. */
 export function withStoreState(stores: Stores, storeId: StoreId, state: StoreDescriptor['state']): Stores {
-  const store = stores.get(storeId);
-  if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
+  const store = knownStore(stores, storeId);
   if (store.state === state) return stores;
   if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
   return new Map(stores).set(storeId, { ...store, state });
@@ -91,7 +93,7 @@ export function checkBootstrap(store: StoreDescriptor, region: Region): void {
     peer.storeId === store.storeId &&
     others.length === 0;
   if (!isWhole || !isSound) {
-    throw new PdError('invalid-value', 'the first region must cover all keys with one peer on the bootstrapping store');
+    rejectPdRequest('the first region must cover all keys with one peer on the bootstrapping store');
   }
 }
 
@@ -100,8 +102,7 @@ export function checkRemoval(stores: Stores, storeId: StoreId, maxReplicas: numb
   if (stores.get(storeId)?.state !== 'up') return;
   const others = [...stores.values()].filter((store) => store.state === 'up' && store.storeId !== storeId).length;
   if (others >= maxReplicas) return;
-  throw new PdError(
-    'invalid-value',
+  rejectPdRequest(
     `store ${storeId} cannot be removed: ${others} others are up, and max-replicas is ${maxReplicas}. Add a store first`,
   );
 }

@@ -58,7 +58,7 @@ export function summarizeRegionHealth(view: ClusterView): RegionHealthSummary {
     for (const fault of faults) counts[fault]++;
     // Without a current report from the leader, the rest would be outdated.
     if (!info.isHeard || leader === undefined || isMissing(view, leader.storeId)) continue;
-    if (faults.includes('miss-peer') && requiredReplicas(view, info) <= view.stores.size)
+    if (faults.includes('miss-peer') && view.rules.replicaCount(region.range) <= view.stores.size)
       incomplete.push(region.regionId);
     for (const { peer } of downPeers) {
       const replicas = silent.get(peer.storeId) ?? { regionIds: [], leaderStoreIds: new Set() };
@@ -68,8 +68,4 @@ export function summarizeRegionHealth(view: ClusterView): RegionHealthSummary {
     }
   }
   return { counts, silent, incomplete };
-}
-
-function requiredReplicas({ rules }: ClusterView, { region }: RegionInfo): number {
-  return rules.rulesOf(region.range).reduce((total, { count }) => total + count, 0);
 }

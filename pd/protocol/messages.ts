@@ -131,6 +131,11 @@ export interface SplitIds {
   readonly newPeerIds: readonly PeerId[];
 }
 
+export interface SplitResult {
+  readonly regionIds: readonly RegionId[];
+  readonly isComplete: boolean;
+}
+
 export interface GcState {
   readonly gcSafePoint: Ts;
   readonly txnSafePoint: Ts;

@@ -10,12 +10,14 @@
  * were uncommitted in its log.
  */
 
-import { groupBy, type Key, type KeyRange, type RegionId, type StoreId } from '../../base/index.ts';
+import { groupBy, type Key, type KeyRange, type RegionId, rangesOverlap, type StoreId } from '../../base/index.ts';
 import { infoWithoutHeartbeat } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { Region } from '../protocol/meta.ts';
 import type { ReplicaReport, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { hasMajority } from '../schedule/quorum.ts';
+
+export type Inventories = ReadonlyMap<StoreId, StoreReplicaInventory>;
 
 interface Replica extends ReplicaReport {
   readonly storeId: StoreId;
@@ -43,7 +45,7 @@ export interface RecoveryPlan {
   readonly isDone: boolean;
 }
 
-export function planRecovery(inventories: ReadonlyMap<StoreId, StoreReplicaInventory>): RecoveryPlan {
+export function planRecovery(inventories: Inventories): RecoveryPlan {
   const replicas = [...inventories].flatMap(([storeId, inventory]) =>
     inventory.replicas.map((replica): Replica => ({ ...replica, storeId })),
   );
@@ -111,18 +113,9 @@ function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly Key
 }
 
 /** Returns whether any remaining replica overlaps the range. */
-export function isRangeOccupied(
-  { start, end }: KeyRange,
-  inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
-): boolean {
-  for (const { replicas } of inventories.values()) {
-    for (const { region } of replicas) {
-      if (region.peers.length === 0) continue;
-      const { range } = region;
-      if ((end === undefined || range.start < end) && (range.end === undefined || range.end > start)) return true;
-    }
-  }
-  return false;
+export function isRangeOccupied(range: KeyRange, inventories: Inventories): boolean {
+  const replicas = [...inventories.values()].flatMap((inventory) => inventory.replicas);
+  return replicas.some(({ region }) => region.peers.length > 0 && rangesOverlap(region.range, range));
 }
 
 export function regionIdsOn(storeId: StoreId, survivals: readonly SurvivingRegion[]): readonly RegionId[] {

@@ -17,8 +17,8 @@ import {
   type RegionId,
   type StoreId,
 } from '../../base/index.ts';
-import { type Stores, withStoreState } from '../cluster/store-rules.ts';
-import { PdError } from '../protocol/messages.ts';
+import { withStoreState } from '../cluster/store-rules.ts';
+import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import { compareEpochs, type Region } from '../protocol/meta.ts';
 import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { type LostRegion, MAX_RECORDED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
@@ -26,6 +26,7 @@ import type { ClusterView } from '../schedule/cluster-view.ts';
 import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
 import type { DurableState } from '../state/durable-state.ts';
 import {
+  type Inventories,
   isRangeOccupied,
   type KeyRangeGap,
   planRecovery,
@@ -88,7 +89,7 @@ export class Recovery {
     // The descriptors known to PD may be newer than the surviving replicas.
     host.view().regions.forget(FULL_KEY_RANGE);
     this.#lastProgressAtMs = host.nowMs();
-    this.#round = this.#newRound(this.#liveStoreIds(), () => ({}));
+    this.#round = this.#newRound(this.#liveStoreIds());
   }
 
   get record(): RecoveryRecord | undefined {
@@ -109,7 +110,7 @@ export class Recovery {
     const round = this.#round ?? this.#lossAssessment?.round;
     if (round === undefined || !round.orders.has(storeId)) return undefined;
     if (inventory?.round === round.number) round.inventories.set(storeId, inventory);
-    if (round === this.#round && isComplete(round)) this.#planNextRound(round);
+    if (round === this.#round && pendingStores(round).length === 0) this.#planNextRound(round);
     return round.inventories.has(storeId) ? undefined : round.orders.get(storeId);
   }
 
@@ -117,7 +118,7 @@ export class Recovery {
     const round = this.#round;
     if (round === undefined || this.#isPlanning || !this.isRunning) return;
     if (this.#host.nowMs() - round.beganAtMs < ROUND_TIMEOUT_MS) return;
-    const silent = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
+    const silent = pendingStores(round);
     this.#finishRecovery(`${storesText(silent)} did not answer in time`).catch((error: unknown) => {
       this.#host.logger?.warn({ err: error }, 'unsafe recovery: failed to persist the final state');
     });
@@ -128,7 +129,7 @@ export class Recovery {
    * a quorum. Throws PdError 'invalid-value' if a store is alive.
    */
   losses(storeIds: readonly StoreId[]): DataLossReport {
-    if (this.isRunning) throw new PdError('invalid-value', 'a recovery is in progress: `recover --status` shows it');
+    if (this.isRunning) rejectPdRequest('a recovery is in progress: `recover --status` shows it');
     const lost = this.#validateLostStores(storeIds);
     const { stores } = this.#host.state();
     const describe = (storeId: StoreId): { storeId: number; address: string } => ({
@@ -139,7 +140,7 @@ export class Recovery {
     if (lost.length === 0) return none;
     const { round } = this.#lossAssessmentFor(lost);
     const view = this.#host.view();
-    const waiting = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
+    const waiting = pendingStores(round);
     if (waiting.length > 0) {
       const waitingFor = waiting.map((storeId) => ({ ...describe(storeId), isSilent: isMissing(view, storeId) }));
       return { ...none, waitingFor };
@@ -155,7 +156,7 @@ export class Recovery {
   async begin(storeIds: readonly StoreId[]): Promise<void> {
     const answer = this.losses(storeIds);
     const lost = answer.lostStores.map(({ storeId }) => storeId as StoreId);
-    if (lost.length === 0) throw new PdError('invalid-value', 'there is nothing to recover: no store is lost');
+    if (lost.length === 0) rejectPdRequest('there is nothing to recover: no store is lost');
     if (answer.waitingFor.length > 0) {
       const waiting = answer.waitingFor.map(({ storeId }) => storeId);
       throw new PdError(
@@ -176,8 +177,9 @@ export class Recovery {
       regions,
     };
     await this.#host.change((state) => {
-      if (state.recovery?.endedAtMs === null) throw new PdError('invalid-value', 'a recovery is in progress');
-      return { ...state, recovery: record, stores: withoutStores(state.stores, lost) };
+      if (state.recovery?.endedAtMs === null) rejectPdRequest('a recovery is in progress');
+      const stores = lost.reduce((left, storeId) => withStoreState(left, storeId, 'tombstone'), state.stores);
+      return { ...state, recovery: record, stores };
     });
     this.#host.logger?.warn(
       { lostStores: lost, regionCount },
@@ -185,7 +187,7 @@ export class Recovery {
     );
     this.#lossAssessment = undefined;
     this.#lastProgressAtMs = startedAtMs;
-    this.#round = this.#newRound(this.#liveStoreIds(), () => ({}));
+    this.#round = this.#newRound(this.#liveStoreIds());
   }
 
   #validateLostStores(storeIds: readonly StoreId[]): readonly StoreId[] {
@@ -199,10 +201,7 @@ export class Recovery {
     for (const storeId of storeIds) {
       if (!stores.has(storeId)) throw new PdError('store-not-found', `store ${storeId} is not known`);
       if (isMissing(view, storeId)) continue;
-      throw new PdError(
-        'invalid-value',
-        `store ${storeId} is alive; unsafe recovery can remove only permanently lost stores`,
-      );
+      rejectPdRequest(`store ${storeId} is alive; unsafe recovery can remove only permanently lost stores`);
     }
     if (storeIds.length > 0) return [...new Set(storeIds)];
     const missed = new Set(this.regionsWithoutMajority.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)));
@@ -214,23 +213,21 @@ export class Recovery {
     const isSame = known?.lost.length === lost.length && known.lost.every((storeId) => lost.includes(storeId));
     if (isSame && this.#host.nowMs() - known.round.beganAtMs < LOSS_ASSESSMENT_TTL_MS) return known;
     const live = this.#liveStoreIds().filter((storeId) => !lost.includes(storeId));
-    this.#lossAssessment = { lost, round: this.#newRound(live, () => ({})) };
+    this.#lossAssessment = { lost, round: this.#newRound(live) };
     return this.#lossAssessment;
   }
 
   /** Returns the stores that are not tombstones. */
   #liveStoreIds(): readonly StoreId[] {
-    return [...this.#host.state().stores.values()].flatMap(({ storeId, state }) =>
-      state === 'tombstone' ? [] : [storeId],
-    );
+    return [...this.#host.view().stores.keys()];
   }
 
-  #newRound(stores: readonly StoreId[], ordersFor: (storeId: StoreId) => Partial<RecoveryOrders>): RecoveryRound {
+  #newRound(stores: readonly StoreId[], ordersFor?: (storeId: StoreId) => Partial<RecoveryOrders>): RecoveryRound {
     const beganAtMs = this.#host.nowMs();
     // Round numbers must exceed those of earlier PD leaders, whose orders may still be in flight.
     this.#lastRoundId = Math.max(this.#lastRoundId + 1, beganAtMs);
     const none = { round: this.#lastRoundId, lost: [], lead: [], shrink: [], remove: [], create: [] };
-    const orders = new Map(stores.map((storeId) => [storeId, { ...none, ...ordersFor(storeId) }]));
+    const orders = new Map(stores.map((storeId) => [storeId, { ...none, ...ordersFor?.(storeId) }]));
     return { number: this.#lastRoundId, orders, inventories: new Map(), beganAtMs };
   }
 
@@ -241,7 +238,7 @@ export class Recovery {
       .catch((error: unknown) => {
         // Repeat the round without orders, so that the stores report the same state again.
         this.#host.logger?.warn({ err: error }, 'unsafe recovery: failed to plan the next step; will retry');
-        this.#round = this.#newRound([...round.orders.keys()], () => ({}));
+        this.#round = this.#newRound([...round.orders.keys()]);
       })
       .finally(() => {
         this.#isPlanning = false;
@@ -277,10 +274,7 @@ export class Recovery {
     }));
   }
 
-  async #emptyRegions(
-    gaps: readonly KeyRangeGap[],
-    inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
-  ): Promise<readonly Region[]> {
+  async #emptyRegions(gaps: readonly KeyRangeGap[], inventories: Inventories): Promise<readonly Region[]> {
     const free = gaps.filter(({ range }) => !isRangeOccupied(range, inventories));
     if (free.length === 0) return [];
     const firstId = await this.#host.allocateIds(2 * free.length);
@@ -348,21 +342,13 @@ function lacksHeartbeat(view: ClusterView, storeId: StoreId): boolean {
   return view.stores.get(storeId)?.heartbeat === undefined && !isMissing(view, storeId);
 }
 
-function isComplete({ orders, inventories }: RecoveryRound): boolean {
-  return inventories.size === orders.size;
-}
-
-function withoutStores(stores: Stores, lost: readonly StoreId[]): Stores {
-  let left = stores;
-  for (const storeId of lost) left = withStoreState(left, storeId, 'tombstone');
-  return left;
+/** Returns the stores that have not responded in the round yet. */
+function pendingStores({ orders, inventories }: RecoveryRound): readonly StoreId[] {
+  return [...orders.keys()].filter((storeId) => !inventories.has(storeId));
 }
 
 /** Returns the stores that have a peer in these regions but did not survive, including those abandoned earlier. */
-function lostStoresOf(
-  survivals: readonly SurvivingRegion[],
-  inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
-): readonly StoreId[] {
+function lostStoresOf(survivals: readonly SurvivingRegion[], inventories: Inventories): readonly StoreId[] {
   const members = survivals.flatMap(({ region, from }) => [...region.peers, ...from.region.peers]);
   return [...new Set(members.map(({ storeId }) => storeId))].filter((storeId) => !inventories.has(storeId));
 }

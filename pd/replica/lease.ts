@@ -6,6 +6,7 @@
  * term, because the target of the transfer may campaign at any time.
  */
 
+import type { Clock } from '../../base/index.ts';
 import type { RawNode } from '../../raft/index.ts';
 import { LEASE_MS } from './limits.ts';
 
@@ -14,7 +15,7 @@ const READ_INDEX_CONTEXT_BYTES = 24;
 
 export class Lease {
   readonly #node: RawNode;
-  readonly #nowMs: () => number;
+  readonly #clock: Clock;
   readonly #isOnlyVoter: () => boolean;
   #expiresAtMs = 0;
   #electedAtMs = 0;
@@ -24,15 +25,15 @@ export class Lease {
   #leaderTransferTerm = 0;
 
   /** The only voter of a group (`isAlone`) needs no lease, because no other member can be elected. */
-  constructor(node: RawNode, nowMs: () => number, isAlone: () => boolean) {
+  constructor(node: RawNode, clock: Clock, isAlone: () => boolean) {
     this.#node = node;
-    this.#nowMs = nowMs;
+    this.#clock = clock;
     this.#isOnlyVoter = isAlone;
   }
 
   get isHeld(): boolean {
     const { isLeader, term } = this.#node;
-    return isLeader && (this.#isOnlyVoter() || (term === this.#term && this.#nowMs() < this.#expiresAtMs));
+    return isLeader && (this.#isOnlyVoter() || (term === this.#term && this.#clock.monotonicMs() < this.#expiresAtMs));
   }
 
   /** Call this before Raft's tick, so that the heartbeats of that tick renew the lease. */
@@ -42,7 +43,7 @@ export class Lease {
 
   /** Call this when the node has become leader, before it sends its first messages. */
   elected(): void {
-    this.#electedAtMs = this.#nowMs();
+    this.#electedAtMs = this.#clock.monotonicMs();
   }
 
   /**
@@ -76,7 +77,7 @@ export class Lease {
     const context = Buffer.alloc(READ_INDEX_CONTEXT_BYTES);
     context.writeDoubleBE(this.#node.term, 0);
     context.writeDoubleBE(++this.#renewalCount, 8);
-    context.writeDoubleBE(this.#nowMs(), 16);
+    context.writeDoubleBE(this.#clock.monotonicMs(), 16);
     return context;
   }
 }

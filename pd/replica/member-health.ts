@@ -79,13 +79,10 @@ export class MemberHealth {
 
   /** Returns whether another member is known to be fitter to lead than this one. */
   isFitter(memberId: number): boolean {
-    const other = this.#peerHealthReports.get(memberId);
+    const reports = this.#peerHealthReports;
+    const other = reports.get(memberId);
     const { trouble, syncMs } = this.#report;
-    if (
-      other === undefined ||
-      this.#peerHealthReports.severityOf(other.trouble) >= this.#peerHealthReports.severityOf(trouble)
-    )
-      return false;
+    if (other === undefined || reports.severityOf(other.trouble) >= reports.severityOf(trouble)) return false;
     return trouble === 'disk-slow' ? isMuchSlower(syncMs, other.syncMs) : !other.isFull;
   }
 

@@ -133,8 +133,23 @@ export async function openMember(
 ): Promise<OpenedMember> {
   const statePath = `${directory}/cluster`;
   const { lone, record, journal, rounds } = await verifyMemberDirectory(disk, directory, beginning);
-  if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source))
-    return await rebuiltMember(disk, directory, beginning, { journal, rounds }, lone);
+  const initialize = async (self: Member, first: JournalRecord, source?: string): Promise<OpenedMember> => {
+    await journal.begin(first);
+    await writeRecord(disk, directory, {
+      format: BASELINE_FORMAT_VERSION,
+      ...self,
+      source,
+      checksum: checksumOf(self),
+    });
+    await markStateMoved(disk, statePath);
+    return { self, journal, rounds: [first] };
+  };
+  if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source)) {
+    const { self, source, rebuild } = beginning;
+    const known =
+      lone === undefined ? replayJournalState(rounds) : await convertStandalonePdState(disk, directory, lone);
+    return await initialize(self, firstJournalRecord([self], await rebuild(known)), source);
+  }
   if (lone === undefined && record !== undefined) {
     await markStateMoved(disk, statePath);
     return { self: memberOf(record), journal, rounds };
@@ -153,52 +168,22 @@ export async function openMember(
   }
   const state = lone === undefined ? new Map<string, string>() : await convertStandalonePdState(disk, directory, lone);
   const first = beginning.kind === 'join' ? EMPTY_JOURNAL_RECORD : firstJournalRecord(beginning.members, state);
-  return await initializeMember(disk, directory, self, journal, first);
+  return await initialize(self, first);
 }
 
-async function initializeMember(
-  disk: Disk,
-  directory: string,
-  self: Member,
-  journal: Journal,
-  first: JournalRecord,
-  source?: string,
-): Promise<OpenedMember> {
-  await journal.begin(first);
-  const text = `${JSON.stringify({ format: BASELINE_FORMAT_VERSION, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
-  await disk.replaceFile(`${directory}/member`, Buffer.from(text));
-  await markStateMoved(disk, `${directory}/cluster`);
-  return { self, journal, rounds: [first] };
+function writeRecord(disk: Disk, directory: string, record: MemberRecord): Promise<void> {
+  return disk.replaceFile(`${directory}/member`, Buffer.from(`${JSON.stringify(record)}\n`));
 }
 
 /** Records the active feature version in the member file, so that older releases refuse the directory. */
 export async function recordFeatureVersion(disk: Disk, directory: string, featureVersion: number): Promise<void> {
-  const path = `${directory}/member`;
-  const record = await readRecord(disk, path);
+  const record = await readRecord(disk, `${directory}/member`);
   if (record === undefined || (record.featureVersion ?? 0) >= featureVersion) return;
-  await disk.replaceFile(path, Buffer.from(`${JSON.stringify({ ...record, format: FORMAT, featureVersion })}\n`));
+  await writeRecord(disk, directory, { ...record, format: FORMAT, featureVersion });
 }
 
 async function convertStandalonePdState(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
   return withChange(mapOfState(state), tsoBoundChange(await readTsoUpperBound(disk, `${directory}/tso`)));
-}
-
-async function rebuiltMember(
-  disk: Disk,
-  directory: string,
-  { self, source, rebuild }: MemberInit & { readonly kind: 'rebuild' },
-  { journal, rounds }: Pick<OpenedMember, 'journal' | 'rounds'>,
-  lone: DurableState | undefined,
-): Promise<OpenedMember> {
-  const known = lone === undefined ? replayJournalState(rounds) : await convertStandalonePdState(disk, directory, lone);
-  return await initializeMember(
-    disk,
-    directory,
-    self,
-    journal,
-    firstJournalRecord([self], await rebuild(known)),
-    source,
-  );
 }
 
 /** A joining member starts with an empty log and receives the state from the leader. */

@@ -141,11 +141,7 @@ export class Replica {
       stepDownOnRemoval: true,
       ...(options.logger?.isLevelEnabled('debug') === true && { onEvent: raftEventLogger(options.logger) }),
     });
-    this.#lease = new Lease(
-      this.#node,
-      () => clock.monotonicMs(),
-      () => this.#isAlone,
-    );
+    this.#lease = new Lease(this.#node, clock, () => this.#isAlone);
   }
 
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */

@@ -18,10 +18,10 @@ import {
   whyTooNew,
 } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
-import { PdError } from '../protocol/messages.ts';
+import { rejectPdRequest } from '../protocol/messages.ts';
 import type { ScheduleConfig } from '../schedule/config.ts';
 import { PlacementDriver } from '../server/placement-driver.ts';
-import { newClusterState } from '../state/durable-state.ts';
+import { newClusterId, newClusterState } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { LeaderTimestampOracle, replicatedState } from './leading.ts';
 import { LEADER_TRANSFER_RETRY_MS, MAX_MEMBERS, MIN_LEADER_TENURE_MS } from './limits.ts';
@@ -64,8 +64,6 @@ export interface MemberState extends Member {
   readonly hasStarted: boolean;
 }
 
-/** Keeps cluster ids within the safe integer range. */
-const CLUSTER_ID_BITS = 47;
 const MAINTENANCE_MS = 500;
 const HEALTH_CHECK_MS = 1000;
 
@@ -104,13 +102,9 @@ export class ReplicatedPd {
     this.replica = replica;
     this.#observedAddresses = heardAt;
     replica.onChange(() => this.#onLeadershipChange());
-    this.#maintenance = new PeriodicTask({
-      timers: options.env.timers,
-      intervalMs: MAINTENANCE_MS,
-      round: () => this.#runMaintenance(),
-    });
-    this.#maintenance.start();
     const { timers } = options.env;
+    this.#maintenance = new PeriodicTask({ timers, intervalMs: MAINTENANCE_MS, round: () => this.#runMaintenance() });
+    this.#maintenance.start();
     this.#healthChecks = new PeriodicTask({ timers, intervalMs: HEALTH_CHECK_MS, round: () => this.#checkHealth() });
     this.#healthChecks.start();
     this.#onLeadershipChange();
@@ -200,14 +194,11 @@ export class ReplicatedPd {
     const taken = members.find((member) => member.name === name || member.address === address);
     if (taken !== undefined && !taken.isLearner) {
       const what = taken.name === name ? `is called ${name}` : `has the address ${address}`;
-      throw new PdError('invalid-value', `member ${taken.memberId} ${what} already; remove it first if it is gone`);
+      rejectPdRequest(`member ${taken.memberId} ${what} already; remove it first if it is gone`);
     }
     if (taken !== undefined) await this.removeMember(taken.memberId);
     if (members.length >= MAX_MEMBERS)
-      throw new PdError(
-        'invalid-value',
-        `cannot add a PD member: there are ${members.length} members already, which is the maximum`,
-      );
+      rejectPdRequest(`cannot add a PD member: there are ${members.length} members already, which is the maximum`);
     const member = { memberId: newMemberId(this.#options.env.random), name, address };
     await this.replica.changeMember('AddLearnerNode', member.memberId, memberAddition(member));
     this.#options.logger?.info(member, 'added a PD member as a learner');
@@ -222,9 +213,9 @@ export class ReplicatedPd {
     if (this.driver === undefined) throw notLeaderError();
     const { members } = this;
     const member = members.find((one) => one.memberId === memberId);
-    if (member === undefined) throw new PdError('invalid-value', `no member has the id ${memberId}`);
+    if (member === undefined) rejectPdRequest(`no member has the id ${memberId}`);
     if (!member.isLearner && members.filter(({ isLearner }) => !isLearner).length === 1)
-      throw new PdError('invalid-value', `cannot remove ${member.name}: it is the only placement driver`);
+      rejectPdRequest(`cannot remove ${member.name}: it is the only placement driver`);
     if (memberId === this.self.memberId) {
       await this.handOver();
       throw notLeaderError();
@@ -237,13 +228,10 @@ export class ReplicatedPd {
   async handOver(memberId?: number): Promise<void> {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
-      throw new PdError('invalid-value', `cannot transfer the PD leadership: no voting member has the id ${memberId}`);
+      rejectPdRequest(`cannot transfer the PD leadership: no voting member has the id ${memberId}`);
     const trouble = memberId === undefined ? undefined : this.replica.health.worseTroubleOf(memberId);
     if (trouble !== undefined)
-      throw new PdError(
-        'invalid-value',
-        `cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`,
-      );
+      rejectPdRequest(`cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`);
     await this.replica.handOver(memberId);
   }
 
@@ -307,7 +295,7 @@ export class ReplicatedPd {
     const replica = this.replica;
     let state = stateInMap(replica.map);
     if (state === undefined) {
-      state = newClusterState(BigInt(1 + env.random.below(2 ** CLUSTER_ID_BITS)), env.clock.nowMs());
+      state = newClusterState(newClusterId(env.random), env.clock.nowMs());
       await replica.write({ put: Object.fromEntries(mapOfState(state)) });
     }
     const tooNew = whyTooNew('the cluster', state.featureVersion);

@@ -90,12 +90,8 @@ export function hasStarted(map: SharedMap, memberId: number): boolean {
 
 /** Returns the map without any membership entries, for starting a new group. */
 export function withoutMembers(map: SharedMap): SharedMap {
-  return new Map(
-    [...map].filter(
-      ([name]) =>
-        ![MEMBER_KEY_PREFIX, STARTED_MEMBER_PREFIX, REMOVED_MEMBER_PREFIX].some((prefix) => name.startsWith(prefix)),
-    ),
-  );
+  const prefixes = [MEMBER_KEY_PREFIX, STARTED_MEMBER_PREFIX, REMOVED_MEMBER_PREFIX];
+  return new Map([...map].filter(([name]) => !prefixes.some((prefix) => name.startsWith(prefix))));
 }
 
 export function isRemoved(map: SharedMap, memberId: number): boolean {

@@ -2,7 +2,7 @@
 
 import { pause, type StoreId, type Ts } from '../../base/index.ts';
 import { callOnce, debugpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
-import { PdError } from '../protocol/messages.ts';
+import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import type { StoreRebuildReport } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -30,7 +30,7 @@ async function fetchReportWithRetries(address: string, options: RpcContext): Pro
       if (error instanceof PdError) throw error;
       const { code, message } = rpcErrorOf(error);
       if (code !== 'unavailable' || clock.monotonicMs() > endMs)
-        throw new PdError('invalid-value', `the store at ${address} does not answer: ${message}`);
+        rejectPdRequest(`the store at ${address} does not answer: ${message}`);
       if (tries === 0) logger?.warn({ address, err: error }, 'failed to reach a store while rebuilding PD; will retry');
       await pause(timers, RETRY_MS);
     }
@@ -42,8 +42,7 @@ async function fetchRebuildReport(address: string, { clock, security }: RpcConte
     const { clusterId } = await debug.getClusterInfo({}, { timeoutMs: TIMEOUT_MS });
     const info = await debug.getStoreInfo({}, { timeoutMs: TIMEOUT_MS });
     if (info.hasDriver)
-      throw new PdError(
-        'invalid-value',
+      rejectPdRequest(
         `the store at ${address} is still connected to a PD; use --join with that PD instead of --recover-from`,
       );
     return rebuildReportFromProto(clusterId, info);

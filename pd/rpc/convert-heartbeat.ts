@@ -25,7 +25,7 @@ import type {
 } from '../protocol/messages.ts';
 import { STORE_FAULT_KINDS, type StoreFault } from '../protocol/store-trouble.ts';
 import { activityFromProto, activityToProto } from './convert-activity.ts';
-import { peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
+import { epochFromProto, epochToProto, peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
 
 const CONF_CHANGE_TYPES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
   'add-voter': eraftpb.ConfChangeType.AddNode,
@@ -138,13 +138,8 @@ function requestCountsToProto({ readRequests, writeRequests }: ReadWriteTraffic)
   return pdpb.QueryStats.create({ Get: BigInt(readRequests), Put: BigInt(writeRequests) });
 }
 
-type TrafficStatsFields = Pick<
-  pdpb.StoreStats,
-  'interval' | 'bytesRead' | 'keysRead' | 'bytesWritten' | 'keysWritten' | 'queryStats' | 'peerStats'
->;
-
 /** The interval is in seconds, and only its length matters. */
-function trafficStatsToProto({ intervalMs, total, regions }: StoreTraffic): TrafficStatsFields {
+function trafficStatsToProto({ intervalMs, total, regions }: StoreTraffic): Partial<pdpb.StoreStats> {
   return {
     interval: { startTimestamp: 0n, endTimestamp: BigInt(Math.max(1, Math.round(intervalMs / MS_PER_SECOND))) },
     bytesRead: BigInt(total.bytesRead),
@@ -233,7 +228,7 @@ export function instructionToProto(
   return pdpb.RegionHeartbeatResponse.create({
     header,
     regionId: BigInt(regionId),
-    regionEpoch: { confVer: BigInt(epoch.confVer), version: BigInt(epoch.version) },
+    regionEpoch: epochToProto(epoch),
     targetPeer: peerToProto(target),
     ...stepToProto(instruction),
   });
@@ -263,17 +258,15 @@ export function instructionFromProto(response: pdpb.RegionHeartbeatResponse): Re
   if (regionEpoch === undefined || targetPeer === undefined) return undefined;
   const address = {
     regionId: Number(regionId) as RegionId,
-    epoch: { confVer: Number(regionEpoch.confVer), version: Number(regionEpoch.version) },
+    epoch: epochFromProto(regionEpoch),
     target: peerFromProto(targetPeer),
   };
   const { transferLeader, changePeer, changePeerV2, merge, splitRegion } = response;
   if (transferLeader?.peer !== undefined) {
     return { ...address, kind: 'transfer-leader', to: peerFromProto(transferLeader.peer) };
   }
-  if (changePeer !== undefined) return { ...address, kind: 'change-peers', changes: changesFromProto([changePeer]) };
-  if (changePeerV2 !== undefined) {
-    return { ...address, kind: 'change-peers', changes: changesFromProto(changePeerV2.changes) };
-  }
+  const changes = changePeer === undefined ? changePeerV2?.changes : [changePeer];
+  if (changes !== undefined) return { ...address, kind: 'change-peers', changes: changesFromProto(changes) };
   if (merge?.target !== undefined) return { ...address, kind: 'merge', into: regionFromProto(merge.target) };
   if (splitRegion !== undefined) return { ...address, kind: 'split', keys: splitRegion.keys.map(keyFromBytes) };
   return undefined;

@@ -26,6 +26,7 @@ import {
   type RegionStatistics,
   type RegionWithLeader,
   type SplitIds,
+  type SplitResult,
   type StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
@@ -65,7 +66,7 @@ export class GrpcPdClient implements PdClient {
     const header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: CALLER_COMPONENT_NAME });
     this.#call = pdCallOf(leader, header);
     this.#safePoints = new GcStateApiClient(this.#call);
-    this.#tso = new TsoStream({ leader, timers, header });
+    this.#tso = new TsoStream(leader, timers, header);
     this.#heartbeats = new HeartbeatStream({
       open: () => leader.current.service.regionHeartbeat(),
       isThere: () =>
@@ -206,7 +207,7 @@ export class GrpcPdClient implements PdClient {
     });
   }
 
-  async splitRegions(keys: readonly Key[]): ReturnType<PdClient['splitRegions']> {
+  async splitRegions(keys: readonly Key[]): Promise<SplitResult> {
     const splitKeys = keys.map(keyToBytes);
     const response = await this.#call('splitRegions', { splitKeys, retryLimit: SPLIT_RETRIES }, SPLIT_TIMEOUT_MS);
     return {

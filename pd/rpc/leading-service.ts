@@ -1,21 +1,16 @@
-/**
- * The pdpb.PD service of one member of a PD group. The leader serves requests. A follower responds with `not leader` to
- * clients that discover the leader by themselves, and forwards the calls and streams of all other clients to the
- * leader.
- */
-
-import type { Clock } from '../../base/index.ts';
 import {
   GrpcChannel,
+  type GrpcServer,
   type Handlers,
   type MessageStream,
   pdpb,
+  type RpcContext,
   RpcError,
-  type RpcSecurity,
   type ServiceClient,
 } from '../../base/rpc/index.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
+import { leaderHandlers } from './pd-service.ts';
 
 type PdHandlers = Handlers<typeof pdpb.PDDefinition>;
 interface Request {
@@ -29,25 +24,21 @@ const TIMEOUT_MS = 3000;
 /** The timeout of SplitRegions, which waits for the splits. */
 const LONG_TIMEOUT_MS = 30_000;
 
-export interface LeaderForwardingOptions {
-  readonly member: ReplicatedPd;
-  /** Creates the handlers for the calls that only the leader serves. */
-  readonly handlersOf: (driver: PlacementDriver) => PdHandlers;
-  readonly clock: Clock;
-  readonly security?: RpcSecurity | undefined;
-}
-
 export class LeadingService {
-  readonly #options: LeaderForwardingOptions;
+  readonly #server: GrpcServer;
+  readonly #member: ReplicatedPd;
+  readonly #context: RpcContext;
   readonly #streams = new Set<AnyStream>();
   #handlers: PdHandlers = {};
   #pdOfCachedHandlers: PlacementDriver | undefined;
   #leader: { readonly address: string; readonly channel: GrpcChannel } | undefined;
 
-  constructor(options: LeaderForwardingOptions) {
-    this.#options = options;
+  constructor(server: GrpcServer, member: ReplicatedPd, context: RpcContext) {
+    this.#server = server;
+    this.#member = member;
+    this.#context = context;
     // After a change of leadership, existing streams point to the wrong member.
-    options.member.onLeading(() => {
+    member.onLeading(() => {
       for (const stream of [...this.#streams]) stream.cancel(notLeader());
     });
   }
@@ -68,11 +59,11 @@ export class LeadingService {
 
   /** Returns the handler of a call, or undefined if this member is not the leader. */
   #findHandler(name: string): unknown {
-    const { driver } = this.#options.member;
+    const { driver } = this.#member;
     if (driver === undefined) return undefined;
     if (driver !== this.#pdOfCachedHandlers) {
       this.#pdOfCachedHandlers = driver;
-      this.#handlers = this.#options.handlersOf(driver);
+      this.#handlers = leaderHandlers(driver, this.#context.clock, this.#server);
     }
     const handler = this.#handlers[name as keyof PdHandlers];
     if (handler === undefined) throw new RpcError('unimplemented', `${name} is not implemented`);
@@ -82,10 +73,7 @@ export class LeadingService {
   async #handleUnaryCall(name: string, request: Request, call: unknown): Promise<object> {
     const handler = this.#findHandler(name) as UnaryHandler | undefined;
     if (handler !== undefined) return await handler(request, call);
-    const forward = this.#leaderClient(request)[name as 'getStore'] as (
-      request: Request,
-      options: object,
-    ) => Promise<object>;
+    const forward = this.#leaderClient(request)[name as 'getStore'] as UnaryHandler;
     return await forward(request, { timeoutMs: name === 'splitRegions' ? LONG_TIMEOUT_MS : TIMEOUT_MS });
   }
 
@@ -132,9 +120,9 @@ export class LeadingService {
 
   /** The connection to the leader. Throws RpcError 'unavailable' if there is no leader or if it is this member. */
   get leader(): GrpcChannel {
-    const { member, clock, security } = this.#options;
-    const { leader } = member;
-    if (leader === undefined || leader.memberId === member.self.memberId) throw notLeader();
+    const { clock, security } = this.#context;
+    const { leader, self } = this.#member;
+    if (leader === undefined || leader.memberId === self.memberId) throw notLeader();
     const { address } = leader;
     if (this.#leader?.address !== address) {
       this.#leader?.channel.close();

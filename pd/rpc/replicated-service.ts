@@ -31,7 +31,6 @@ import {
   memberHandlers,
   type PdMembership,
 } from './member-services.ts';
-import { leaderHandlers } from './pd-service.ts';
 
 /** The time limit for a membership change, including any election. */
 const MEMBERSHIP_CHANGE_DEADLINE_MS = 8000;
@@ -42,15 +41,9 @@ const RETRY_MS = 100;
  * Registers the services. Call this before the server listens. Closing the result closes the connection to the leader.
  */
 export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, options: RpcContext): { close(): void } {
-  const { clock, security } = options;
-  const isSecure = security !== undefined;
+  const isSecure = options.security !== undefined;
   const group = membershipOf(member);
-  const leading = new LeadingService({
-    member,
-    handlersOf: (driver) => leaderHandlers(driver, clock, server),
-    clock,
-    security,
-  });
+  const leading = new LeadingService(server, member, options);
   server.add(pdpb.PDDefinition, { ...leading.handlers, ...memberHandlers(group, isSecure) });
   addMemberChanges(server, member, leading, options);
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));

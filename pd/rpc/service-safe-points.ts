@@ -7,7 +7,7 @@
 import { keyFromBytes, MAX_TS, type Ts } from '../../base/index.ts';
 import { etcdserverpb, type pdpb } from '../../base/rpc/index.ts';
 import { GC_WORKER, SAVED_SAFE_POINT } from '../cluster/gc.ts';
-import { type GcState, PdError } from '../protocol/messages.ts';
+import { type GcState, rejectPdRequest } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
 import type { PdCall } from './pd-calls.ts';
 import type { SafePoints } from './safe-points.ts';
@@ -50,10 +50,7 @@ export class ServiceSafePoints implements SafePoints {
   async setBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void> {
     const { minSafePoint } = await this.#updateSafePoint(name, ts, BigInt(ttlSeconds));
     if (minSafePoint > ts)
-      throw new PdError(
-        'invalid-value',
-        `cannot set a GC barrier at ${ts}: the GC safe point is already at ${minSafePoint}`,
-      );
+      rejectPdRequest(`cannot set a GC barrier at ${ts}: the GC safe point is already at ${minSafePoint}`);
   }
 
   /** Returns at most one name, because PD reports only the service with the lowest safe point. */
@@ -81,7 +78,7 @@ export class ServiceSafePoints implements SafePoints {
     const [pair] = kvs;
     if (pair === undefined) return { txnSafePoint: 0n as Ts, revision: 0n };
     const text = keyFromBytes(pair.value);
-    if (!/^\d{1,20}$/.test(text)) throw new PdError('invalid-value', `${SAVED_SAFE_POINT} is not a valid timestamp`);
+    if (!/^\d{1,20}$/.test(text)) rejectPdRequest(`${SAVED_SAFE_POINT} is not a valid timestamp`);
     return { txnSafePoint: BigInt(text) as Ts, revision: pair.modRevision };
   }
 

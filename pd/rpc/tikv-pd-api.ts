@@ -4,11 +4,12 @@ import { z } from 'zod';
 import type { KeyRange, Timers } from '../../base/index.ts';
 import { httpGet, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { HotRegionResponse } from '../client/pd-admin.ts';
-import type { TikvPdStats, TikvRegionStats, TikvStoreStats } from '../client/tikv-figures.ts';
+import type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from '../client/tikv-figures.ts';
 import { PdError } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS } from './leader-finder.ts';
 
 const MEGABYTE = 1 << 20;
+const TROUBLES_BY_STATE: Record<string, TikvStoreStats['trouble']> = { Down: 'down', Disconnected: 'disconnected' };
 const NUMBER_OR_ZERO_SCHEMA = z.number().default(0);
 
 const REGIONS_RESPONSE_SCHEMA = z.object({
@@ -93,24 +94,15 @@ export class TikvPdApi implements TikvPdStats {
   async stores(): Promise<ReadonlyMap<number, TikvStoreStats>> {
     const { stores } = await this.#get('stores', STORES_RESPONSE_SCHEMA);
     return new Map(
-      stores.map(({ store: { id, state_name: state }, status }) => [
-        id,
-        {
-          trouble: state === 'Down' ? 'down' : state === 'Disconnected' ? 'disconnected' : undefined,
-          leaders: {
-            count: status.leader_count,
-            weight: status.leader_weight,
-            score: status.leader_score,
-            sizeMb: status.leader_size,
-          },
-          regions: {
-            count: status.region_count,
-            weight: status.region_weight,
-            score: status.region_score,
-            sizeMb: status.region_size,
-          },
-        },
-      ]),
+      stores.map(({ store: { id, state_name: state }, status }) => {
+        const scores = (kind: 'leader' | 'region'): StoreBalanceScores => ({
+          count: status[`${kind}_count`],
+          weight: status[`${kind}_weight`],
+          score: status[`${kind}_score`],
+          sizeMb: status[`${kind}_size`],
+        });
+        return [id, { trouble: TROUBLES_BY_STATE[state], leaders: scores('leader'), regions: scores('region') }];
+      }),
     );
   }
 

@@ -21,12 +21,6 @@ interface TimestampWaiter {
   readonly reject: (error: Error) => void;
 }
 
-export interface TsoStreamOptions {
-  readonly leader: LeaderFinder;
-  readonly timers: Timers;
-  readonly header: pdpb.RequestHeader;
-}
-
 const MAX_BATCH = 10_000;
 const MAX_WAITERS = 1_000_000;
 /** The maximum number of batches in flight. */
@@ -52,7 +46,7 @@ export class TsoStream {
   #watchdogMisses = 0;
   #isClosed = false;
 
-  constructor({ leader, timers, header }: TsoStreamOptions) {
+  constructor(leader: LeaderFinder, timers: Timers, header: pdpb.RequestHeader) {
     this.#leader = leader;
     this.#timers = timers;
     this.#header = header;

@@ -8,6 +8,7 @@ import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { LeaderPreferences } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
+import type { OperatorController } from './operator-controller.ts';
 import type { PlacementRuleIndex } from './rules/rule-book.ts';
 import { conditionOf, type StoreLiveness } from './store-condition.ts';
 
@@ -38,7 +39,8 @@ export interface LoadSplitTrialsView {
   admits(range: KeyRange): boolean;
 }
 
-export interface ClusterView {
+/** What PD knows from its configuration and from heartbeats. */
+export interface ObservedCluster {
   readonly config: ScheduleConfig;
   /** The monotonic time. */
   readonly nowMs: number;
@@ -46,18 +48,25 @@ export interface ClusterView {
   readonly rules: PlacementRuleIndex;
   /** All stores except tombstones. */
   readonly stores: ReadonlyMap<StoreId, StoreView>;
-  readonly hot?: HotRegions | undefined;
-  readonly activities?: StoreActivities | undefined;
-  readonly homes?: LeaderPreferences | undefined;
-  readonly trials?: LoadSplitTrialsView | undefined;
-  /** The store whose disk is so slow that its leaders are evicted. */
-  readonly slowStore?: StoreId | undefined;
-  /** The split time of recently split regions. */
-  readonly splits?: ReadonlyMap<RegionId, number> | undefined;
-  /** The duration of the latest series of closely spaced splits. */
-  readonly splitRunMs?: number | undefined;
+  readonly hot: HotRegions;
   /** Returns a new id, or undefined if none is reserved at the moment. */
   takePeerId(): PeerId | undefined;
+}
+
+/** The observed cluster, and the state that the coordinator keeps between ticks. */
+export interface ClusterView extends ObservedCluster {
+  readonly operators: OperatorController;
+  readonly activities: StoreActivities;
+  readonly homes: LeaderPreferences;
+  readonly trials: LoadSplitTrialsView;
+  /** The store whose disk is so slow that its leaders are evicted. */
+  readonly slowStore: StoreId | undefined;
+  /** The split time of recently split regions, which must not be merged yet. */
+  readonly splits: ReadonlyMap<RegionId, number>;
+  /** The duration of the latest series of closely spaced splits. */
+  readonly splitRunMs: number;
+  /** The time since the coordinator's first tick. Earlier splits are not known. */
+  readonly uptimeMs: number;
 }
 
 /** Scheduling starts only when this fraction of the known regions has sent a heartbeat. */
@@ -77,8 +86,8 @@ export const MAX_RECENT_SPLIT_MS = 60_000;
  * Returns whether a region was split too recently for its leader to move. In a long series of splits, the first regions
  * wait for the last, up to a limit. They then become movable at the rate at which they were created.
  */
-export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
-  const splitAtMs = splits?.get(regionId);
+export function isRecentlySplit({ splits, splitRunMs, nowMs }: ClusterView, regionId: RegionId): boolean {
+  const splitAtMs = splits.get(regionId);
   if (splitAtMs === undefined) return false;
   return nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_STEP_MS), MAX_RECENT_SPLIT_MS);
 }
@@ -87,8 +96,8 @@ export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, 
  * Returns the earliest time at which to scatter a region. Regions from a long series of splits are scattered at the
  * rate at which they were created, because a slow split means that they are in use.
  */
-export function earliestScatterMs({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
-  const splitAtMs = splits?.get(regionId);
+export function earliestScatterMs({ splits, splitRunMs, nowMs }: ClusterView, regionId: RegionId): number {
+  const splitAtMs = splits.get(regionId);
   return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_RECENT_SPLIT_MS);
 }
 

@@ -8,14 +8,19 @@ import { appendTo, type Key, type KeyRange, LruCache, MIN_KEY, type RegionId, ty
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { StoreActivities } from '../cluster/store-activities.ts';
 import type { RegionInstruction, StoreHeartbeat } from '../protocol/messages.ts';
+import type { Region } from '../protocol/meta.ts';
 import { leaderDemandOf } from './affinity/client-demand.ts';
 import { LeaderPreferences } from './affinity/leader-homes.ts';
-import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkDroppedRangeMerge, checkMerge } from './checkers/merge-checker.ts';
-import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
-import { checkRules } from './checkers/rule-checker.ts';
-import { type ClusterView, hasEnoughHeartbeats, MAX_RECENT_SPLIT_MS, SPLIT_STEP_MS } from './cluster-view.ts';
+import { checkReplicas } from './checkers/rule-checker.ts';
+import {
+  type ClusterView,
+  hasEnoughHeartbeats,
+  MAX_RECENT_SPLIT_MS,
+  type ObservedCluster,
+  SPLIT_STEP_MS,
+} from './cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 import type { OperatorKind, OperatorPlan } from './operator.ts';
 import { OperatorController } from './operator-controller.ts';
@@ -25,7 +30,7 @@ import { balanceRegion } from './schedulers/balance-region.ts';
 import { evictLeader } from './schedulers/evict-leader.ts';
 import { leaderAffinity, preferredPdStore } from './schedulers/leader-affinity.ts';
 import { scatter } from './schedulers/scatter.ts';
-import { SlowStores } from './slow-stores.ts';
+import { nextSlowStore } from './slow-stores.ts';
 import { SplitTrials } from './split-trials.ts';
 import { conditionOf } from './store-condition.ts';
 
@@ -41,12 +46,16 @@ const MAX_SCHEDULER_INTERVAL_MS = 5000;
 
 export class Coordinator {
   readonly operators = new OperatorController();
-  readonly #schedulers = newSchedulers();
+  readonly #schedulers: SchedulerRunState[] = SCHEDULERS.map((name) => ({
+    name,
+    nextAtMs: 0,
+    pauseMs: 0,
+    isBusy: false,
+  }));
   readonly #activities = new StoreActivities();
   readonly #leaderPreferences = new LeaderPreferences();
   readonly #loadSplitTrials = new SplitTrials();
   #preferredPdLeader: string | undefined;
-  readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
   /** The region boundaries inside dropped tables. */
@@ -92,16 +101,11 @@ export class Coordinator {
     this.#leaderPreferences.moved(regionId, 'admin', nowMs);
   }
 
-  /** The time of the first tick. Earlier splits are not known. */
-  get startedAtMs(): number | undefined {
-    return this.#startedAtMs;
-  }
-
-  regionsSplit(regionIds: readonly RegionId[], nowMs: number): void {
+  regionsSplit(regions: readonly Region[], nowMs: number): void {
     const sinceMs = nowMs - this.#lastSplitAtMs;
     this.#splitSeriesDurationMs = sinceMs < SPLIT_STEP_MS ? this.#splitSeriesDurationMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
-    for (const regionId of regionIds) this.#recentSplits.set(regionId, nowMs);
+    for (const { regionId } of regions) this.#recentSplits.set(regionId, nowMs);
   }
 
   /** Lets the regions in a range of dropped data merge without waiting for `splitMergeIntervalMs`. */
@@ -116,9 +120,8 @@ export class Coordinator {
   }
 
   /** Runs the busy schedulers between ticks. Returns the instructions to send. */
-  feed(seen: ClusterView): RegionInstruction[] {
+  feed(view: ClusterView): RegionInstruction[] {
     this.#hasMoreWork = false;
-    const view = this.withMemory(seen);
     if (!hasEnoughHeartbeats(view)) return [];
     const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
     const begun = this.#schedulers
@@ -133,7 +136,7 @@ export class Coordinator {
 
   /** Runs one round of checkers and schedulers. Returns the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
-    this.#slowStore = this.#slowStores.update(seen);
+    this.#slowStore = nextSlowStore(seen);
     const view = this.withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
     this.#activities.expire(view.nowMs);
@@ -143,15 +146,17 @@ export class Coordinator {
       this.#undoSplits(view);
       this.#schedule(view);
     }
-    const pdHome = preferredPdStore(view, this.operators);
+    const pdHome = preferredPdStore(view);
     this.#preferredPdLeader = pdHome === undefined ? undefined : view.stores.get(pdHome)?.store.address;
     return this.operators.tick(view);
   }
 
   /** Returns the view that the schedulers get. */
-  withMemory(seen: ClusterView): ClusterView {
+  withMemory(seen: ObservedCluster): ClusterView {
     return {
       ...seen,
+      operators: this.operators,
+      uptimeMs: seen.nowMs - (this.#startedAtMs ?? seen.nowMs),
       slowStore: this.#slowStore,
       splits: this.#recentSplits.entries,
       splitRunMs: this.#splitSeriesDurationMs,
@@ -163,7 +168,7 @@ export class Coordinator {
 
   /** Starts operators that scatter the regions. Returns the regions that cannot be moved now. */
   scatter(regionIds: readonly RegionId[], view: ClusterView): readonly RegionId[] {
-    const { plans, unfit } = scatter(this.withMemory(view), regionIds);
+    const { plans, unfit } = scatter(view, regionIds);
     for (const plan of plans) this.operators.add(plan, view);
     for (const regionId of regionIds) this.placedByAdmin(regionId, view.nowMs);
     return unfit;
@@ -220,35 +225,25 @@ export class Coordinator {
     const { operators } = this;
     const { config } = view;
     if (!info.isHeard || info.leader === undefined || operators.has(info.region.regionId)) return;
-    const jointPlan = checkJointState(info);
-    if (jointPlan !== undefined) {
-      operators.add(jointPlan, view);
+    const mayRepair = operators.count('replica') < config.replicaScheduleLimit;
+    const plan = checkJointState(info) ?? (mayRepair ? checkReplicas(view, info) : undefined);
+    if (plan !== undefined) {
+      operators.add(plan, view);
       return;
     }
-    if (operators.count('replica') < config.replicaScheduleLimit) {
-      const plan =
-        checkDivergedReplicas(view, info) ?? checkRuleBoundaries(view, info) ?? checkRules(view, info, operators);
-      if (plan !== undefined) {
-        operators.add(plan, view);
-        return;
-      }
-    }
     if (operators.count('merge') >= 2 * config.mergeScheduleLimit) return;
+    // Any region may have been split just before the coordinator started.
+    const lacksSplitHistory = view.uptimeMs < config.splitMergeIntervalMs;
     const merge =
-      checkDroppedRangeMerge(view, info, operators, (boundary) => this.#droppedRangeBoundaries.entries.has(boundary)) ??
-      (this.#lacksSplitHistory(view) ? undefined : checkMerge(view, info, operators, this.#recentSplits.entries));
+      checkDroppedRangeMerge(view, info, (boundary) => this.#droppedRangeBoundaries.entries.has(boundary)) ??
+      (lacksSplitHistory ? undefined : checkMerge(view, info));
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
-  }
-
-  /** Returns whether the coordinator started too recently to merge: any region may have been split just before. */
-  #lacksSplitHistory({ nowMs, config }: ClusterView): boolean {
-    return nowMs - (this.#startedAtMs ?? nowMs) < config.splitMergeIntervalMs;
   }
 
   #undoSplits(view: ClusterView): void {
     const { operators } = this;
     if (view.config.pausedSchedulers.includes('balance-hot-region')) return;
-    for (const { source, target } of this.#loadSplitTrials.review(view, operators))
+    for (const { source, target } of this.#loadSplitTrials.review(view))
       if (operators.count('merge') < 2 * view.config.mergeScheduleLimit) operators.addPair(source, target, view);
   }
 
@@ -277,12 +272,12 @@ export class Coordinator {
    * exponentially.
    */
   #run(scheduler: SchedulerRunState, view: ClusterView): readonly RegionId[] {
-    const { kind, limitOf } = LIMITS_BY_SCHEDULER[scheduler.name];
+    const { propose, kind, limit } = SCHEDULER_DEFINITIONS[scheduler.name];
     const most = Math.max(BASE_OPERATORS_PER_TICK, view.stores.size);
-    const mayBegin = Math.min(limitOf(view.config) - this.operators.count(kind), most);
+    const mayBegin = Math.min(view.config[limit] - this.operators.count(kind), most);
     const begun: RegionId[] = [];
     if (mayBegin > 0) {
-      for (const plan of SCHEDULER_FUNCTIONS[scheduler.name](view, this.operators)) {
+      for (const plan of propose(view)) {
         if (!this.operators.add(plan, view)) break;
         this.#onOperatorStarted(scheduler.name, plan, view);
         begun.push(plan.regionId);
@@ -302,30 +297,19 @@ export class Coordinator {
   }
 }
 
-interface OperatorLimit {
+interface SchedulerDefinition {
+  readonly propose: (view: ClusterView) => Iterable<OperatorPlan>;
   /** The kind of operator that counts against the limit. */
   readonly kind: OperatorKind;
-  readonly limitOf: (config: ScheduleConfig) => number;
+  readonly limit: 'leaderScheduleLimit' | 'regionScheduleLimit' | 'hotRegionScheduleLimit';
 }
 
-const LEADER_OPERATOR_LIMIT: OperatorLimit = { kind: 'leader', limitOf: (config) => config.leaderScheduleLimit };
-
-export const LIMITS_BY_SCHEDULER: Readonly<Record<SchedulerName, OperatorLimit>> = {
-  'evict-leader': LEADER_OPERATOR_LIMIT,
-  'balance-leader': LEADER_OPERATOR_LIMIT,
-  'leader-affinity': LEADER_OPERATOR_LIMIT,
-  'balance-region': { kind: 'region', limitOf: (config) => config.regionScheduleLimit },
-  'balance-hot-region': { kind: 'hot', limitOf: (config) => config.hotRegionScheduleLimit },
-};
-
-type SchedulerFunction = (view: ClusterView, operators: OperatorController) => Iterable<OperatorPlan>;
-
-const SCHEDULER_FUNCTIONS: Readonly<Record<SchedulerName, SchedulerFunction>> = {
-  'evict-leader': evictLeader,
-  'balance-leader': balanceLeader,
-  'balance-region': balanceRegion,
-  'balance-hot-region': balanceHotRegion,
-  'leader-affinity': leaderAffinity,
+export const SCHEDULER_DEFINITIONS: Readonly<Record<SchedulerName, SchedulerDefinition>> = {
+  'evict-leader': { propose: evictLeader, kind: 'leader', limit: 'leaderScheduleLimit' },
+  'balance-leader': { propose: balanceLeader, kind: 'leader', limit: 'leaderScheduleLimit' },
+  'balance-region': { propose: balanceRegion, kind: 'region', limit: 'regionScheduleLimit' },
+  'balance-hot-region': { propose: balanceHotRegion, kind: 'hot', limit: 'hotRegionScheduleLimit' },
+  'leader-affinity': { propose: leaderAffinity, kind: 'leader', limit: 'leaderScheduleLimit' },
 };
 
 interface SchedulerRunState {
@@ -333,8 +317,4 @@ interface SchedulerRunState {
   nextAtMs: number;
   pauseMs: number;
   isBusy: boolean;
-}
-
-function newSchedulers(): SchedulerRunState[] {
-  return SCHEDULERS.map((name) => ({ name, nextAtMs: 0, pauseMs: 0, isBusy: false }));
 }

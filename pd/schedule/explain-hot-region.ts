@@ -4,19 +4,16 @@ import type { StoreId } from '../../base/index.ts';
 import { leaderOnlyLoad } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
-import type { ExplainContext, SchedulingReason } from './explain-region.ts';
+import type { SchedulingReason } from './explain-region.ts';
 import { cpuOf, whyNotOffloadStore } from './saturation.ts';
 import { durationText } from './settings.ts';
 import { isSplitWorthwhile } from './split-trials.ts';
 
 /** Returns no reasons for a region that is not hot. */
-export function explainHeat(
-  { view }: Pick<ExplainContext, 'view'>,
-  { region, leader }: RegionInfo,
-): readonly SchedulingReason[] {
+export function explainHeat(view: ClusterView, { region, leader }: RegionInfo): readonly SchedulingReason[] {
   const { hot, config } = view;
-  const found = hot?.get(region.regionId);
-  if (hot === undefined || found === undefined) return [];
+  const found = hot.get(region.regionId);
+  if (found === undefined) return [];
   const { read, write } = found;
   const flow = `is hot: ${read.requests} reads and ${write.requests} writes a second`;
   const not = (verdict: SchedulingReason['verdict'], text: string): readonly SchedulingReason[] => [
@@ -24,7 +21,7 @@ export function explainHeat(
   ];
   if (config.pausedSchedulers.includes('balance-hot-region')) return not('forbidden', 'balance-hot-region is paused');
   if (config.hotRegionScheduleLimit === 0) return not('forbidden', 'hot-region-schedule-limit is 0');
-  const trial = view.trials?.find(region.range);
+  const trial = view.trials.find(region.range);
   if (trial !== undefined) {
     const left = durationText(Math.max(0, trial.untilMs - view.nowMs));
     if (trial.state === 'running')
@@ -59,7 +56,7 @@ function explainCpuSaturation(view: ClusterView, storeId: StoreId): readonly str
 
 export function explainStoreLoad(view: ClusterView, { store: { storeId } }: StoreView): readonly SchedulingReason[] {
   const { hot, stores } = view;
-  if (hot === undefined || hot.size === 0) return [];
+  if (hot.size === 0) return [];
   const average = [...stores.keys()].reduce((sum, id) => sum + hot.loadOf(id), 0) / Math.max(1, stores.size);
   const text = `its load from hot regions is ${hot.loadOf(storeId)}; the average is ${Math.round(average)}`;
   return [{ about: 'heat', verdict: 'fine', text: [text, ...explainCpuSaturation(view, storeId)].join('; ') }];

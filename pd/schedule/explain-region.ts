@@ -3,14 +3,12 @@
  * effects and names the rule or limit that blocks an operator. It runs only on request, so it may visit every store.
  */
 
-import type { PeerId } from '../../base/index.ts';
+import type { PeerId, StoreId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import { explainAffinity } from './affinity/explain-affinity.ts';
-import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { isSmall, type MergeObstacle, obstacleToMerge } from './checkers/merge-checker.ts';
-import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
-import { checkRules } from './checkers/rule-checker.ts';
+import { checkReplicas } from './checkers/rule-checker.ts';
 import {
   type ClusterView,
   hasEnoughHeartbeats,
@@ -21,14 +19,13 @@ import {
 } from './cluster-view.ts';
 import { explainHeat } from './explain-hot-region.ts';
 import type { OperatorPlan } from './operator.ts';
-import type { OperatorController } from './operator-controller.ts';
 import { hasMajority, isMissing } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isSingleUnconstrainedRule } from './rules/fit.ts';
 import { meetsIsolationLevel } from './rules/isolation.ts';
 import { admitsStore, DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, ruleText } from './rules/placement-rule.ts';
 import { isMovable } from './schedulers/balance-region.ts';
-import { type PeerRejectionReason, StoreBalanceScores, whyCannotTakePeer } from './scores.ts';
+import { leaderScore, type PeerRejectionReason, whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { describeStep } from './step.ts';
 import { failureOf } from './store-condition.ts';
@@ -44,38 +41,31 @@ export interface SchedulingReason {
   readonly text: string;
 }
 
-export interface ExplainContext {
-  readonly operators: OperatorController;
-  /** The time of the coordinator's first tick. */
-  readonly startedAtMs: number | undefined;
-  readonly view: ClusterView;
+/** Returns a function that builds the reasons about one subject. */
+function reasonsAbout(about: SchedulingReason['about']) {
+  return (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({ about, verdict, text });
 }
 
-export function explainRegion(asked: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
-  const { view, operators } = asked;
+export function explainRegion(view: ClusterView, info: RegionInfo): readonly SchedulingReason[] {
   const { regionId } = info.region;
-  const operator = operators.find(regionId);
+  const operator = view.operators.find(regionId);
   const former: SchedulingReason[] = [];
   if (operator !== undefined) {
     const { description, steps, state, done } = operator;
-    if (operators.has(regionId))
-      return [{ about: 'operator', verdict: 'under-way', text: `${description}: ${steps}; ${done} steps are done` }];
-    former.push({
-      about: 'operator',
-      verdict: 'fine',
-      text: `the last one, ${description}, ended with ${state}: ${steps}`,
-    });
+    const say = reasonsAbout('operator');
+    if (view.operators.has(regionId)) return [say('under-way', `${description}: ${steps}; ${done} steps are done`)];
+    former.push(say('fine', `the last one, ${description}, ended with ${state}: ${steps}`));
   }
   const unheard = whyNotScheduled(view, info);
   if (unheard !== undefined) return [...former, unheard];
   return [
     ...former,
-    ...explainReplicas(asked, info),
-    explainMerge(asked, info),
-    explainLeader(asked, info),
-    explainBalance(asked, info),
-    ...explainAffinity(asked, info),
-    ...explainHeat(asked, info),
+    ...explainReplicas(view, info),
+    explainMerge(view, info),
+    explainLeader(view, info),
+    explainBalance(view, info),
+    ...explainAffinity(view, info),
+    ...explainHeat(view, info),
   ];
 }
 
@@ -100,8 +90,8 @@ function whyNotScheduled(view: ClusterView, info: RegionInfo): SchedulingReason 
   return { about: 'replicas', verdict: 'waiting', text };
 }
 
-function storeText(view: ClusterView, storeId: number): string {
-  const store = [...view.stores.values()].find((one) => one.store.storeId === storeId);
+function storeText(view: ClusterView, storeId: StoreId): string {
+  const store = view.stores.get(storeId);
   if (store === undefined) return `store ${storeId} (gone)`;
   if (failureOf(store) !== undefined) return `store ${storeId} (failed)`;
   return isServing(view, store) ? `store ${storeId}` : `store ${storeId} (silent for ${durationText(store.silentMs)})`;
@@ -112,16 +102,12 @@ function storeText(view: ClusterView, storeId: number): string {
 /** A placeholder id. The plans made here are only displayed and never run. */
 const NO_ID = 0 as PeerId;
 
-export function explainReplicas({ view, operators }: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
+export function explainReplicas(view: ClusterView, info: RegionInfo): readonly SchedulingReason[] {
   const { config } = view;
   const dry = { ...view, takePeerId: () => NO_ID };
-  const plan =
-    checkJointState(info) ??
-    checkDivergedReplicas(view, info) ??
-    checkRuleBoundaries(view, info) ??
-    checkRules(dry, info, operators);
+  const plan = checkJointState(info) ?? checkReplicas(dry, info);
   if (plan !== undefined) {
-    if (operators.count('replica') < config.replicaScheduleLimit) return [explainPlannedOperator(plan)];
+    if (view.operators.count('replica') < config.replicaScheduleLimit) return [explainPlannedOperator(plan)];
     const text = `${plan.description} waits: replica-schedule-limit lets ${config.replicaScheduleLimit} run at a time`;
     return [{ about: 'replicas', verdict: 'waiting', text }];
   }
@@ -129,19 +115,14 @@ export function explainReplicas({ view, operators }: ExplainContext, info: Regio
   const lacking = fits.flatMap((fit): SchedulingReason[] => {
     const leaving = fit.peers.filter((peer) => whyReplaced(view, info, peer) !== undefined);
     const missing = fit.rule.count - fit.peers.length + leaving.length;
-    return missing > 0 ? [explainNoTargetStore(view, info, { operators, missing, rule: fit.rule })] : [];
+    return missing > 0 ? [explainNoTargetStore(view, info, fit.rule, missing)] : [];
   });
   if (lacking.length > 0) return lacking;
   const silent = info.region.peers.flatMap(({ storeId }): SchedulingReason[] => {
     const store = view.stores.get(storeId);
     if (store === undefined || isServing(view, store)) return [];
-    return [
-      {
-        about: 'replicas',
-        verdict: 'waiting',
-        text: `its replica on store ${storeId} ${describeReplacementDelay(view, store)}`,
-      },
-    ];
+    const text = `its replica on store ${storeId} ${describeReplacementDelay(view, store)}`;
+    return [{ about: 'replicas', verdict: 'waiting', text }];
   });
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
@@ -180,11 +161,8 @@ function explainPlannedOperator({ description, steps }: OperatorPlan): Schedulin
 function explainNoTargetStore(
   view: ClusterView,
   info: RegionInfo,
-  {
-    operators,
-    missing,
-    rule,
-  }: Pick<ExplainContext, 'operators'> & { readonly missing: number; readonly rule: PlacementRule },
+  rule: PlacementRule,
+  missing: number,
 ): SchedulingReason {
   const admitted = [...view.stores.values()].filter(({ store }) => admitsStore(rule, store.labels));
   const others = admitted.filter(({ store }) => peerOnStore(info.region, store.storeId) === undefined);
@@ -201,7 +179,7 @@ function explainNoTargetStore(
   }
   const present = info.region.peers.map(({ storeId }) => storeId);
   const refusals = others.map((store) => {
-    const refusal = whyCannotTakePeer(view, store, operators);
+    const refusal = whyCannotTakePeer(view, store);
     const free = meetsIsolationLevel(view, rule, store, present)
       ? 'is free'
       : `shares a failure domain with another replica (${rule.isolationLevel})`;
@@ -246,63 +224,47 @@ const MERGE_OBSTACLE_MESSAGES: Readonly<Record<MergeObstacle, string>> = {
   stores: 'one of its stores is not up',
 };
 
-function explainMerge({ view, operators, startedAtMs }: ExplainContext, info: RegionInfo): SchedulingReason {
-  const { config, nowMs, regions, splits = new Map() } = view;
-  const not = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
-    about: 'merge',
-    verdict,
-    text,
-  });
-  if (config.mergeScheduleLimit === 0) return not('forbidden', 'merge-schedule-limit is 0');
+function explainMerge(view: ClusterView, info: RegionInfo): SchedulingReason {
+  const { config, regions, uptimeMs } = view;
+  const say = reasonsAbout('merge');
+  if (config.mergeScheduleLimit === 0) return say('forbidden', 'merge-schedule-limit is 0');
   if (!isSmall(view, info)) {
-    return not('fine', 'it is larger than max-merge-region-size, or has more keys than max-merge-region-keys');
+    return say('fine', 'it is larger than max-merge-region-size, or has more keys than max-merge-region-keys');
   }
-  const obstacle = obstacleToMerge(view, info, operators, splits);
-  if (obstacle !== undefined) return not('waiting', MERGE_OBSTACLE_MESSAGES[obstacle]);
-  const sinceStartMs = nowMs - (startedAtMs ?? nowMs);
-  if (sinceStartMs < config.splitMergeIntervalMs) {
-    const left = durationText(config.splitMergeIntervalMs - sinceStartMs);
-    return not('waiting', `the placement driver does not know what was split before it started; it merges in ${left}`);
+  const obstacle = obstacleToMerge(view, info);
+  if (obstacle !== undefined) return say('waiting', MERGE_OBSTACLE_MESSAGES[obstacle]);
+  if (uptimeMs < config.splitMergeIntervalMs) {
+    const left = durationText(config.splitMergeIntervalMs - uptimeMs);
+    return say('waiting', `the placement driver does not know what was split before it started; it merges in ${left}`);
   }
-  const { left, right } = regions.neighbours(info);
-  const neighbours = [left, right].filter((other) => other !== undefined);
-  if (neighbours.length === 0) return not('fine', 'it has no neighbour');
+  const neighbours = regions.neighbours(info);
+  if (neighbours.length === 0) return say('fine', 'it has no neighbour');
   const why = neighbours.map((other) => {
-    const reason = obstacleToMerge(view, other, operators, splits);
+    const reason = obstacleToMerge(view, other);
     return `region ${other.region.regionId}: ${reason === undefined ? 'can be the merge target' : MERGE_OBSTACLE_MESSAGES[reason]}`;
   });
-  return not('waiting', why.join('; '));
+  return say('waiting', why.join('; '));
 }
 
-function explainLeader({ view, operators }: ExplainContext, { region, leader }: RegionInfo): SchedulingReason {
+function explainLeader(view: ClusterView, { region, leader }: RegionInfo): SchedulingReason {
   const { pausedSchedulers, leaderScheduleLimit } = view.config;
-  const say = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
-    about: 'leader',
-    verdict,
-    text,
-  });
+  const say = reasonsAbout('leader');
   if (pausedSchedulers.includes('balance-leader'))
     return say('forbidden', 'balance-leader is paused (paused-schedulers)');
   if (leaderScheduleLimit === 0) return say('forbidden', 'leader-schedule-limit is 0');
   if (isRecentlySplit(view, region.regionId))
     return say('waiting', 'its leader stays for ten seconds after a split, or as long as that took, up to a minute');
-  const scores = new StoreBalanceScores(view, operators);
-  const leaders = region.peers.map(({ storeId }) => `${scores.leaders(storeId)} on store ${storeId}`).join(', ');
+  const leaders = region.peers.map(({ storeId }) => `${leaderScore(view, storeId)} on store ${storeId}`).join(', ');
   return say('fine', `is on store ${leader?.storeId}; leaders: ${leaders}`);
 }
 
-function explainBalance({ view, operators }: ExplainContext, info: RegionInfo): SchedulingReason {
+function explainBalance(view: ClusterView, info: RegionInfo): SchedulingReason {
   const { pausedSchedulers, regionScheduleLimit } = view.config;
-  const say = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
-    about: 'balance',
-    verdict,
-    text,
-  });
+  const say = reasonsAbout('balance');
   if (pausedSchedulers.includes('balance-region'))
     return say('forbidden', 'balance-region is paused (paused-schedulers)');
   if (regionScheduleLimit === 0) return say('forbidden', 'region-schedule-limit is 0');
-  if (!isMovable(view, info, operators))
-    return say('waiting', 'it can move once its replicas are healthy and correctly placed');
+  if (!isMovable(view, info)) return say('waiting', 'it can move once its replicas are healthy and correctly placed');
   const loads = [...view.stores.keys()].map(
     (storeId) => `${view.regions.loadOf(storeId).peerCount} on store ${storeId}`,
   );

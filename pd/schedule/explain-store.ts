@@ -4,9 +4,9 @@
  */
 
 import { explainClientDemand } from './affinity/explain-affinity.ts';
-import { type LeaderIneligibility, type StoreView, whyStoreCannotLead } from './cluster-view.ts';
+import { type ClusterView, type LeaderIneligibility, type StoreView, whyStoreCannotLead } from './cluster-view.ts';
 import { explainStoreLoad } from './explain-hot-region.ts';
-import { type ExplainContext, explainReplicas, refusalText, type SchedulingReason } from './explain-region.ts';
+import { explainReplicas, refusalText, type SchedulingReason } from './explain-region.ts';
 import { whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { conditionOf, failureOf } from './store-condition.ts';
@@ -15,19 +15,19 @@ import { troublesOf } from './store-troubles.ts';
 /** The number of reasons listed for the blocked regions of a down or offline store. */
 const MAX_LISTED_REGIONS = 3;
 
-export function explainStore(asked: ExplainContext, store: StoreView): readonly SchedulingReason[] {
+export function explainStore(view: ClusterView, store: StoreView): readonly SchedulingReason[] {
   return [
-    explainStoreCondition(asked, store),
-    ...explainStoreFaults(asked, store),
-    ...explainBlockedRegions(asked, store),
-    explainReplicaEligibility(asked, store),
-    explainLeaderEligibility(asked, store),
-    ...explainClientDemand(asked.view, store.store.storeId),
-    ...explainStoreLoad(asked.view, store),
+    explainStoreCondition(view, store),
+    ...explainStoreFaults(view, store),
+    ...explainBlockedRegions(view, store),
+    explainReplicaEligibility(view, store),
+    explainLeaderEligibility(view, store),
+    ...explainClientDemand(view, store.store.storeId),
+    ...explainStoreLoad(view, store),
   ];
 }
 
-function explainStoreCondition({ view }: ExplainContext, store: StoreView): SchedulingReason {
+function explainStoreCondition(view: ClusterView, store: StoreView): SchedulingReason {
   const about = 'store';
   const { config, regions } = view;
   const silent = durationText(store.silentMs);
@@ -54,30 +54,29 @@ function explainStoreCondition({ view }: ExplainContext, store: StoreView): Sche
   }
 }
 
-function explainStoreFaults({ view }: ExplainContext, store: StoreView): readonly SchedulingReason[] {
+function explainStoreFaults(view: ClusterView, store: StoreView): readonly SchedulingReason[] {
   return troublesOf(view, store)
     .filter(({ kind }) => kind !== 'unreachable')
     .map(({ kind, reason }) => ({ about: 'store', verdict: 'forbidden', text: `${kind}: ${reason}` }));
 }
 
-function explainBlockedRegions(asked: ExplainContext, store: StoreView): readonly SchedulingReason[] {
-  const { view, operators } = asked;
+function explainBlockedRegions(view: ClusterView, store: StoreView): readonly SchedulingReason[] {
   const condition = conditionOf(store, view.config);
   if (condition !== 'down' && condition !== 'offline') return [];
   const { storeId } = store.store;
   const found: SchedulingReason[] = [];
   for (const info of view.regions.peersOn(storeId)) {
     if (found.length >= MAX_LISTED_REGIONS) break;
-    if (operators.has(info.region.regionId)) continue;
-    for (const { verdict, text } of explainReplicas(asked, info)) {
+    if (view.operators.has(info.region.regionId)) continue;
+    for (const { verdict, text } of explainReplicas(view, info)) {
       found.push({ about: 'replicas', verdict, text: `region ${info.region.regionId}: ${text}` });
     }
   }
   return found;
 }
 
-function explainReplicaEligibility({ view, operators }: ExplainContext, store: StoreView): SchedulingReason {
-  const refusal = whyCannotTakePeer(view, store, operators);
+function explainReplicaEligibility(view: ClusterView, store: StoreView): SchedulingReason {
+  const refusal = whyCannotTakePeer(view, store);
   if (refusal === undefined) return { about: 'replicas', verdict: 'fine', text: 'it can accept new replicas' };
   const verdict = refusal === 'not-serving' || refusal === 'low-space' ? 'forbidden' : 'waiting';
   return {
@@ -95,7 +94,7 @@ const LEADER_REFUSALS: Readonly<Record<LeaderIneligibility, string>> = {
   busy: 'it is overloaded',
 };
 
-function explainLeaderEligibility({ view }: ExplainContext, store: StoreView): SchedulingReason {
+function explainLeaderEligibility(view: ClusterView, store: StoreView): SchedulingReason {
   const { storeId } = store.store;
   const refusal = whyStoreCannotLead(view, store);
   const leads = `it leads ${view.regions.loadOf(storeId).leaderCount} regions`;

@@ -6,16 +6,15 @@
 import type { RegionId, StoreId } from '../../base/index.ts';
 import { loadOnStore } from '../cluster/hot-regions.ts';
 import type { ClusterView } from './cluster-view.ts';
-import type { OperatorController } from './operator-controller.ts';
 
 /** A region with less than this fraction of the average store load may move freely. */
 const NEGLIGIBLE_LOAD_FRACTION = 0.1;
 
 /** Returns the load of each store once the running operators have finished. */
-export function projectedLoads({ hot, stores }: ClusterView, operators: OperatorController): Map<StoreId, number> {
-  const loads = new Map([...stores.keys()].map((storeId) => [storeId, hot?.loadOf(storeId) ?? 0]));
+export function projectedLoads({ hot, stores, operators }: ClusterView): Map<StoreId, number> {
+  const loads = new Map([...stores.keys()].map((storeId) => [storeId, hot.loadOf(storeId)]));
   const add = (storeId: StoreId, work: number): void => void loads.set(storeId, (loads.get(storeId) ?? 0) + work);
-  for (const region of hot?.values() ?? []) {
+  for (const region of hot.values()) {
     if (!operators.has(region.regionId)) continue;
     const holders = new Set(region.stores);
     let { leader } = region;
@@ -36,15 +35,14 @@ export function projectedLoads({ hot, stores }: ClusterView, operators: Operator
  */
 export function worsensHotLoad(
   view: ClusterView,
-  operators: OperatorController,
   { regionId, from, to }: { readonly regionId: RegionId; readonly from: StoreId; readonly to: StoreId },
 ): boolean {
   const { hot, stores } = view;
-  const region = hot?.get(regionId);
-  if (hot === undefined || region === undefined) return false;
+  const region = hot.get(regionId);
+  if (region === undefined) return false;
   const work = loadOnStore(region, from);
   if (work <= (hot.totalLoad / stores.size) * NEGLIGIBLE_LOAD_FRACTION) return false;
-  const loads = projectedLoads(view, operators);
+  const loads = projectedLoads(view);
   return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.noiseOf(from);
 }
 
@@ -53,5 +51,5 @@ export function worsensHotLoad(
  * which regions are split, so that a load near that threshold does not alternately split and merge them.
  */
 export function spreadsLoad({ hot, config }: ClusterView, regionId: RegionId): boolean {
-  return hot?.get(regionId) !== undefined && hot.totalLoad >= config.hotRegionSplitLoad / 2;
+  return hot.get(regionId) !== undefined && hot.totalLoad >= config.hotRegionSplitLoad / 2;
 }

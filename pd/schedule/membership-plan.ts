@@ -43,22 +43,16 @@ export function planMembership(info: RegionInfo, goal: MembershipGoal): Operator
   const successor =
     staying.find(({ storeId }) => storeId === goal.leaderStore) ?? staying.find((peer) => isPeerHealthy(info, peer));
   if (isLeaderLeaving && successor !== undefined) leadAt(successor.storeId);
-  // If no peer is promoted, the leaving voters are removed without being demoted first.
-  const isExchange = promoted.length > 0;
-  const falling = isExchange ? demoted : demoted.filter(({ storeId }) => learnerStores.has(storeId));
+  const becomingLearners = demoted.filter(({ storeId }) => learnerStores.has(storeId));
   if (isLeaderLeaving && successor === undefined) {
     // No old voter can take over. Promote the new ones first, and keep the old ones until a new one is the leader.
     steps.push(...exchangeRoles(promoted, []));
     const first = promoted[0];
     if (first !== undefined) leadAt(first.storeId);
-    steps.push(
-      ...exchangeRoles(
-        [],
-        demoted.filter(({ storeId }) => learnerStores.has(storeId)),
-      ),
-    );
+    steps.push(...exchangeRoles([], becomingLearners));
   } else {
-    steps.push(...exchangeRoles(promoted, falling));
+    // If no peer is promoted, the leaving voters are removed without being demoted first.
+    steps.push(...exchangeRoles(promoted, promoted.length > 0 ? demoted : becomingLearners));
   }
   steps.push(...leaving.map((peer): OperatorStep => ({ kind: 'remove-peer', peer })));
   if (goal.leaderStore !== undefined && voterStores.has(goal.leaderStore)) leadAt(goal.leaderStore);

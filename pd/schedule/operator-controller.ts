@@ -12,14 +12,7 @@ import { compareEpochs } from '../protocol/meta.ts';
 import { type ClusterView, hasStoreFault } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
 import { PendingOperatorInfluences } from './influences.ts';
-import {
-  Operator,
-  type OperatorKind,
-  type OperatorPlan,
-  type OperatorState,
-  regionMoveCost,
-  type StoreLoadDelta,
-} from './operator.ts';
+import { Operator, type OperatorKind, type OperatorPlan, type OperatorState, type StoreLoadDelta } from './operator.ts';
 import { instructionFor, isDone, isImpossible, isSlow } from './step.ts';
 import { StoreLimits } from './store-limit.ts';
 
@@ -46,7 +39,7 @@ const MAX_NON_URGENT_TRANSFERS = 4;
 export class OperatorController {
   readonly #operators = new Map<RegionId, Operator>();
   readonly #records = new LruCache<RegionId, OperatorRecord>(MAX_OPERATOR_HISTORY);
-  readonly #limits = new StoreLimits();
+  readonly limits = new StoreLimits();
   readonly #influences = new PendingOperatorInfluences();
   /** The regions with a leader transfer in progress. */
   readonly #leaderTransfers = new Set<RegionId>();
@@ -94,9 +87,11 @@ export class OperatorController {
     const operator = new Operator(plan, info, view.nowMs);
     const current = this.#operators.get(plan.regionId);
     if (current !== undefined && current.priority >= operator.priority) return false;
-    if (plan.kind !== 'admin' && !this.#canAdmitOperator(operator, view)) return false;
+    const peerSteps = plan.steps.filter((step) => step.kind === 'add-learner' || step.kind === 'remove-peer');
+    if (plan.kind !== 'admin' && !peerSteps.every(({ kind, peer }) => this.limits.admits(kind, peer.storeId, view)))
+      return false;
     if (current !== undefined) this.#finishOperator(current, 'replaced');
-    this.#consumeStoreLimit(operator, view);
+    for (const { kind, peer } of peerSteps) this.limits.charge(kind, peer.storeId, operator.weightBytes, view);
     this.#operators.set(plan.regionId, operator);
     this.#counts[plan.kind]++;
     this.#influences.count(operator, info.leader?.storeId);
@@ -183,27 +178,6 @@ export class OperatorController {
   /** Returns the changes that all running operators will still make on the store. */
   influenceOn(storeId: StoreId): StoreLoadDelta {
     return this.#influences.on(storeId);
-  }
-
-  /** Returns whether the store limit allows the store to gain or lose another peer now. */
-  admitsStore(kind: 'add' | 'remove', storeId: StoreId, { config, nowMs }: ClusterView): boolean {
-    return this.#limits.admits(kind, storeId, config.storeLimitPerMinute, nowMs);
-  }
-
-  #canAdmitOperator(operator: Operator, view: ClusterView): boolean {
-    return operator.plan.steps.every((step) => {
-      if (step.kind === 'add-learner') return this.admitsStore('add', step.peer.storeId, view);
-      return step.kind !== 'remove-peer' || this.admitsStore('remove', step.peer.storeId, view);
-    });
-  }
-
-  #consumeStoreLimit(operator: Operator, { config, nowMs }: ClusterView): void {
-    const cost = regionMoveCost(operator.weightBytes);
-    for (const step of operator.plan.steps) {
-      if (step.kind !== 'add-learner' && step.kind !== 'remove-peer') continue;
-      const kind = step.kind === 'add-learner' ? 'add' : 'remove';
-      this.#limits.charge(kind, step.peer.storeId, cost, config.storeLimitPerMinute, nowMs);
-    }
   }
 
   /** Ends an operator. The two operators of a merge end together. */

@@ -1,7 +1,7 @@
 /** An operator, as in TiKV's PD: a sequence of steps that changes one region. */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import { MIN_REGION_BYTES, type RegionInfo, regionWeightBytes } from '../cluster/region-info.ts';
+import { type RegionInfo, regionWeightBytes } from '../cluster/region-info.ts';
 import { confChangesOf, confChangesSoFar, describeStep, type OperatorStep } from './step.ts';
 
 /** The kind determines the operator's priority and the limit that it counts against. */
@@ -114,12 +114,3 @@ export function changesAhead(operator: Operator, leader: StoreId | undefined): r
   }
   return changes;
 }
-
-/** Returns the store limit cost of moving a region of this size. */
-export function regionMoveCost(weightBytes: number): number {
-  return weightBytes >= LARGE_REGION_BYTES ? LARGE_REGION_MOVE_COST : SMALL_REGION_MOVE_COST;
-}
-
-const LARGE_REGION_BYTES = 20 * MIN_REGION_BYTES;
-export const LARGE_REGION_MOVE_COST = 1000;
-const SMALL_REGION_MOVE_COST = 200;

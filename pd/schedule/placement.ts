@@ -6,10 +6,9 @@
 import type { StoreId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo, regionWeightBytes } from '../cluster/region-info.ts';
 import type { ClusterView } from './cluster-view.ts';
-import type { OperatorController } from './operator-controller.ts';
 import { isolationScore, locationLabelsOf, meetsIsolationLevel } from './rules/isolation.ts';
 import { admitsStore, type PlacementRule } from './rules/placement-rule.ts';
-import { canTakePeer, StoreBalanceScores } from './scores.ts';
+import { canTakePeer, regionScore } from './scores.ts';
 
 export interface ReplicaConstraints {
   readonly rule: PlacementRule;
@@ -25,20 +24,18 @@ export interface ReplicaConstraints {
 export function bestTargetStore(
   view: ClusterView,
   info: RegionInfo,
-  operators: OperatorController,
   { rule, taken = [], others, siblings }: ReplicaConstraints,
 ): StoreId | undefined {
   const bytes = regionWeightBytes(info);
   const places = locationLabelsOf(view, rule);
-  const scores = new StoreBalanceScores(view, operators);
   let best: { readonly storeId: StoreId; readonly isolation: number; readonly score: number } | undefined;
   for (const store of view.stores.values()) {
     const { storeId, labels } = store.store;
     if (peerOnStore(info.region, storeId) !== undefined || taken.includes(storeId)) continue;
     if (!admitsStore(rule, labels) || !meetsIsolationLevel(view, rule, store, siblings)) continue;
-    if (!canTakePeer(view, store, operators)) continue;
+    if (!canTakePeer(view, store)) continue;
     const isolation = isolationScore(view.stores, places, storeId, others);
-    const score = scores.region(store, bytes);
+    const score = regionScore(view, store, bytes);
     const isBetter =
       best === undefined || isolation > best.isolation || (isolation === best.isolation && score < best.score);
     if (isBetter) best = { storeId, isolation, score };

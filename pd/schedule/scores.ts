@@ -6,8 +6,6 @@ import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
 import { hasStoreFault, isServing } from './cluster-view.ts';
-import type { ScheduleConfig } from './config.ts';
-import type { OperatorController } from './operator-controller.ts';
 
 const MIB = 1 << 20;
 const GIB = 2 ** 30;
@@ -23,9 +21,11 @@ function usableBytes({ capacityBytes, availableBytes, usedBytes }: StoreHeartbea
 /**
  * Returns the region score of TiKV's PD (version 2): the total region size while there is plenty of space, rising
  * steeply as space runs out. The reserve is a fraction of the capacity instead of PD's 50 GiB, so that small disks work
- * too. `bytes` includes the influence of running operators.
+ * too. Running operators count as finished, and `moreBytes` as added.
  */
-function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleConfig): number {
+export function regionScore(view: ClusterView, { store, heartbeat }: StoreView, moreBytes = 0): number {
+  const { config, regions, operators } = view;
+  const bytes = regions.loadOf(store.storeId).peerBytes + operators.influenceOn(store.storeId).bytes + moreBytes;
   const size = Math.max(0, bytes) / MIB;
   if (heartbeat === undefined) return size;
   const capacity = usableBytes(heartbeat) / GIB;
@@ -41,26 +41,16 @@ function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleCo
   return full + (NO_SPACE_WEIGHT * (reserve - available)) / reserve;
 }
 
-/** The current scores of the stores, with running operators counted as finished. */
-export class StoreBalanceScores {
-  readonly #view: ClusterView;
-  readonly #operators: OperatorController;
+/** Returns the number of leaders that a store has once the running operators have finished. */
+export function leaderScore({ regions, operators }: ClusterView, storeId: StoreId): number {
+  return regions.loadOf(storeId).leaderCount + operators.influenceOn(storeId).leaders;
+}
 
-  constructor(view: ClusterView, operators: OperatorController) {
-    this.#view = view;
-    this.#operators = operators;
-  }
-
-  leaders(storeId: StoreId): number {
-    return this.#view.regions.loadOf(storeId).leaderCount + this.#operators.influenceOn(storeId).leaders;
-  }
-
-  /** Returns the region score after adding `moreBytes`. */
-  region(store: StoreView, moreBytes = 0): number {
-    const { storeId } = store.store;
-    const bytes = this.#view.regions.loadOf(storeId).peerBytes + this.#operators.influenceOn(storeId).bytes + moreBytes;
-    return regionScore(bytes, store, this.#view.config);
-  }
+/** Sorts stores by descending score, and then by id. */
+export function byScore(stores: Iterable<StoreView>, scoreOf: (store: StoreView) => number): StoreView[] {
+  return Array.from(stores, (store) => ({ store, score: scoreOf(store) }))
+    .sort((a, b) => b.score - a.score || a.store.store.storeId - b.store.store.storeId)
+    .map(({ store }) => store);
 }
 
 /** The reason why a store receives no new peer. */
@@ -73,16 +63,12 @@ export type PeerRejectionReason =
   | 'low-space'
   | 'store-limit';
 
-export function canTakePeer(view: ClusterView, store: StoreView, operators: OperatorController): boolean {
-  return whyCannotTakePeer(view, store, operators) === undefined;
+export function canTakePeer(view: ClusterView, store: StoreView): boolean {
+  return whyCannotTakePeer(view, store) === undefined;
 }
 
 /** Returns the reason why a store cannot receive a peer, or undefined if it can. */
-export function whyCannotTakePeer(
-  view: ClusterView,
-  store: StoreView,
-  operators: OperatorController,
-): PeerRejectionReason | undefined {
+export function whyCannotTakePeer(view: ClusterView, store: StoreView): PeerRejectionReason | undefined {
   const { config, regions } = view;
   const { storeId } = store.store;
   if (!isServing(view, store)) return 'not-serving';
@@ -96,5 +82,5 @@ export function whyCannotTakePeer(
     const isKnown = heartbeat.capacityBytes > 0;
     if (isKnown && heartbeat.availableBytes < (1 - config.lowSpaceRatio) * usableBytes(heartbeat)) return 'low-space';
   }
-  return operators.admitsStore('add', storeId, view) ? undefined : 'store-limit';
+  return view.operators.limits.admits('add-learner', storeId, view) ? undefined : 'store-limit';
 }

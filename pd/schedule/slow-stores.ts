@@ -9,17 +9,12 @@ import type { ClusterView, StoreView } from './cluster-view.ts';
 
 const RECOVERED_SCORE = 1;
 
-export class SlowStores {
-  #evicted: StoreId | undefined;
-
-  /** Returns the store whose leaders should currently be evicted. */
-  update({ stores, config }: ClusterView): StoreId | undefined {
-    const known = this.#evicted === undefined ? undefined : stores.get(this.#evicted);
-    if (known !== undefined && slowScoreOf(known) > RECOVERED_SCORE) return this.#evicted;
-    const slow = [...stores.values()].filter((store) => slowScoreOf(store) >= config.slowStoreScore);
-    this.#evicted = slow.length === 1 ? slow[0]?.store.storeId : undefined;
-    return this.#evicted;
-  }
+/** Returns the store whose leaders should be evicted now. The view has the one that was chosen before. */
+export function nextSlowStore({ stores, config, slowStore }: ClusterView): StoreId | undefined {
+  const known = slowStore === undefined ? undefined : stores.get(slowStore);
+  if (known !== undefined && slowScoreOf(known) > RECOVERED_SCORE) return slowStore;
+  const slow = [...stores.values()].filter((store) => slowScoreOf(store) >= config.slowStoreScore);
+  return slow.length === 1 ? slow[0]?.store.storeId : undefined;
 }
 
 function slowScoreOf({ heartbeat }: StoreView): number {

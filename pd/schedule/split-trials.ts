@@ -4,13 +4,13 @@
  */
 
 import type { KeyRange } from '../../base/index.ts';
-import { type HotRegion, leaderOnlyLoad } from '../cluster/hot-regions.ts';
+import { rangesOverlap } from '../../base/index.ts';
+import { type HotRegion, HotRegions, leaderOnlyLoad } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { loadOfWrite } from '../protocol/load.ts';
 import { hasRuleBoundaryBetween, type MergePlan, obstacleToMerge, planMerge } from './checkers/merge-checker.ts';
 import type { ClusterView, LoadSplitTrial, LoadSplitTrialsView } from './cluster-view.ts';
 import type { OperatorPlan } from './operator.ts';
-import type { OperatorController } from './operator-controller.ts';
 import { isSaturated } from './saturation.ts';
 
 /** In this time, one half moves to another store and the decaying rates reach their new level. */
@@ -37,10 +37,8 @@ export function isSplitWorthwhile(region: HotRegion): boolean {
 export class SplitTrials implements LoadSplitTrialsView {
   readonly #trials = new Set<LoadSplitTrial>();
 
-  find({ start, end }: KeyRange): Readonly<LoadSplitTrial> | undefined {
-    return [...this.#trials].find(
-      ({ range }) => (end === undefined || range.start < end) && (range.end === undefined || start < range.end),
-    );
+  find(range: KeyRange): Readonly<LoadSplitTrial> | undefined {
+    return [...this.#trials].find((trial) => rangesOverlap(trial.range, range));
   }
 
   admits(range: KeyRange): boolean {
@@ -51,7 +49,7 @@ export class SplitTrials implements LoadSplitTrialsView {
   operatorStarted(view: ClusterView, { regionId, steps: [step] }: OperatorPlan): void {
     const key = step?.kind === 'split' ? step.keys[0] : undefined;
     if (key === undefined) return;
-    const [region, range] = [view.hot?.get(regionId), view.regions.get(regionId)?.region.range];
+    const [region, range] = [view.hot.get(regionId), view.regions.get(regionId)?.region.range];
     if (region?.leader === undefined || range === undefined || !isSaturated(view, region.leader)) return;
     const measure = region.read.keys >= region.write.keys ? 'read' : 'write';
     // The decaying rate lags behind a load that has just begun.
@@ -61,13 +59,13 @@ export class SplitTrials implements LoadSplitTrialsView {
   }
 
   /** Judges the trials that have ended, and yields the merges that undo the failed ones. */
-  *review(view: ClusterView, operators: OperatorController): Generator<MergePlan> {
+  *review(view: ClusterView): Generator<MergePlan> {
     for (const trial of this.#trials) {
       if (view.nowMs >= trial.untilMs) this.#finishTrial(trial, view);
       if (trial.state !== 'undoing') continue;
       const halves = halvesOf(view, trial);
       if (halves === undefined) trial.state = 'undone';
-      const merge = halves && planMergeBack(view, operators, halves);
+      const merge = halves && planMergeBack(view, halves);
       if (merge !== undefined) yield merge;
     }
   }
@@ -84,7 +82,7 @@ export class SplitTrials implements LoadSplitTrialsView {
 /** A split has helped if the throughput rose, or if it stayed the same and no longer saturates a store. */
 function hasSplitImprovedThroughput(view: ClusterView, { range, measure, baseline }: LoadSplitTrial): boolean {
   const parts = view.regions.scan(range, MAX_MEASURED_REGIONS);
-  const keys = parts.reduce((sum, { region }) => sum + (view.hot?.get(region.regionId)?.[measure].keys ?? 0), 0);
+  const keys = parts.reduce((sum, { region }) => sum + (view.hot.get(region.regionId)?.[measure].keys ?? 0), 0);
   const leaders = new Set(parts.flatMap(({ leader }) => leader?.storeId ?? []));
   const isRelieved = ![...leaders].some((storeId) => isSaturated(view, storeId));
   return (
@@ -102,8 +100,8 @@ function halvesOf({ regions }: ClusterView, { range, key }: LoadSplitTrial): Hal
 }
 
 /** Unlike an ordinary merge, this one accepts regions that are hot, large or new. */
-function planMergeBack(view: ClusterView, operators: OperatorController, halves: Halves): MergePlan | undefined {
-  const cold = { ...view, hot: undefined };
-  if (halves.some((half) => obstacleToMerge(cold, half, operators, new Map()) !== undefined)) return undefined;
+function planMergeBack(view: ClusterView, halves: Halves): MergePlan | undefined {
+  const cold = { ...view, hot: new HotRegions(), splits: new Map() };
+  if (halves.some((half) => obstacleToMerge(cold, half) !== undefined)) return undefined;
   return hasRuleBoundaryBetween(view, ...halves) ? undefined : planMerge(view, ...halves, 'undo-hot-split');
 }

@@ -10,9 +10,8 @@ import type { ScheduleConfig } from './config.ts';
  * unreachable for so long that its replicas are rebuilt elsewhere. An 'offline' store is being drained. A 'tombstone'
  * store is permanently removed.
  */
-export type StoreCondition = 'up' | 'disconnected' | 'down' | 'offline' | 'tombstone';
-
-export const STORE_CONDITIONS: readonly StoreCondition[] = ['up', 'disconnected', 'down', 'offline', 'tombstone'];
+export const STORE_CONDITIONS = ['up', 'disconnected', 'down', 'offline', 'tombstone'] as const;
+export type StoreCondition = (typeof STORE_CONDITIONS)[number];
 
 export interface StoreLiveness {
   readonly store: Pick<StoreDescriptor, 'state'>;
@@ -23,17 +22,14 @@ export interface StoreLiveness {
   readonly isCutOff?: boolean | undefined;
 }
 
-export function conditionOf(
-  heard: StoreLiveness,
-  config: Pick<ScheduleConfig, 'maxStoreDownMs' | 'storeDisconnectedMs'>,
-): StoreCondition {
+export function conditionOf(heard: StoreLiveness, config: ScheduleConfig): StoreCondition {
   if (heard.store.state !== 'up') return heard.store.state;
   if (heard.silentMs >= config.maxStoreDownMs || failureOf(heard) !== undefined) return 'down';
   return isHeartbeatOverdue(heard, config) ? 'disconnected' : 'up';
 }
 
 /** Returns whether PD has lost contact with the store. */
-export function isHeartbeatOverdue(heard: StoreLiveness, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
+export function isHeartbeatOverdue(heard: StoreLiveness, config: ScheduleConfig): boolean {
   return heard.isCutOff === true || heard.silentMs >= config.storeDisconnectedMs;
 }
 

@@ -1,9 +1,11 @@
 /** The store limit: token buckets that limit how many peers each store may gain, and may lose, per minute. */
 
 import type { StoreId } from '../../base/index.ts';
-import { LARGE_REGION_MOVE_COST } from './operator.ts';
+import { MIN_REGION_BYTES } from '../cluster/region-info.ts';
+import type { ObservedCluster } from './cluster-view.ts';
 
-export type LimitKind = 'add' | 'remove';
+/** The operator steps that are limited. */
+type LimitKind = 'add-learner' | 'remove-peer';
 
 interface TokenBucket {
   tokens: number;
@@ -11,28 +13,35 @@ interface TokenBucket {
 }
 
 const MINUTE_MS = 60_000;
+const LARGE_REGION_BYTES = 20 * MIN_REGION_BYTES;
+const LARGE_REGION_MOVE_COST = 1000;
+const SMALL_REGION_MOVE_COST = 200;
 /** The minimum bucket capacity, in large regions. */
 const MIN_BURST = 2;
 const BURST_MS = 10_000;
 
 export class StoreLimits {
-  readonly #buckets: Readonly<Record<LimitKind, Map<StoreId, TokenBucket>>> = { add: new Map(), remove: new Map() };
+  readonly #buckets = {
+    'add-learner': new Map<StoreId, TokenBucket>(),
+    'remove-peer': new Map<StoreId, TokenBucket>(),
+  };
 
   /** Returns whether the bucket has any tokens left. */
-  admits(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): boolean {
-    return this.#refilledBucket(kind, storeId, perMinute, nowMs).tokens > 0;
+  admits(kind: LimitKind, storeId: StoreId, view: ObservedCluster): boolean {
+    return this.#refilledBucket(kind, storeId, view).tokens > 0;
   }
 
   /**
    * Takes tokens. The bucket may go negative, so that a large region passes a small limit and the next one waits
    * longer.
    */
-  charge(kind: LimitKind, storeId: StoreId, cost: number, perMinute: number, nowMs: number): void {
-    this.#refilledBucket(kind, storeId, perMinute, nowMs).tokens -= cost;
+  charge(kind: LimitKind, storeId: StoreId, regionBytes: number, view: ObservedCluster): void {
+    const cost = regionBytes >= LARGE_REGION_BYTES ? LARGE_REGION_MOVE_COST : SMALL_REGION_MOVE_COST;
+    this.#refilledBucket(kind, storeId, view).tokens -= cost;
   }
 
-  #refilledBucket(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): TokenBucket {
-    const perMs = (perMinute * LARGE_REGION_MOVE_COST) / MINUTE_MS;
+  #refilledBucket(kind: LimitKind, storeId: StoreId, { config, nowMs }: ObservedCluster): TokenBucket {
+    const perMs = (config.storeLimitPerMinute * LARGE_REGION_MOVE_COST) / MINUTE_MS;
     const capacity = Math.max(MIN_BURST * LARGE_REGION_MOVE_COST, perMs * BURST_MS);
     const buckets = this.#buckets[kind];
     let bucket = buckets.get(storeId);

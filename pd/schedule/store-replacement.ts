@@ -6,7 +6,7 @@
 
 import { LruCache, type StoreId } from '../../base/index.ts';
 import { isVoterInNewConfig } from '../cluster/region-info.ts';
-import { PdError } from '../protocol/messages.ts';
+import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type ClusterView, isServing } from './cluster-view.ts';
 import { durationText } from './settings.ts';
@@ -60,10 +60,7 @@ function requireNoRecentHeartbeat(view: ClusterView, { storeId, address }: Store
   const known = view.stores.get(storeId);
   if (known === undefined || isHeartbeatOverdue(known, view.config)) return;
   if (known.silentMs + IN_FLIGHT_HEARTBEAT_MS < askedMs) {
-    throw new PdError(
-      'invalid-value',
-      `store ${storeId} is running at ${address}; give the new store a different address`,
-    );
+    rejectPdRequest(`store ${storeId} is running at ${address}; give the new store a different address`);
   }
   const waitText = durationText(view.config.storeDisconnectedMs);
   throw new PdError(
@@ -76,8 +73,7 @@ function requireNoDependentRegions(view: ClusterView, { storeId, address }: Stor
   const needed = regionsDependingOnStore(view, storeId);
   if (needed.length === 0) return;
   const shown = needed.slice(0, MAX_LISTED_REGIONS).join(', ');
-  throw new PdError(
-    'invalid-value',
+  rejectPdRequest(
     `store ${storeId}, which had the address ${address}, cannot be replaced: it is needed for the quorum of ` +
       `${needed.length === 1 ? 'region' : `${needed.length} regions, such as`} ${shown}. Start it with its former data directory`,
   );

@@ -29,21 +29,16 @@ export function plansFor(view: ClusterView, wanted: AdminOperator): readonly Ope
       return plan([{ kind: 'transfer-leader', to: peer.storeId }]);
     }
     case 'add-peer':
-      return plan(membershipSteps(info, [...votersOf(info), newPeer(view, info, wanted.storeId)]));
+      return plan(membershipSteps(view, info, { to: wanted.storeId }));
     case 'remove-peer':
-      return plan(membershipSteps(info, votersExceptOnStore(info, wanted.storeId), wanted.storeId));
+      return plan(membershipSteps(view, info, { from: wanted.storeId }));
     case 'transfer-peer':
-      return plan(
-        membershipSteps(
-          info,
-          [...votersExceptOnStore(info, wanted.fromStoreId), newPeer(view, info, wanted.storeId)],
-          wanted.fromStoreId,
-        ),
-      );
+      return plan(membershipSteps(view, info, { from: wanted.fromStoreId, to: wanted.storeId }));
     case 'split-region':
       return plan([{ kind: 'split', keys: [], version: info.region.epoch.version }]);
     case 'scatter-region': {
-      const { plans, unfit } = scatter(view, [regionId]);
+      // A single region does not wait for the others of its series of splits.
+      const { plans, unfit } = scatter({ ...view, splitRunMs: 0 }, [regionId]);
       if (unfit.length > 0)
         rejectPdRequest(`region ${regionId} cannot be moved now; 'shoal ctl why region ${regionId}' shows the reason`);
       return plans;
@@ -66,10 +61,6 @@ function storeOf(view: ClusterView, storeId: number): StoreId {
   return store.store.storeId;
 }
 
-function votersOf({ region }: RegionInfo): readonly PeerDescriptor[] {
-  return region.peers.filter(isVoterInNewConfig);
-}
-
 function newPeer(view: ClusterView, { region }: RegionInfo, to: number): PeerDescriptor {
   const storeId = storeOf(view, to);
   if (peerOnStore(region, storeId) !== undefined)
@@ -79,32 +70,26 @@ function newPeer(view: ClusterView, { region }: RegionInfo, to: number): PeerDes
   return { peerId, storeId, role: 'voter' };
 }
 
-function votersExceptOnStore(info: RegionInfo, storeId: number): readonly PeerDescriptor[] {
-  const staying = votersOf(info).filter((peer) => peer.storeId !== storeId);
-  if (staying.length === info.region.peers.length)
-    rejectPdRequest(`store ${storeId} has no replica of region ${info.region.regionId}`);
-  return staying;
-}
-
-/** Plans the steps to the given voters. `leaving` is the store that loses its replica, whatever its role. */
+/** Plans the steps that add a voter on store `to` and remove the replica on store `from`, whatever its role. */
 function membershipSteps(
+  view: ClusterView,
   info: RegionInfo,
-  voters: readonly PeerDescriptor[],
-  leaving?: number,
+  { from, to }: { readonly from?: number; readonly to?: number },
 ): readonly OperatorStep[] {
+  const staying = info.region.peers.filter(({ storeId }) => storeId !== from);
+  const voters = staying.filter(isVoterInNewConfig);
+  if (from !== undefined && voters.length === info.region.peers.length)
+    rejectPdRequest(`store ${from} has no replica of region ${info.region.regionId}`);
+  if (to !== undefined) voters.push(newPeer(view, info, to));
   // Other learners are kept.
-  const learners = info.region.peers.filter(
-    ({ role, storeId }) =>
-      role === 'learner' && storeId !== leaving && !voters.some((voter) => voter.storeId === storeId),
-  );
+  const learners = staying.filter(({ role }) => role === 'learner');
   const steps = planMembership(info, { voters, learners });
   if (steps !== undefined) return steps;
   return rejectPdRequest(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
 }
 
 function mergePlans(view: ClusterView, info: RegionInfo, target: RegionInfo): readonly OperatorPlan[] {
-  const { left, right } = view.regions.neighbours(info);
-  if (target !== left && target !== right)
+  if (!view.regions.neighbours(info).includes(target))
     rejectPdRequest(`regions ${info.region.regionId} and ${target.region.regionId} are not adjacent`);
   const plan = planMerge(view, info, target);
   if (plan === undefined)

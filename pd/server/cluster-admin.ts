@@ -18,6 +18,8 @@ import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { peerState } from '../cluster/region-info.ts';
+import { knownStore } from '../cluster/store-rules.ts';
 import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -25,17 +27,18 @@ import type { StoreDescriptor } from '../protocol/meta.ts';
 import { hexKeysOf, type Recovery, type RecoveryDependencies } from '../recovery/recovery.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
-import { type Coordinator, LIMITS_BY_SCHEDULER } from '../schedule/coordinator.ts';
-import { type ExplainContext, explainRegion, type SchedulingReason } from '../schedule/explain-region.ts';
+import { type Coordinator, SCHEDULER_DEFINITIONS } from '../schedule/coordinator.ts';
+import { explainRegion, type SchedulingReason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
-import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
+import { changedRules } from '../schedule/rules/rule-changes.ts';
+import { shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
 import type { DurableState } from '../state/durable-state.ts';
 import { plansFor, regionOf } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { TopicNotifier } from './notice-board.ts';
-import { listRuleGroups, placementStates, rangeOfHex, ruleChangeOf, rulesAfterChange } from './rule-admin.ts';
+import { listRuleGroups, placementStates, rangeOfHex } from './rule-admin.ts';
 import type { TroubleLog } from './trouble-log.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
@@ -94,13 +97,13 @@ export class ClusterAdmin implements PdAdmin {
       case 'hot-stores':
         return hotStores(this.#host.view());
       case 'why-region':
-        return explainRegion(this.#explainContext(), regionOf(this.#host.view(), question.regionId));
+        return explainRegion(this.#host.view(), regionOf(this.#host.view(), question.regionId));
       case 'why-store':
         return this.#explainStore(question.storeId);
       case 'rules':
         return listRuleGroups(this.#host.state().rules, this.#host.view(), question.prefix);
       case 'placement-states':
-        return placementStates(this.#host.view(), this.#host.coordinator.operators, question.ranges);
+        return placementStates(this.#host.view(), question.ranges);
       case 'losses':
         return this.#host.recovery.losses(question.storeIds as readonly StoreId[]);
       case 'recovery':
@@ -117,7 +120,8 @@ export class ClusterAdmin implements PdAdmin {
       case 'await-notices':
         return await this.#host.notices.next(question.after);
       case 'set':
-        return await this.#updateScheduleSetting(() => [question.name, question.value]);
+        await this.#setSetting(question.name, () => question.value);
+        return shownSettings(this.#host.view().config);
       default:
         await this.#applyCommand(question);
         return null;
@@ -168,42 +172,33 @@ export class ClusterAdmin implements PdAdmin {
       case 'resume-scheduler': {
         const name = schedulerOf(question.name);
         const isPaused = question.kind === 'pause-scheduler';
-        await this.#updateScheduleSetting((config) => [
-          'paused-schedulers',
+        return await this.#setSetting('paused-schedulers', (config) =>
           listTextTogglingItem(config.pausedSchedulers, name, isPaused),
-        ]);
-        return;
+        );
       }
       case 'evict-leaders':
       case 'allow-leaders': {
-        const storeId = this.#store(question.storeId).storeId;
+        const storeId = knownStore(this.#host.state().stores, question.storeId).storeId;
         const isEvicted = question.kind === 'evict-leaders';
-        await this.#updateScheduleSetting((config) => [
-          'evict-leader-stores',
+        return await this.#setSetting('evict-leader-stores', (config) =>
           listTextTogglingItem(config.evictLeaderStores, storeId, isEvicted),
-        ]);
-        return;
+        );
       }
       default:
         throw new PdError('invalid-value', `unknown administration request ${question.kind}`);
     }
   }
 
-  async #updateScheduleSetting(
-    next: (config: ScheduleConfig) => readonly [name: string, value: string],
-  ): Promise<Settings> {
-    await this.#host.change((state) => {
-      const [name, value] = next(this.#host.view().config);
-      return { ...state, settings: withSetting(state.settings, name, value) };
-    });
-    return shownSettings(this.#host.view().config);
+  async #setSetting(name: string, newValue: (config: ScheduleConfig) => string): Promise<void> {
+    await this.#host.change((state) => ({
+      ...state,
+      settings: withSetting(state.settings, name, newValue(this.#host.view().config)),
+    }));
   }
 
   async #changeRules(question: RuleChangeRequest): Promise<void> {
-    const change = ruleChangeOf(question);
-    const state = this.#host.state();
-    if (question.isTrial === true) rulesAfterChange(state.rules, change, this.#host.view());
-    else await this.#host.change((now) => ({ ...now, rules: rulesAfterChange(now.rules, change, this.#host.view()) }));
+    if (question.isTrial === true) changedRules(this.#host.state().rules, question, this.#host.view());
+    else await this.#host.change((now) => ({ ...now, rules: changedRules(now.rules, question, this.#host.view()) }));
   }
 
   async #startOperator(operator: AdminOperator): Promise<void> {
@@ -259,12 +254,11 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #schedulers(): readonly SchedulerResponse[] {
-    const { config } = this.#host.view();
-    const { operators } = this.#host.coordinator;
+    const { config, operators } = this.#host.view();
     return SCHEDULERS.map((name) => {
-      const { kind, limitOf } = LIMITS_BY_SCHEDULER[name];
+      const { kind, limit } = SCHEDULER_DEFINITIONS[name];
       const state = config.pausedSchedulers.includes(name) ? 'paused' : 'running';
-      return { name, state, limit: limitOf(config), operators: operators.count(kind) };
+      return { name, state, limit: config[limit], operators: operators.count(kind) };
     });
   }
 
@@ -282,30 +276,15 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #explainStore(storeId: number): readonly SchedulingReason[] {
-    const store = this.#store(storeId);
-    const asked = this.#explainContext();
-    const seen = asked.view.stores.get(store.storeId) ?? { store, heartbeat: undefined, silentMs: 0 };
-    return explainStore(asked, seen);
+    const store = knownStore(this.#host.state().stores, storeId);
+    const view = this.#host.view();
+    const seen = view.stores.get(store.storeId) ?? { store, heartbeat: undefined, silentMs: 0 };
+    return explainStore(view, seen);
   }
 
   /** The address of the node that should lead PD, because its clients make most requests. */
   get pdHome(): string | undefined {
     return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.pdHome;
-  }
-
-  #explainContext(): ExplainContext {
-    const { coordinator } = this.#host;
-    return {
-      operators: coordinator.operators,
-      startedAtMs: coordinator.startedAtMs,
-      view: coordinator.withMemory(this.#host.view()),
-    };
-  }
-
-  #store(storeId: number): StoreDescriptor {
-    const store = this.#host.state().stores.get(storeId as StoreId);
-    if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
-    return store;
   }
 }
 
@@ -322,17 +301,13 @@ function listTextTogglingItem<Item>(items: readonly Item[], item: Item, isIn: bo
 }
 
 function regionResponse(info: RegionInfo, view: ClusterView): RegionResponse {
-  const { region, leader, downPeers, pendingPeers, approximateBytes, approximateKeys } = info;
+  const { region, leader, approximateBytes, approximateKeys } = info;
   return {
     regionId: region.regionId,
     ...hexKeysOf(region.range),
     epoch: region.epoch,
     leaderStoreId: leader?.storeId ?? null,
-    peers: region.peers.map(({ peerId, storeId, role }) => {
-      const isDown = downPeers.some(({ peer }) => peer.peerId === peerId);
-      const isPending = pendingPeers.some((peer) => peer.peerId === peerId);
-      return { peerId, storeId, role, state: isDown ? 'down' : isPending ? 'pending' : 'normal' };
-    }),
+    peers: region.peers.map((peer) => ({ ...peer, state: peerState(info, peer) })),
     approximateBytes,
     approximateKeys,
     faults: faultsOf(view, info),

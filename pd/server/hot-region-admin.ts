@@ -8,7 +8,7 @@ const MS_PER_SECOND = 1000;
 const MAX_REGIONS = 1000;
 
 export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readonly HotRegionResponse[] {
-  return [...(hot?.values() ?? [])]
+  return [...hot.values()]
     .filter((region) => region[kind].degree >= config.hotRegionCacheHits)
     .sort((a, b) => b[kind].requests - a[kind].requests || b[kind].bytes - a[kind].bytes || a.regionId - b.regionId)
     .slice(0, MAX_REGIONS)
@@ -35,7 +35,7 @@ export function hotStores({ stores, hot }: ClusterView): readonly HotStoreRespon
       writtenBytesPerSecond: rate(total?.bytesWritten),
       writtenKeysPerSecond: rate(total?.keysWritten),
       writeRequestsPerSecond: rate(total?.writeRequests),
-      hotLoad: hot?.loadOf(storeId) ?? 0,
+      hotLoad: hot.loadOf(storeId),
     };
   });
 }

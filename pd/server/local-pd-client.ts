@@ -7,17 +7,20 @@ import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../..
 import type { AdminRequest } from '../client/admin-requests.ts';
 import type { AdminResponse } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
+import type { RegionInfo } from '../cluster/region-info.ts';
 import type {
   GcState,
   RegionHeartbeat,
   RegionInstruction,
+  RegionStatistics,
   RegionWithLeader,
   SplitIds,
+  SplitResult,
   StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
-import { type PlacementDriver, statisticsOf, withLeader } from './placement-driver.ts';
+import type { PlacementDriver } from './placement-driver.ts';
 
 export class LocalPdClient implements PdClient {
   readonly clusterId: bigint;
@@ -97,12 +100,13 @@ export class LocalPdClient implements PdClient {
 
   async scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]> {
     return this.#pd.scanRegions(range, limit).map((info) => ({
-      ...withLeader(info),
+      region: info.region,
+      leader: info.leader,
       statistics: statisticsOf(info, this.#pd.isScheduling(info.region.regionId)),
     }));
   }
 
-  splitRegions(keys: readonly Key[]): ReturnType<PdClient['splitRegions']> {
+  splitRegions(keys: readonly Key[]): Promise<SplitResult> {
     return this.#pd.splitRegions(keys);
   }
 
@@ -139,6 +143,12 @@ export class LocalPdClient implements PdClient {
   };
 }
 
-function toRegionResult(info: Parameters<typeof withLeader>[0] | undefined): RegionWithLeader | undefined {
-  return info === undefined ? undefined : withLeader(info);
+/** Returns the part of a region's record that clients receive. */
+function toRegionResult(info: RegionInfo | undefined): RegionWithLeader | undefined {
+  return info && { region: info.region, leader: info.leader };
+}
+
+function statisticsOf(info: RegionInfo, isScheduling: boolean): RegionStatistics {
+  const { approximateBytes, approximateKeys, bytesWritten, bytesRead, downPeers, pendingPeers } = info;
+  return { approximateBytes, approximateKeys, bytesWritten, bytesRead, downPeers, pendingPeers, isScheduling };
 }

@@ -12,6 +12,7 @@ import {
   commonVersion,
   DiskError,
   type Env,
+  featuresAt,
   type Key,
   type KeyRange,
   type Logger,
@@ -24,7 +25,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { checkStoreVersion, featuresOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
+import { activeVersionOf, checkStoreVersion, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import {
   advanceGcSafePoint,
   advanceTxnSafePoint,
@@ -43,6 +44,7 @@ import {
   checkRemoval,
   clusterVersion,
   isRegisteredAtAddress,
+  knownStore,
   withRegisteredStore,
   withStoreState,
 } from '../cluster/store-rules.ts';
@@ -50,9 +52,9 @@ import {
   PdError,
   type RegionHeartbeat,
   type RegionInstruction,
-  type RegionStatistics,
-  type RegionWithLeader,
+  rejectPdRequest,
   type SplitIds,
+  type SplitResult,
   type StoreHeartbeat,
 } from '../protocol/messages.ts';
 import { compareEpochs, type Region, type StoreDescriptor } from '../protocol/meta.ts';
@@ -68,7 +70,13 @@ import { PlacementRuleIndex } from '../schedule/rules/rule-book.ts';
 import { applyScheduleSettings, type Settings } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
 import { AddressClaims } from '../schedule/store-replacement.ts';
-import { type DurableState, newClusterState, openStateFile, type StateKeeper } from '../state/durable-state.ts';
+import {
+  type DurableState,
+  newClusterId,
+  newClusterState,
+  openStateFile,
+  type StateKeeper,
+} from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { GcBarrierExpiryClock } from './barrier-clock.ts';
 import type { DurableTimestampOracle } from './bounded-oracle.ts';
@@ -109,8 +117,6 @@ export interface PdDependencies {
 const MAX_SCANNED_REGIONS = 100_000;
 const MAX_SPLITS_PER_REQUEST = 10_000;
 const MAX_IDS_PER_REQUEST = 1_000_000;
-/** Keeps cluster ids within the safe integer range. */
-const CLUSTER_ID_BITS = 47;
 /**
  * The assumed upper bound on ids used per second. Each start of PD reserves a whole window of ids, which outweighs
  * splits, peer moves and new stores.
@@ -190,10 +196,7 @@ export class PlacementDriver {
     const { env, directory, logger, schedule } = options;
     const { clock, disk, random, timers } = env;
     await disk.makeDirectory(directory);
-    const newState = (): DurableState => {
-      const clusterId = options.clusterId ?? BigInt(1 + random.below(2 ** CLUSTER_ID_BITS));
-      return newClusterState(clusterId, clock.nowMs());
-    };
+    const newState = (): DurableState => newClusterState(options.clusterId ?? newClusterId(random), clock.nowMs());
     const state = await openStateFile(disk, `${directory}/cluster`, newState);
     const oracle = await LocalTimestampOracle.open({
       clock,
@@ -314,8 +317,7 @@ export class PlacementDriver {
     const nowMs = this.#env.clock.nowMs();
     if (toMs - nowMs > MAX_TSO_AHEAD_MS) {
       const [wanted, now] = [toMs, nowMs].map((ms) => new Date(ms).toISOString());
-      throw new PdError(
-        'invalid-value',
+      rejectPdRequest(
         `cannot raise timestamps to ${wanted}, more than a day ahead of PD's clock (${now}); correct the clock`,
       );
     }
@@ -326,8 +328,7 @@ export class PlacementDriver {
   storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: StoreReplicaInventory): RecoveryOrders | undefined {
     this.#checkBootstrapped();
     const { storeId } = heartbeat;
-    const store = this.#state.stores.get(storeId);
-    if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
+    const store = knownStore(this.#state.stores, storeId);
     if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
     this.#coordinator.storeHeard(heartbeat, this.#nowMs);
@@ -336,7 +337,7 @@ export class PlacementDriver {
   }
 
   get features(): ActiveFeatures {
-    return featuresOf(this.#state);
+    return featuresAt(activeVersionOf(this.#state));
   }
 
   #memberVersions(): readonly ProcessVersion[] {
@@ -424,7 +425,7 @@ export class PlacementDriver {
     const known = this.#tree.get(region.regionId);
     if (known === undefined) throw new PdError('region-not-found', `region ${region.regionId} is not known`);
     if (compareEpochs(region.epoch, known.region.epoch) < 0) {
-      throw new PdError('invalid-value', `region ${region.regionId} has a newer epoch than the split request`);
+      rejectPdRequest(`region ${region.regionId} has a newer epoch than the split request`);
     }
     const peerCount = region.peers.length;
     let next = await this.allocateIds(count * (1 + peerCount));
@@ -440,10 +441,7 @@ export class PlacementDriver {
    */
   reportBatchSplit(regions: readonly Region[]): void {
     this.#checkBootstrapped();
-    this.#coordinator.regionsSplit(
-      regions.map(({ regionId }) => regionId),
-      this.#nowMs,
-    );
+    this.#coordinator.regionsSplit(regions, this.#nowMs);
     this.#hotRegions.split(regions);
     const first = regions[0];
     const parent = first === undefined ? undefined : this.#tree.find(first.range.start);
@@ -485,9 +483,7 @@ export class PlacementDriver {
   }
 
   /** See `PdClient.splitRegions`. */
-  async splitRegions(
-    keys: readonly Key[],
-  ): Promise<{ readonly regionIds: readonly RegionId[]; readonly isComplete: boolean }> {
+  async splitRegions(keys: readonly Key[]): Promise<SplitResult> {
     this.#checkBootstrapped();
     const untilMs = this.#nowMs + SPLIT_WAIT_MS;
     let missing = keys;
@@ -539,7 +535,7 @@ export class PlacementDriver {
     return await this.#changeGc((gc) => {
       const next = setBarrier(gc, barrier, this.#env.clock.nowMs());
       if (next !== undefined) return next;
-      throw new PdError('invalid-value', `barrier ${barrier.barrierId} is below the transaction safe point`);
+      rejectPdRequest(`barrier ${barrier.barrierId} is below the transaction safe point`);
     });
   }
 
@@ -662,12 +658,12 @@ export class PlacementDriver {
     for (const store of this.#state.stores.values()) {
       if (store.state === 'tombstone') continue;
       const { storeId } = store;
-      const { heartbeat } = this.#reports.expect(storeId, nowMs);
+      const { heartbeat, heardAtMs } = this.#reports.expect(storeId, nowMs);
       const isCutOff = this.#reports.isCutOff(storeId, nowMs);
-      const silentMs = this.#reports.silentMs(storeId, nowMs);
+      const silentMs = Math.max(0, nowMs - heardAtMs);
       stores.set(storeId, { store, heartbeat, silentMs, isCutOff, isReportedWithoutPd: withoutPd.has(storeId) });
     }
-    return {
+    return this.#coordinator.withMemory({
       config: this.#schedule,
       nowMs,
       regions: this.#tree,
@@ -675,7 +671,7 @@ export class PlacementDriver {
       hot: this.#hotRegions,
       stores,
       takePeerId: () => this.#ids.takeNow() as PeerId | undefined,
-    };
+    });
   }
 
   /** Turns offline stores without any peers into tombstones. */
@@ -728,16 +724,6 @@ export class PlacementDriver {
   }
 }
 
-export function statisticsOf(info: RegionInfo, isScheduling: boolean): RegionStatistics {
-  const { approximateBytes, approximateKeys, bytesWritten, bytesRead, downPeers, pendingPeers } = info;
-  return { approximateBytes, approximateKeys, bytesWritten, bytesRead, downPeers, pendingPeers, isScheduling };
-}
-
-/** Returns the part of a region's record that clients receive. */
-export function withLeader({ region, leader }: RegionInfo): RegionWithLeader {
-  return { region, leader };
-}
-
 /**
  * Returns an upper bound on the ids allocated since the cluster was created, based on the clock. A state restored from
  * a backup does not know about later allocations, so PD starts above this bound.
@@ -756,7 +742,7 @@ function shouldPersistRegion(known: RegionInfo, info: RegionInfo): boolean {
 
 function checkCount(count: number, limit: number, what: string): void {
   if (Number.isSafeInteger(count) && count > 0 && count <= limit) return;
-  throw new PdError('invalid-value', `cannot request ${count} ${what} at once; the limit is ${limit}`);
+  rejectPdRequest(`cannot request ${count} ${what} at once; the limit is ${limit}`);
 }
 
 /** Reports a failed write as PdError 'unavailable', so that callers retry. */

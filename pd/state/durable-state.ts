@@ -12,6 +12,7 @@ import {
   DiskError,
   MAX_TS,
   NO_TS,
+  type Random,
   reportIfBug,
   type StoreId,
   type Ts,
@@ -53,6 +54,13 @@ export interface DurableState {
   readonly columnarNodes?: readonly string[] | undefined;
   /** The active feature version, once it is above the baseline; see `cluster/features.ts`. */
   readonly featureVersion?: number | undefined;
+}
+
+/** Keeps cluster ids within the safe integer range. */
+const CLUSTER_ID_BITS = 47;
+
+export function newClusterId(random: Random): bigint {
+  return BigInt(1 + random.below(2 ** CLUSTER_ID_BITS));
 }
 
 export function newClusterState(clusterId: bigint, createdAtMs: number): DurableState {

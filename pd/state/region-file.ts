@@ -142,12 +142,8 @@ export class RegionFile {
       epoch: { confVer, version },
       peers,
     };
-    this.tree.put(
-      infoWithoutHeartbeat(
-        region,
-        peers.find(({ peerId }) => peerId === leaderId),
-      ),
-    );
+    const leader = peers.find(({ peerId }) => peerId === leaderId);
+    this.tree.put(infoWithoutHeartbeat(region, leader));
   }
 }
 

@@ -19,7 +19,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
   const projected = new Map<StoreId, number>();
   for (const group of findCommitGroups(view)) {
     // A local call saves more than a shared message, so the clients of nodes take precedence.
-    if (group.some(({ region }) => view.activities?.isUsedOnAnyNode(region.regionId))) continue;
+    if (group.some(({ region }) => view.activities.isUsedOnAnyNode(region.regionId))) continue;
     const [to, members] = bestStore(view, group) ?? [];
     const cpu = to === undefined ? undefined : cpuOf(view, to);
     if (to === undefined || members === undefined || members.length < 2 || cpu === undefined) continue;
@@ -34,7 +34,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
 
 function* findCommitGroups({ activities, regions }: ClusterView): Generator<RegionsCommittedTogether> {
   const partners = new Map<RegionInfo, Set<RegionInfo>>();
-  for (const { last } of activities?.recent.values() ?? []) {
+  for (const { last } of activities.recent.values()) {
     for (const { regionId, primary } of last.commitLinks) {
       const [a, b] = [regions.get(regionId), regions.find(primary)];
       if (a === undefined || b === undefined) continue;
@@ -79,9 +79,9 @@ function cpuOfLeaders(view: ClusterView, group: RegionsCommittedTogether): numbe
   let sum = 0;
   for (const { region, leader } of group) {
     if (leader === undefined) continue;
-    const heat = hot?.get(region.regionId);
+    const heat = hot.get(region.regionId);
     const share =
-      hot === undefined || heat === undefined
+      heat === undefined
         ? 1 / Math.max(1, regions.loadOf(leader.storeId).leaderCount)
         : leaderOnlyLoad(heat) / Math.max(1, hot.loadOf(leader.storeId));
     sum += share * (cpuOf(view, leader.storeId)?.busy ?? 1);

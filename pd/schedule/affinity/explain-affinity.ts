@@ -3,7 +3,7 @@
 import type { StoreId } from '../../../base/index.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import type { ExplainContext, SchedulingReason } from '../explain-region.ts';
+import type { SchedulingReason } from '../explain-region.ts';
 import { type AffinityObstacle, affinityObstacle } from '../schedulers/leader-affinity.ts';
 import { durationText } from '../settings.ts';
 import { whyAffinityIsOff } from './leader-homes.ts';
@@ -26,9 +26,8 @@ function singleReason(verdict: SchedulingReason['verdict'], text: string): reado
   return [{ about: 'leader', verdict, text }];
 }
 
-export function explainAffinity({ view, operators }: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
+export function explainAffinity(view: ClusterView, info: RegionInfo): readonly SchedulingReason[] {
   const { homes, config, nowMs } = view;
-  if (homes === undefined) return [];
   const home = homes.homeOf(info.region.regionId);
   if (home === undefined || home.storeId === info.leader?.storeId) {
     const hold = homes.holdOn(view, info);
@@ -39,7 +38,7 @@ export function explainAffinity({ view, operators }: ExplainContext, info: Regio
   const wish = `belongs on store ${home.storeId}, because ${LEADER_MOVE_CAUSE_MESSAGES[home.affinity]}`;
   const off = whyAffinityIsOff(config);
   if (off !== undefined) return singleReason('forbidden', `${wish}, but ${off}`);
-  const obstacle = affinityObstacle(view, operators, info, home);
+  const obstacle = affinityObstacle(view, info, home);
   if (obstacle === undefined) return singleReason('next', wish);
   if (obstacle !== 'cooldown') return singleReason('waiting', `${wish}, but ${AFFINITY_OBSTACLE_MESSAGES[obstacle]}`);
   const left = durationText(homes.cooldownMs(info.region.regionId, home.affinity, nowMs));
@@ -48,10 +47,10 @@ export function explainAffinity({ view, operators }: ExplainContext, info: Regio
 
 /** Returns no reasons for a store that is not part of a node. */
 export function explainClientDemand({ activities, homes }: ClusterView, storeId: StoreId): readonly SchedulingReason[] {
-  const last = activities?.recent.get(storeId)?.last;
+  const last = activities.recent.get(storeId)?.last;
   if (last === undefined || last.gatewayRequests === 0) return [];
   const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;
-  if (homes?.mainNode === storeId)
+  if (homes.mainNode === storeId)
     return singleReason('fine', `${rate}, most of the cluster's, so PD's leader belongs there`);
   return singleReason('fine', `${rate}; PD's leader follows only a steady load of three quarters of all requests`);
 }

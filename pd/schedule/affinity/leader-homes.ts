@@ -120,7 +120,7 @@ export class LeaderPreferences {
     if (store === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
     const { storeId } = store.store;
     if (store.heartbeat === undefined) return mayLead(view, store) ? 'unreported' : undefined;
-    if (view.activities?.isUsedOn(storeId, regionId) === true) return 'clients';
+    if (view.activities.isUsedOn(storeId, regionId)) return 'clients';
     const group = this.#commitGroupStores.entries.get(regionId);
     return group?.storeId === storeId && view.nowMs - group.atMs < LEADER_COLOCATION_TTL_MS ? 'commits' : undefined;
   }

@@ -3,25 +3,19 @@
  * neighbour's stores.
  */
 
-import type { Key, RegionId } from '../../../base/index.ts';
+import type { Key } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, isServing } from '../cluster-view.ts';
 import { spreadsLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import type { OperatorController } from '../operator-controller.ts';
 import { fitRegion, satisfiesRules } from '../rules/fit.ts';
 
 export interface MergePlan {
   readonly source: OperatorPlan;
   readonly target: OperatorPlan;
 }
-
-/** The split time of recently split regions, which must not be merged yet. */
-export type RecentSplits = ReadonlyMap<RegionId, number>;
-
-const NO_SPLITS: RecentSplits = new Map();
 
 /**
  * Plans a merge across a boundary that lies in dropped data. The split that made it no longer serves a purpose, so it does
@@ -30,36 +24,26 @@ const NO_SPLITS: RecentSplits = new Map();
 export function checkDroppedRangeMerge(
   view: ClusterView,
   info: RegionInfo,
-  operators: OperatorController,
   isDropped: (boundary: Key) => boolean,
 ): MergePlan | undefined {
   const { start, end } = info.region.range;
   const [toLeft, toRight] = [isDropped(start), end !== undefined && isDropped(end)];
   if (!toLeft && !toRight) return undefined;
   const isAllowed = ({ region }: RegionInfo): boolean => (region.range.start < start ? toLeft : toRight);
-  return checkMerge(view, info, operators, NO_SPLITS, isAllowed);
+  return checkMerge({ ...view, splits: new Map() }, info, isAllowed);
 }
 
 export function checkMerge(
   view: ClusterView,
   info: RegionInfo,
-  operators: OperatorController,
-  splits: RecentSplits,
   isAllowed: (neighbour: RegionInfo) => boolean = () => true,
 ): MergePlan | undefined {
-  if (!isSmall(view, info) || !isReady(view, info, operators, splits)) return undefined;
-  const { left, right } = view.regions.neighbours(info);
-  const candidates = [left, right].filter(
-    (other): other is RegionInfo =>
-      other !== undefined &&
-      isAllowed(other) &&
-      !hasRuleBoundaryBetween(view, info, other) &&
-      isReady(view, other, operators, splits),
-  );
-  const target = candidates.reduce<RegionInfo | undefined>(
-    (least, other) => (least === undefined || other.approximateBytes < least.approximateBytes ? other : least),
-    undefined,
-  );
+  if (!isSmall(view, info) || obstacleToMerge(view, info) !== undefined) return undefined;
+  const [target] = view.regions
+    .neighbours(info)
+    .filter((other) => isAllowed(other) && !hasRuleBoundaryBetween(view, info, other))
+    .filter((other) => obstacleToMerge(view, other) === undefined)
+    .sort((a, b) => a.approximateBytes - b.approximateBytes);
   if (target === undefined || target.approximateBytes > 4 * view.config.maxMergeRegionBytes) return undefined;
   return planMerge(view, info, target);
 }
@@ -98,21 +82,16 @@ export function isSmall({ config }: ClusterView, { approximateBytes, approximate
 /** The reason why a region cannot be merged now. */
 export type MergeObstacle = 'unmeasured' | 'split-lately' | 'hot' | 'unheard' | 'operator' | 'replicas' | 'stores';
 
-export function obstacleToMerge(
-  view: ClusterView,
-  info: RegionInfo,
-  operators: OperatorController,
-  splits: RecentSplits,
-): MergeObstacle | undefined {
+export function obstacleToMerge(view: ClusterView, info: RegionInfo): MergeObstacle | undefined {
   const { region, leader, isHeard, approximateBytes } = info;
   // A size of 0 means that the region has not been measured yet.
   if (approximateBytes === 0) return 'unmeasured';
-  const splitAtMs = splits.get(region.regionId);
+  const splitAtMs = view.splits.get(region.regionId);
   const isRecent = splitAtMs !== undefined && view.nowMs - splitAtMs < view.config.splitMergeIntervalMs;
   if (isRecent) return 'split-lately';
   if (spreadsLoad(view, region.regionId)) return 'hot';
   if (!isHeard || leader === undefined) return 'unheard';
-  if (operators.has(region.regionId)) return 'operator';
+  if (view.operators.has(region.regionId)) return 'operator';
   if (!isHealthy(info) || isJoint(region) || !satisfiesRules(fitRegion(view, info))) return 'replicas';
   const isAtHome = region.peers.every(({ storeId }) => {
     const store = view.stores.get(storeId);
@@ -128,8 +107,4 @@ export function hasRuleBoundaryBetween(
   { region: b }: RegionInfo,
 ): boolean {
   return rules.isBorder(a.range.start < b.range.start ? b.range.start : a.range.start);
-}
-
-function isReady(view: ClusterView, info: RegionInfo, operators: OperatorController, splits: RecentSplits): boolean {
-  return obstacleToMerge(view, info, operators, splits) === undefined;
 }

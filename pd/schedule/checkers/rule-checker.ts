@@ -5,39 +5,45 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isHealthy, isPeerHealthy, isVoterInNewConfig, type RegionInfo } from '../../cluster/region-info.ts';
+import {
+  isHealthy,
+  isPeerHealthy,
+  isVoterInNewConfig,
+  peerOnStore,
+  type RegionInfo,
+} from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, mayLead } from '../cluster-view.ts';
 import { type MembershipGoal, planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import type { OperatorController } from '../operator-controller.ts';
 import { bestTargetStore } from '../placement.ts';
 import { whyReplaced } from '../replaced-peers.ts';
 import { fitPeers, fitRegion, type RegionFit, type RuleFit, roleMismatchesWithLeader } from '../rules/fit.ts';
 import { isolationScore, locationLabelsOf, locationText, storesToIsolateFrom } from '../rules/isolation.ts';
 import { labelOf, type PlacementRule } from '../rules/placement-rule.ts';
-import { StoreBalanceScores } from '../scores.ts';
+import { regionScore } from '../scores.ts';
 import { asVoter } from '../step.ts';
+import { checkDivergedReplicas } from './diverged-replica-checker.ts';
+import { checkRuleBoundaries } from './rule-boundary-checker.ts';
+
+/** Runs the checkers that count against `replica-schedule-limit`, the most urgent first. */
+export function checkReplicas(view: ClusterView, info: RegionInfo): OperatorPlan | undefined {
+  return checkDivergedReplicas(view, info) ?? checkRuleBoundaries(view, info) ?? checkRules(view, info);
+}
 
 /** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
-export function checkRules(
-  view: ClusterView,
-  info: RegionInfo,
-  operators: OperatorController,
-): OperatorPlan | undefined {
-  const fit = fitBestPeersFirst(view, info, operators);
-  const change = new DesiredPeersBuilder(view, info, operators).settle(fit);
+function checkRules(view: ClusterView, info: RegionInfo): OperatorPlan | undefined {
+  const fit = fitBestPeersFirst(view, info);
+  const change = new DesiredPeersBuilder(view, info).settle(fit);
   // A learner that will become a voter is still catching up.
   if (change === undefined) return undefined;
   const { goal, description } = change;
-  if (description !== undefined) {
-    return planForMembershipGoal(info, description, { ...goal, leaderStore: bestLeader(view, info, goal) });
-  }
   const leaderStore = bestLeader(view, info, goal);
+  if (description !== undefined) return planForMembershipGoal(info, description, { ...goal, leaderStore });
   if (leaderStore !== undefined && leaderStore !== info.leader?.storeId) {
     return planForMembershipGoal(info, 'fix-leader-role', { ...goal, leaderStore });
   }
-  return isHealthy(info) ? improveIsolation(view, info, operators, fit) : undefined;
+  return isHealthy(info) ? improveIsolation(view, info, fit) : undefined;
 }
 
 function planForMembershipGoal(info: RegionInfo, description: string, goal: MembershipGoal): OperatorPlan | undefined {
@@ -50,17 +56,15 @@ function planForMembershipGoal(info: RegionInfo, description: string, goal: Memb
  * Fits the peers to the rules. If there are too many, it prefers to keep the leader, healthy peers, and peers on the
  * emptiest stores.
  */
-function fitBestPeersFirst(view: ClusterView, info: RegionInfo, operators: OperatorController): RegionFit {
+function fitBestPeersFirst(view: ClusterView, info: RegionInfo): RegionFit {
   const { peers, range } = info.region;
-  const wanted = view.rules.rulesOf(range).reduce((sum, { count }) => sum + count, 0);
-  if (peers.length <= wanted) return fitRegion(view, info);
-  const scores = new StoreBalanceScores(view, operators);
+  if (peers.length <= view.rules.replicaCount(range)) return fitRegion(view, info);
   const badness = (peer: PeerDescriptor): readonly [number, number] => {
     const store = view.stores.get(peer.storeId);
     const isLeader = peer.peerId === info.leader?.peerId;
     return [
       isPeerHealthy(info, peer) ? (isLeader ? 0 : 1) : 2,
-      store === undefined ? Number.POSITIVE_INFINITY : scores.region(store),
+      store === undefined ? Number.POSITIVE_INFINITY : regionScore(view, store),
     ];
   };
   const ordered = peers
@@ -82,7 +86,6 @@ interface MembershipChange {
 class DesiredPeersBuilder {
   readonly #view: ClusterView;
   readonly #info: RegionInfo;
-  readonly #operators: OperatorController;
   readonly #voters: PeerDescriptor[] = [];
   readonly #learners: PeerDescriptor[] = [];
   /** The peers that stay, including those whose rule has not been processed yet. */
@@ -92,10 +95,9 @@ class DesiredPeersBuilder {
   #newPeerCount = 0;
   #replacementReason: 'down' | 'offline' | undefined;
 
-  constructor(view: ClusterView, info: RegionInfo, operators: OperatorController) {
+  constructor(view: ClusterView, info: RegionInfo) {
     this.#view = view;
     this.#info = info;
-    this.#operators = operators;
   }
 
   /** Returns undefined while a learner that should be promoted has not caught up. */
@@ -106,7 +108,7 @@ class DesiredPeersBuilder {
     for (const fit of fits) this.#choosePeersForRule(fit);
     const stays = this.#orphanVotersToKeep(orphans);
     this.#voters.push(...stays);
-    const rising = this.#voters.filter(({ role, storeId }) => role === 'learner' && !this.#isNew(storeId));
+    const rising = this.#voters.filter(({ role }) => role === 'learner');
     if (rising.some((peer) => !isPeerHealthy(this.#info, peer))) return undefined;
     const goal = { voters: this.#voters.map(asVoter), learners: this.#learners };
     const leaving = orphans.filter((peer) => !stays.includes(peer));
@@ -141,7 +143,7 @@ class DesiredPeersBuilder {
     const settled = new Set([...this.#voters, ...this.#learners, ...this.#retainedPeers]);
     const taken = [...settled].map(({ storeId }) => storeId);
     const others = storesToIsolateFrom(rule.role !== 'learner', [...settled]);
-    const storeId = bestTargetStore(this.#view, this.#info, this.#operators, { rule, taken, others, siblings });
+    const storeId = bestTargetStore(this.#view, this.#info, { rule, taken, others, siblings });
     const peerId = storeId === undefined ? undefined : this.#view.takePeerId();
     if (storeId === undefined || peerId === undefined) return undefined;
     this.#newPeerCount++;
@@ -156,10 +158,6 @@ class DesiredPeersBuilder {
       .filter(isVoterInNewConfig)
       .sort((a, b) => worth(a) - worth(b))
       .slice(0, this.#missingVoters);
-  }
-
-  #isNew(storeId: StoreId): boolean {
-    return !this.#info.region.peers.some((peer) => peer.storeId === storeId);
   }
 
   #describeChange(leaving: readonly PeerDescriptor[], rising: readonly PeerDescriptor[]): string | undefined {
@@ -212,12 +210,7 @@ interface PeerPlacement {
 }
 
 /** Plans moving one replica to a store that is better isolated from the other replicas. */
-function improveIsolation(
-  view: ClusterView,
-  info: RegionInfo,
-  operators: OperatorController,
-  { fits }: RegionFit,
-): OperatorPlan | undefined {
+function improveIsolation(view: ClusterView, info: RegionInfo, { fits }: RegionFit): OperatorPlan | undefined {
   // Without location labels, all stores are equally isolated.
   if (fits.every(({ rule }) => locationLabelsOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
@@ -230,7 +223,7 @@ function improveIsolation(
   });
   const text = places.sort().join('\n\n');
   if (known.has(text)) return undefined;
-  const plan = moveLeastIsolatedPeer(view, info, operators, placed);
+  const plan = moveLeastIsolatedPeer(view, info, placed);
   if (plan === undefined) known.add(text);
   return plan;
 }
@@ -249,7 +242,6 @@ function areWellIsolated(view: ClusterView, placed: readonly PeerPlacement[]): b
 function moveLeastIsolatedPeer(
   view: ClusterView,
   info: RegionInfo,
-  operators: OperatorController,
   placed: readonly PeerPlacement[],
 ): OperatorPlan | undefined {
   const peers = placed.map(({ peer }) => peer);
@@ -265,30 +257,27 @@ function moveLeastIsolatedPeer(
     .sort((a, b) => a.isolation - b.isolation || a.leads - b.leads);
   for (const { one } of nearest) {
     const { peer, fit } = one;
-    if (!operators.admitsStore('remove', peer.storeId, view)) continue;
+    if (!view.operators.limits.admits('remove-peer', peer.storeId, view)) continue;
     const others = storesToIsolateFrom(isVoterInNewConfig(peer), peers).filter((storeId) => storeId !== peer.storeId);
     const siblings = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== peer.storeId);
-    const to = bestTargetStore(view, info, operators, { rule: fit.rule, others, siblings });
+    const to = bestTargetStore(view, info, { rule: fit.rule, others, siblings });
     if (to === undefined || isolation(one, to, others) <= isolation(one, peer.storeId, others)) continue;
-    const peerId = view.takePeerId();
-    if (peerId === undefined) return undefined;
-    return planForMembershipGoal(
-      info,
-      'move-to-better-location',
-      membershipAfterMove(view, info, peer, { ...peer, peerId, storeId: to }),
-    );
+    const goal = membershipAfterMove(view, info, peer.storeId, to);
+    return goal && planForMembershipGoal(info, 'move-to-better-location', goal);
   }
   return undefined;
 }
 
-/** Returns the membership after replacing peer `from` with `to`, with the leader that the rules prefer. */
+/** Returns the membership after moving a replica, with the leader that the rules prefer. It needs a free peer id. */
 export function membershipAfterMove(
   view: ClusterView,
   info: RegionInfo,
-  from: PeerDescriptor,
-  to: PeerDescriptor,
-): MembershipGoal {
-  const peers = info.region.peers.map((peer) => (peer.peerId === from.peerId ? to : peer));
+  from: StoreId,
+  to: StoreId,
+): MembershipGoal | undefined {
+  const peerId = view.takePeerId();
+  if (peerId === undefined || peerOnStore(info.region, from) === undefined) return undefined;
+  const peers = info.region.peers.map((peer) => (peer.storeId === from ? { ...peer, peerId, storeId: to } : peer));
   const goal = { voters: peers.filter(isVoterInNewConfig), learners: peers.filter(({ role }) => role === 'learner') };
   return { ...goal, leaderStore: bestLeader(view, info, goal) };
 }

@@ -3,7 +3,7 @@
  * of key ranges, such that the same rules apply throughout each range.
  */
 
-import { groupBy, type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';
+import { compareStrings, groupBy, type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';
 import { DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, type RuleGroup, type RuleGroups } from './placement-rule.ts';
 
 export interface RuleRange {
@@ -28,6 +28,11 @@ export class PlacementRuleIndex {
   /** Returns the rules that apply at the start of the range, in order. */
   rulesOf({ start }: KeyRange): readonly PlacementRule[] {
     return this.ranges[this.#indexOf(start)]?.rules ?? [];
+  }
+
+  /** Returns the number of replicas that the rules require at the start of the range. */
+  replicaCount(range: KeyRange): number {
+    return this.rulesOf(range).reduce((sum, { count }) => sum + count, 0);
   }
 
   /** Returns up to `limit` rule boundaries inside the range, in key order. A region must be split at them. */
@@ -59,15 +64,11 @@ export function withDefault(groups: RuleGroups, fallback: PlacementRule): readon
   return [{ ...own, rules }, ...[...groups.values()].filter(({ id }) => id !== DEFAULT_GROUP)];
 }
 
-function compareTexts(a: string, b: string): number {
-  return a < b ? -1 : a === b ? 0 : 1;
-}
-
 function rulesInPriorityOrder(groups: readonly RuleGroup[]): readonly RankedRule[] {
   return [...groups]
-    .sort((a, b) => a.index - b.index || compareTexts(a.id, b.id))
+    .sort((a, b) => a.index - b.index || compareStrings(a.id, b.id))
     .flatMap((group) =>
-      [...group.rules].sort((a, b) => a.index - b.index || compareTexts(a.id, b.id)).map((rule) => ({ rule, group })),
+      [...group.rules].sort((a, b) => a.index - b.index || compareStrings(a.id, b.id)).map((rule) => ({ rule, group })),
     )
     .map((one, rank) => ({ ...one, rank }));
 }

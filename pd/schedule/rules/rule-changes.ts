@@ -7,9 +7,11 @@
 import { keyToBytes } from '../../../base/index.ts';
 import { rejectPdRequest } from '../../protocol/messages.ts';
 import type { StoreDescriptor } from '../../protocol/meta.ts';
+import type { ClusterView } from '../cluster-view.ts';
 import {
   admitsStore,
   constraintText,
+  defaultRule,
   type LabelConstraint,
   labelOf,
   type PlacementRule,
@@ -17,20 +19,16 @@ import {
   type RuleGroups,
 } from './placement-rule.ts';
 import { PlacementRuleIndex, ruleSignature } from './rule-book.ts';
+import { groupOf, ruleOf } from './rule-json.ts';
 
-export interface RuleChange {
+/** A change as an administrator sends it. The groups and rules are JSON that has not been validated yet. */
+interface RuleChange {
   /** Each group replaces the group with the same id. */
-  readonly groups?: readonly RuleGroup[];
+  readonly groups?: readonly unknown[] | undefined;
   /** Each rule replaces the rule with the same id. The other rules of its group are kept. */
-  readonly rules?: readonly PlacementRule[];
+  readonly rules?: readonly unknown[] | undefined;
   /** The rules to delete. An entry without `id` deletes a whole group. */
-  readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[];
-}
-
-export interface RuleContext {
-  readonly stores: Iterable<Pick<StoreDescriptor, 'labels' | 'state'>>;
-  /** The default rule. */
-  readonly fallback: PlacementRule;
+  readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[] | undefined;
 }
 
 const MAX_GROUPS = 50_000;
@@ -39,19 +37,21 @@ const MAX_REPLICAS = 15;
 const MAX_LISTED_LABEL_VALUES = 20;
 
 /** Throws PdError 'invalid-value'. */
-export function changedRules(groups: RuleGroups, change: RuleChange, surroundings: RuleContext): RuleGroups {
+export function changedRules(groups: RuleGroups, change: RuleChange, view: ClusterView): RuleGroups {
+  const newGroups = change.groups?.map(groupOf) ?? [];
+  const newRules = change.rules?.map(ruleOf) ?? [];
   const next = new Map(groups);
   for (const { groupId, id } of change.dropped ?? []) dropRuleOrGroup(next, groupId, id);
-  for (const group of change.groups ?? []) next.set(group.id, group);
-  for (const rule of change.rules ?? []) {
+  for (const group of newGroups) next.set(group.id, group);
+  for (const rule of newRules) {
     const group = next.get(rule.groupId) ?? { id: rule.groupId, index: 0, override: false, rules: [] };
     next.set(group.id, { ...group, rules: [...group.rules.filter(({ id }) => id !== rule.id), rule] });
   }
   if (next.size > MAX_GROUPS) rejectPdRequest(`there can be at most ${MAX_GROUPS} rule groups`);
-  const changed = [...(change.groups ?? []).flatMap(({ rules }) => rules), ...(change.rules ?? [])];
-  const stores = [...surroundings.stores].filter(({ state }) => state !== 'tombstone');
+  const changed = [...newGroups.flatMap(({ rules }) => rules), ...newRules];
+  const stores = [...view.stores.values()].map(({ store }) => store);
   for (const rule of distinct(changed)) checkRule(rule, stores);
-  checkCombinedRules(new PlacementRuleIndex(next, surroundings.fallback));
+  checkCombinedRules(new PlacementRuleIndex(next, defaultRule(view.config)));
   return next;
 }
 
@@ -72,7 +72,7 @@ function distinct(rules: readonly PlacementRule[]): Iterable<PlacementRule> {
   return new Map(rules.map((rule) => [JSON.stringify(ruleSignature(rule)), rule])).values();
 }
 
-function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, 'labels'>[]): void {
+function checkRule(rule: PlacementRule, stores: readonly StoreDescriptor[]): void {
   const about = `rule ${rule.groupId}/${rule.id}`;
   const { constraints, isolationLevel, locationLabels, role, count } = rule;
   if (role === 'leader' && count !== 1) rejectPdRequest(`${about}: a region has one leader, not ${count}`);
@@ -84,17 +84,12 @@ function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, '
     rejectPdRequest(`${about}: no store can have ${conflict.map(constraintText).join(' and ')}`);
   if (stores.length === 0 || stores.some(({ labels }) => admitsStore(rule, labels))) return;
   const lonely = constraints.find((one) => !stores.some(({ labels }) => admitsStore({ constraints: [one] }, labels)));
-  const asked = (lonely === undefined ? constraints : [lonely]).map(constraintText).join(' and ');
-  rejectPdRequest(
-    `${about}: no store has ${asked}; ${labelsText(lonely === undefined ? constraints : [lonely], stores)}`,
-  );
+  const unmet = lonely === undefined ? constraints : [lonely];
+  rejectPdRequest(`${about}: no store has ${unmet.map(constraintText).join(' and ')}; ${labelsText(unmet, stores)}`);
 }
 
 /** Lists the values that the stores have for the constrained labels, as a hint in an error message. */
-function labelsText(
-  constraints: readonly LabelConstraint[],
-  stores: readonly Pick<StoreDescriptor, 'labels'>[],
-): string {
+function labelsText(constraints: readonly LabelConstraint[], stores: readonly StoreDescriptor[]): string {
   const keys = [...new Set(constraints.map(({ key }) => key))];
   return keys
     .map((key) => {

@@ -50,6 +50,7 @@ export function groupJson({ id, index, override, rules }: RuleGroup): RuleGroupJ
 
 export function ruleJson(rule: PlacementRule): RuleJson {
   const { groupId, id, index, override, start, end, role, count, constraints, locationLabels, isolationLevel } = rule;
+  const labels = constraints.map(({ key, op, values }) => (values.length === 0 ? { key, op } : { key, op, values }));
   return {
     group_id: groupId,
     id,
@@ -59,13 +60,7 @@ export function ruleJson(rule: PlacementRule): RuleJson {
     end_key: end === undefined ? '' : hexOf(end),
     role,
     count,
-    ...(constraints.length === 0
-      ? {}
-      : {
-          label_constraints: constraints.map(({ key, op, values }) =>
-            values.length === 0 ? { key, op } : { key, op, values },
-          ),
-        }),
+    ...(labels.length === 0 ? {} : { label_constraints: labels }),
     ...(locationLabels === undefined ? {} : { location_labels: locationLabels }),
     ...(isolationLevel === undefined ? {} : { isolation_level: isolationLevel }),
   };
@@ -101,11 +96,7 @@ export function ruleOf(value: unknown): PlacementRule {
   const start = hexKeyField(fields, 'start_key', about);
   const end = hexKeyField(fields, 'end_key', about);
   if (end !== '' && start >= end) rejectPdRequest(`${about}: its end_key must be greater than its start_key`);
-  const role = RULE_ROLES.find((known) => known === fields['role']);
-  if (role === undefined)
-    rejectPdRequest(
-      `${about}: its role must be one of ${RULE_ROLES.join(', ')}, not ${formatForError(fields['role'])}`,
-    );
+  const role = expectOneOf(fields['role'], RULE_ROLES, `${about}: its role`);
   const locationLabels =
     fields['location_labels'] === undefined
       ? undefined
@@ -134,12 +125,7 @@ export function ruleOf(value: unknown): PlacementRule {
 function constraintOf(value: unknown, about: string): LabelConstraint {
   const fields = expectObject(value, `${about}: a label constraint`);
   const key = expectString(fields['key'], `${about}: the key of a label constraint`);
-  const op = CONSTRAINT_OPERATORS.find((known) => known === fields['op']);
-  if (op === undefined) {
-    rejectPdRequest(
-      `${about}: the op of a label constraint must be one of ${CONSTRAINT_OPERATORS.join(', ')}, not ${formatForError(fields['op'])}`,
-    );
-  }
+  const op = expectOneOf(fields['op'], CONSTRAINT_OPERATORS, `${about}: the op of a label constraint`);
   const values = listField(fields, 'values', MAX_LIST_ITEMS).map((one) =>
     expectString(one, `${about}: a value of label ${key}`),
   );
@@ -194,6 +180,11 @@ function expectObject(value: unknown, what: string): Fields {
 function expectString(value: unknown, what: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= MAX_STRING_LENGTH) return value;
   rejectPdRequest(`${what} must be a string of 1 to ${MAX_STRING_LENGTH} characters, not ${formatForError(value)}`);
+}
+
+function expectOneOf<Name extends string>(value: unknown, names: readonly Name[], what: string): Name {
+  const name = names.find((known) => known === value);
+  return name ?? rejectPdRequest(`${what} must be one of ${names.join(', ')}, not ${formatForError(value)}`);
 }
 
 function nameField(fields: Fields, name: string): string {

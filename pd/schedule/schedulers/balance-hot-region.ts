@@ -5,12 +5,12 @@
  */
 
 import type { Key, StoreId } from '../../../base/index.ts';
-import { type HotRegion, type HotRegions, leaderOnlyLoad, loadOnStore } from '../../cluster/hot-regions.ts';
+import { type HotRegion, leaderOnlyLoad, loadOnStore } from '../../cluster/hot-regions.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
+import { peerOnStore } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
-import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
 import { cpuOf, hasCpuHeadroom, whyNotOffloadStore } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
@@ -39,34 +39,28 @@ interface LoadMovePlan {
   readonly work: number;
 }
 
-export function* balanceHotRegion(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  const { hot } = view;
-  if (hot === undefined || hot.size === 0) return;
-  const loads = projectedLoads(view, operators);
+export function* balanceHotRegion(view: ClusterView): Generator<OperatorPlan> {
+  if (view.hot.size === 0) return;
+  const loads = projectedLoads(view);
   for (const [storeId, store] of view.stores) if (!isServing(view, store)) loads.delete(storeId);
-  const average = averageOf(loads);
+  const average = [...loads.values()].reduce((sum, load) => sum + load, 0) / Math.max(1, loads.size);
   for (const [from] of [...loads].sort(([a, x], [b, y]) => y - x || a - b)) {
-    for (let shift = planStoreOffload(view, operators, { hot, loads, average, from }); shift !== undefined; ) {
+    for (let shift = planStoreOffload(view, { loads, average, from }); shift !== undefined; ) {
       yield shift.plan;
       loads.set(from, (loads.get(from) ?? 0) - shift.work);
       loads.set(shift.to, (loads.get(shift.to) ?? 0) + shift.work);
-      shift = planStoreOffload(view, operators, { hot, loads, average, from });
+      shift = planStoreOffload(view, { loads, average, from });
     }
   }
   // The moves in progress may be enough.
-  if (operators.count('hot') > 0) return;
+  if (view.operators.count('hot') > 0) return;
   for (const from of loads.keys()) {
-    const plan = splitAt(view, operators, { hot, loads, average, from });
+    const plan = splitAt(view, { loads, average, from });
     if (plan !== undefined) yield plan;
   }
 }
 
-function averageOf(loads: ReadonlyMap<StoreId, number>): number {
-  return [...loads.values()].reduce((sum, load) => sum + load, 0) / Math.max(1, loads.size);
-}
-
 interface HotStore {
-  readonly hot: HotRegions;
   /** The load of each store that is up, including the moves started in this round. */
   readonly loads: ReadonlyMap<StoreId, number>;
   readonly average: number;
@@ -84,28 +78,28 @@ function isOverloaded(view: ClusterView, { loads, average, from }: HotStore, mar
  * Returns the hot regions of a store that may be scheduled, the hottest first. A region with a new leader waits for that
  * leader's first report. A region that mostly the clients of the store's own node use stays there.
  */
-function candidatesOf(view: ClusterView, operators: OperatorController, busy: HotStore): readonly Candidate[] {
-  const { hot, from } = busy;
+function candidatesOf(view: ClusterView, busy: HotStore): readonly Candidate[] {
+  const { from } = busy;
   const threshold = view.config.hotRegionCacheHits;
-  return [...hot.values()]
+  return [...view.hot.values()]
     .filter(({ stores, change }) => stores.includes(from) && change !== 'new-leader')
-    .filter(({ regionId }) => view.homes?.claimOn(regionId)?.storeId !== from)
+    .filter(({ regionId }) => view.homes.claimOn(regionId)?.storeId !== from)
     .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
     .sort((a, b) => loadOnStore(b, from) - loadOnStore(a, from) || a.regionId - b.regionId)
     .slice(0, MAX_CANDIDATE_REGIONS)
     .flatMap((region) => {
       const info = view.regions.get(region.regionId);
-      return info !== undefined && isMovable(view, info, operators) ? [{ ...busy, region, info }] : [];
+      return info !== undefined && isMovable(view, info) ? [{ ...busy, region, info }] : [];
     });
 }
 
-function planStoreOffload(view: ClusterView, operators: OperatorController, busy: HotStore): LoadMovePlan | undefined {
+function planStoreOffload(view: ClusterView, busy: HotStore): LoadMovePlan | undefined {
   // A scheduler that followed the fluctuations of the load would move leaders back and forth.
-  if (!isOverloaded(view, busy, busy.average * IMBALANCE_TOLERANCE + busy.hot.noiseOf(busy.from))) return undefined;
-  const candidates = candidatesOf(view, operators, busy);
+  if (!isOverloaded(view, busy, busy.average * IMBALANCE_TOLERANCE + view.hot.noiseOf(busy.from))) return undefined;
+  const candidates = candidatesOf(view, busy);
   for (const find of [bestTransfer, bestPeerMove]) {
     for (const candidate of candidates) {
-      const shift = find(view, operators, candidate);
+      const shift = find(view, candidate);
       if (shift !== undefined) return shift;
     }
   }
@@ -123,11 +117,7 @@ function isWorthMoving({ loads, from }: HotStore, to: StoreId, work: number): bo
   return target !== undefined && target + work <= source * (1 - MIN_LOAD_GAP);
 }
 
-function bestTransfer(
-  view: ClusterView,
-  _operators: OperatorController,
-  candidate: Candidate,
-): LoadMovePlan | undefined {
+function bestTransfer(view: ClusterView, candidate: Candidate): LoadMovePlan | undefined {
   const { region, info, from, loads } = candidate;
   if (region.leader !== from) return undefined;
   const to = leastLoaded(
@@ -140,18 +130,14 @@ function bestTransfer(
   return { to, work, plan: { regionId: region.regionId, kind: 'hot', description: 'transfer-hot-leader', steps } };
 }
 
-function bestPeerMove(
-  view: ClusterView,
-  operators: OperatorController,
-  candidate: Candidate,
-): LoadMovePlan | undefined {
+function bestPeerMove(view: ClusterView, candidate: Candidate): LoadMovePlan | undefined {
   const { region, info, from, loads } = candidate;
-  if (!operators.admitsStore('remove', from, view)) return undefined;
+  if (!view.operators.limits.admits('remove-peer', from, view)) return undefined;
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
     if (store === undefined || !hasCpuHeadroom(view, storeId) || !isValidMove(view, info, from, storeId)) return false;
-    return canTakePeer(view, store, operators) && (!isLed || mayLead(view, store));
+    return canTakePeer(view, store) && (!isLed || mayLead(view, store));
   });
   const to = leastLoaded(loads, places);
   const work = loadOnStore(region, from);
@@ -166,8 +152,9 @@ function bestPeerMove(
  * halved, because the next CPU reports show whether that was enough. Without those, each part gets about a store's fair
  * share of the leaders' load.
  */
-function splitAt(view: ClusterView, operators: OperatorController, busy: HotStore): OperatorPlan | undefined {
-  const { hot, loads, from } = busy;
+function splitAt(view: ClusterView, busy: HotStore): OperatorPlan | undefined {
+  const { hot } = view;
+  const { loads, from } = busy;
   const { hotRegionSplitLoad } = view.config;
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
   if (!isOverloaded(view, busy, busy.average * SPLIT_OVERLOAD_THRESHOLD + hot.noiseOf(from))) return undefined;
@@ -178,19 +165,13 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: HotStor
   );
   if (idlest === undefined || idlest === from) return undefined;
   const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderOnlyLoad(region), 0) / able.length;
-  for (const { region, info } of candidatesOf(view, operators, busy)) {
+  for (const { region, info } of candidatesOf(view, busy)) {
     const work = leaderOnlyLoad(region);
     if (region.leader !== from || region.isEstimated || work < fairShare * SPLIT_MIN_LOAD_FRACTION) continue;
-    if (
-      isWorthMoving(
-        busy,
-        idlest,
-        info.region.peers.some(({ storeId }) => storeId === idlest) ? work : loadOnStore(region, from),
-      )
-    )
-      continue;
+    const movedLoad = peerOnStore(info.region, idlest) === undefined ? loadOnStore(region, from) : work;
+    if (isWorthMoving(busy, idlest, movedLoad)) continue;
     const isMeasured = cpuOf(view, from) !== undefined;
-    if (isMeasured && (!isSplitWorthwhile(region) || view.trials?.admits(info.region.range) === false)) continue;
+    if (isMeasured && (!isSplitWorthwhile(region) || !view.trials.admits(info.region.range))) continue;
     const parts = isMeasured ? 2 : Math.min(MAX_SPLIT_PARTS, Math.max(2, Math.round(work / fairShare)));
     const keys = splitKeysOf(region, info, parts);
     if (keys.length === 0) continue;

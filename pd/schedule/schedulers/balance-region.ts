@@ -10,39 +10,32 @@ import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { worsensHotLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import type { OperatorController } from '../operator-controller.ts';
 import { fitRegion, rulesAllowMove, satisfiesRules } from '../rules/fit.ts';
-import { canTakePeer, StoreBalanceScores, whyCannotTakePeer } from '../scores.ts';
+import { byScore, canTakePeer, regionScore, whyCannotTakePeer } from '../scores.ts';
 
 const MAX_CANDIDATE_REGIONS = 64;
 /** The accepted difference in region score, as a fraction of the higher score. */
 const IMBALANCE_TOLERANCE = 0.05;
 
 /** Yields replica moves. Each one takes into account the earlier ones that the caller started. */
-export function* balanceRegion(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  const scores = new StoreBalanceScores(view, operators);
-  const mayLose = ({ store }: StoreView): boolean => operators.admitsStore('remove', store.storeId, view);
+export function* balanceRegion(view: ClusterView): Generator<OperatorPlan> {
+  const scoreOf = (store: StoreView): number => regionScore(view, store);
+  const mayLose = ({ store }: StoreView): boolean => view.operators.limits.admits('remove-peer', store.storeId, view);
   for (let hasFound = true; hasFound; ) {
     hasFound = false;
-    const targets = new TargetStores(view, operators, scores);
-    for (const source of byScore([...view.stores.values()].filter(mayLose), scores)) {
-      const [emptiest] = targets.stores;
-      if (emptiest === undefined || isBalanced(scores.region(source), scores.region(emptiest))) break;
-      const move = moveFrom(view, source, { targets: targets.stores, scores, operators });
+    const stores = byScore(view.stores.values(), scoreOf);
+    // The stores that can take a peer, the emptiest first.
+    const targets = stores.filter((store) => canTakePeer(view, store)).reverse();
+    for (const source of stores.filter(mayLose)) {
+      const [emptiest] = targets;
+      if (emptiest === undefined || isBalanced(scoreOf(source), scoreOf(emptiest))) break;
+      const move = moveFrom(view, source, targets);
       if (move === undefined) continue;
       hasFound = true;
       yield move.plan;
-      targets.changed(move.target);
+      repositionTarget(view, targets, move.target);
     }
   }
-}
-
-/** Returns the stores in descending order of region score. */
-function byScore(stores: readonly StoreView[], scores: StoreBalanceScores): StoreView[] {
-  return stores
-    .map((store) => ({ store, score: scores.region(store) }))
-    .sort((a, b) => b.score - a.score || a.store.store.storeId - b.store.store.storeId)
-    .map(({ store }) => store);
 }
 
 /** Returns whether two scores are within the tolerance. */
@@ -50,39 +43,13 @@ function isBalanced(fuller: number, emptier: number): boolean {
   return fuller - emptier <= fuller * IMBALANCE_TOLERANCE;
 }
 
-/** The stores that can take a peer, the emptiest first. */
-class TargetStores {
-  readonly stores: StoreView[];
-  readonly #view: ClusterView;
-  readonly #operators: OperatorController;
-  readonly #scores: StoreBalanceScores;
-
-  constructor(view: ClusterView, operators: OperatorController, scores: StoreBalanceScores) {
-    this.#view = view;
-    this.#operators = operators;
-    this.#scores = scores;
-    this.stores = byScore(
-      [...view.stores.values()].filter((store) => canTakePeer(view, store, operators)),
-      scores,
-    );
-    this.stores.reverse();
-  }
-
-  /** Repositions a store that is about to receive a peer, or removes it if it can take no more. */
-  changed(store: StoreView): void {
-    this.stores.splice(this.stores.indexOf(store), 1);
-    if (!canTakePeer(this.#view, store, this.#operators)) return;
-    const score = this.#scores.region(store);
-    const at = this.stores.findIndex((other) => this.#scores.region(other) >= score);
-    this.stores.splice(at === -1 ? this.stores.length : at, 0, store);
-  }
-}
-
-interface MoveContext {
-  /** The candidate stores, the emptiest first. */
-  readonly targets: readonly StoreView[];
-  readonly scores: StoreBalanceScores;
-  readonly operators: OperatorController;
+/** Repositions a store that is about to receive a peer, or removes it if it can take no more. */
+function repositionTarget(view: ClusterView, targets: StoreView[], store: StoreView): void {
+  targets.splice(targets.indexOf(store), 1);
+  if (!canTakePeer(view, store)) return;
+  const score = regionScore(view, store);
+  const at = targets.findIndex((other) => regionScore(view, other) >= score);
+  targets.splice(at === -1 ? targets.length : at, 0, store);
 }
 
 interface Move {
@@ -90,26 +57,26 @@ interface Move {
   readonly target: StoreView;
 }
 
-function moveFrom(view: ClusterView, source: StoreView, among: MoveContext): Move | undefined {
+function moveFrom(view: ClusterView, source: StoreView, targets: readonly StoreView[]): Move | undefined {
   const { storeId } = source.store;
-  const hasSpace = whyCannotTakePeer(view, source, among.operators) !== 'low-space';
+  const hasSpace = whyCannotTakePeer(view, source) !== 'low-space';
   for (const info of view.regions.peersInTurn(storeId, MAX_CANDIDATE_REGIONS)) {
-    if (hasSpace && info.leader?.storeId === storeId && view.homes?.holdOn(view, info) !== undefined) continue;
-    if (!isMovable(view, info, among.operators)) continue;
-    const target = chooseTargetStore(view, info, source, among);
+    if (hasSpace && info.leader?.storeId === storeId && view.homes.holdOn(view, info) !== undefined) continue;
+    if (!isMovable(view, info)) continue;
+    const target = chooseTargetStore(view, info, source, targets);
     if (target === undefined) continue;
     const to = target.store.storeId;
-    if (worsensHotLoad(view, among.operators, { regionId: info.region.regionId, from: storeId, to })) continue;
-    const leads = info.leader?.storeId === storeId && view.hot?.get(info.region.regionId) !== undefined;
+    if (worsensHotLoad(view, { regionId: info.region.regionId, from: storeId, to })) continue;
+    const leads = info.leader?.storeId === storeId && view.hot.get(info.region.regionId) !== undefined;
     const plan = planMove(view, info, { from: storeId, to, leads });
     if (plan !== undefined) return { plan, target };
   }
   return undefined;
 }
 
-export function isMovable(view: ClusterView, info: RegionInfo, operators: OperatorController): boolean {
+export function isMovable(view: ClusterView, info: RegionInfo): boolean {
   const { region, leader, isHeard } = info;
-  if (!isHeard || leader === undefined || operators.has(region.regionId)) return false;
+  if (!isHeard || leader === undefined || view.operators.has(region.regionId)) return false;
   return isHealthy(info) && !isJoint(region) && satisfiesRules(fitRegion(view, info));
 }
 
@@ -118,13 +85,13 @@ function chooseTargetStore(
   view: ClusterView,
   info: RegionInfo,
   source: StoreView,
-  { targets, scores }: MoveContext,
+  targets: readonly StoreView[],
 ): StoreView | undefined {
   const bytes = regionWeightBytes(info);
-  const least = Math.max(0, scores.region(source) * IMBALANCE_TOLERANCE - 2 * (bytes >> 20));
-  const left = scores.region(source, -bytes);
+  const least = Math.max(0, regionScore(view, source) * IMBALANCE_TOLERANCE - 2 * (bytes >> 20));
+  const left = regionScore(view, source, -bytes);
   for (const target of targets) {
-    if (left - scores.region(target, bytes) <= least) return undefined;
+    if (left - regionScore(view, target, bytes) <= least) return undefined;
     if (isValidMove(view, info, source.store.storeId, target.store.storeId)) return target;
   }
   return undefined;
@@ -146,10 +113,8 @@ export function planMove(
   info: RegionInfo,
   { from, to, leads }: MoveSourceAndTarget,
 ): OperatorPlan | undefined {
-  const peer = peerOnStore(info.region, from);
-  const peerId = view.takePeerId();
-  if (peer === undefined || peerId === undefined) return undefined;
-  const goal = membershipAfterMove(view, info, peer, { ...peer, peerId, storeId: to });
+  const goal = membershipAfterMove(view, info, from, to);
+  if (goal === undefined) return undefined;
   const steps = planMembership(info, leads && goal.leaderStore === undefined ? { ...goal, leaderStore: to } : goal);
   if (steps === undefined) return undefined;
   return { regionId: info.region.regionId, kind: 'region', description: 'balance-region', steps };

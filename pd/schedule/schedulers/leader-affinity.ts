@@ -8,7 +8,6 @@ import { peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import { type PreferredStore, whyAffinityIsOff } from '../affinity/leader-homes.ts';
 import { type ClusterView, isRecentlySplit, mayLead } from '../cluster-view.ts';
 import type { OperatorPlan } from '../operator.ts';
-import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
 import { cpuOf, headroomCpuLimit, servesLocalClients } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
@@ -18,10 +17,10 @@ import { isMovable, isValidMove, planMove } from './balance-region.ts';
 const REPLICA_MOVE_MIN_QPS = 1;
 const OPERATOR_DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
 
-export function* leaderAffinity(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
+export function* leaderAffinity(view: ClusterView): Generator<OperatorPlan> {
   for (const { info, from, home } of misplacedLeaders(view)) {
     const { regionId } = info.region;
-    if (operators.has(regionId) || affinityObstacle(view, operators, info, home) !== undefined) continue;
+    if (view.operators.has(regionId) || affinityObstacle(view, info, home) !== undefined) continue;
     const [to, description] = [home.storeId, OPERATOR_DESCRIPTIONS[home.affinity]];
     if (peerOnStore(info.region, to) !== undefined) {
       yield { regionId, kind: 'leader', description, steps: [{ kind: 'transfer-leader', to }] };
@@ -36,12 +35,12 @@ export function* leaderAffinity(view: ClusterView, operators: OperatorController
  * Returns the node that should lead PD. PD moves after the regions' leaders, and not during other operators, because its
  * next leader knows neither the claims nor the operators.
  */
-export function preferredPdStore(view: ClusterView, operators: OperatorController): StoreId | undefined {
-  const storeId = view.homes?.mainNode;
+export function preferredPdStore(view: ClusterView): StoreId | undefined {
+  const storeId = view.homes.mainNode;
   if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
-  if (whyStoreRejectsLeader(view, storeId) !== undefined || operators.running.length > 0) return undefined;
+  if (whyStoreRejectsLeader(view, storeId) !== undefined || view.operators.running.length > 0) return undefined;
   for (const { info, home } of misplacedLeaders(view)) {
-    const obstacle = affinityObstacle(view, operators, info, home);
+    const obstacle = affinityObstacle(view, info, home);
     if (home.storeId === storeId && obstacle !== 'replica' && obstacle !== 'no-replica') return undefined;
   }
   return storeId;
@@ -54,7 +53,7 @@ interface MisplacedLeader {
 }
 
 function* misplacedLeaders({ homes, regions, config }: ClusterView): Generator<MisplacedLeader> {
-  if (homes === undefined || whyAffinityIsOff(config) !== undefined) return;
+  if (whyAffinityIsOff(config) !== undefined) return;
   for (const regionId of homes.regions()) {
     const [info, home] = [regions.get(regionId), homes.homeOf(regionId)];
     if (info?.leader === undefined || !info.isHeard || home === undefined) continue;
@@ -67,7 +66,6 @@ export type AffinityObstacle = 'unfit' | 'no-room' | 'replica' | 'no-replica' | 
 
 export function affinityObstacle(
   view: ClusterView,
-  operators: OperatorController,
   info: RegionInfo,
   { storeId, affinity }: PreferredStore,
 ): AffinityObstacle | undefined {
@@ -75,10 +73,10 @@ export function affinityObstacle(
   const obstacle = whyStoreRejectsLeader(view, storeId);
   if (obstacle !== undefined) return obstacle;
   if (peerOnStore(info.region, storeId) === undefined) {
-    if (!mayMoveReplicaTo(view, operators, info, storeId)) return 'no-replica';
+    if (!mayMoveReplicaTo(view, info, storeId)) return 'no-replica';
   } else if (!possibleLeaders(view, info).includes(storeId)) return 'replica';
   if (isRecentlySplit(view, regionId)) return 'split-lately';
-  return (view.homes?.cooldownMs(regionId, affinity, view.nowMs) ?? 0) > 0 ? 'cooldown' : undefined;
+  return view.homes.cooldownMs(regionId, affinity, view.nowMs) > 0 ? 'cooldown' : undefined;
 }
 
 /** A node that is busy with its own clients needs no room, because leading their regions saves it work. */
@@ -89,13 +87,16 @@ function whyStoreRejectsLeader(view: ClusterView, storeId: StoreId): 'unfit' | '
   return isFull && !servesLocalClients(view, storeId) ? 'no-room' : undefined;
 }
 
-function mayMoveReplicaTo(view: ClusterView, operators: OperatorController, info: RegionInfo, to: StoreId): boolean {
+function mayMoveReplicaTo(view: ClusterView, info: RegionInfo, to: StoreId): boolean {
   const { config, homes, stores } = view;
   const [from, store] = [info.leader?.storeId, stores.get(to)];
   if (from === undefined || store === undefined) return false;
-  if ((homes?.claimOn(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
+  if ((homes.claimOn(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
   if (config.pausedSchedulers.includes('balance-region')) return false;
-  if (operators.count('region') >= config.regionScheduleLimit || !operators.admitsStore('remove', from, view))
+  if (
+    view.operators.count('region') >= config.regionScheduleLimit ||
+    !view.operators.limits.admits('remove-peer', from, view)
+  )
     return false;
-  return isMovable(view, info, operators) && isValidMove(view, info, from, to) && canTakePeer(view, store, operators);
+  return isMovable(view, info) && isValidMove(view, info, from, to) && canTakePeer(view, store);
 }

@@ -9,7 +9,8 @@ import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, earliestScatterMs, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import { rulesAllowLeader, rulesAllowMove } from '../rules/fit.ts';
+import { rulesAllowLeader } from '../rules/fit.ts';
+import { isValidMove } from './balance-region.ts';
 
 export interface ScatterResult {
   readonly plans: readonly OperatorPlan[];
@@ -24,12 +25,9 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
   const unfit: RegionId[] = [];
   for (const regionId of regionIds) {
     const info = view.regions.get(regionId);
-    if (info === undefined || info.leader === undefined || isJoint(info.region) || !isHealthy(info)) {
-      unfit.push(regionId);
-      continue;
-    }
-    const peers = choosePeers(view, info, peerCounts);
-    if (peers === undefined) {
+    const isMovable = info?.leader !== undefined && !isJoint(info.region) && isHealthy(info);
+    const peers = isMovable ? choosePeers(view, info, peerCounts) : undefined;
+    if (!isMovable || peers === undefined) {
       unfit.push(regionId);
       continue;
     }
@@ -66,11 +64,7 @@ function choosePeers(
   let peers = [...info.region.peers];
   for (const peer of info.region.peers) {
     const now = { ...info, region: { ...info.region, peers } };
-    const fitting = serving.filter(
-      (storeId) =>
-        storeId === peer.storeId ||
-        (peerOnStore(now.region, storeId) === undefined && rulesAllowMove(view, now, peer.storeId, storeId)),
-    );
+    const fitting = serving.filter((to) => to === peer.storeId || isValidMove(view, now, peer.storeId, to));
     const storeId = leastLoaded(counts, fitting, peer.storeId);
     if (storeId === undefined) return undefined;
     if (storeId === peer.storeId) continue;

@@ -71,7 +71,8 @@ test('a region scan returns the regions that overlap the range, up to the limit'
   assert.deepEqual(scan('i', 'j'), [], 'a gap');
   assert.deepEqual(scan('i', 'pa'), [3, 4]);
   assert.deepEqual(scan('', undefined, 2), [1, 2]);
-  assert.equal(tree.neighbours(tree.get(3 as RegionId) ?? assert.fail()).left, undefined, 'a gap has no region');
+  const neighbours = tree.neighbours(tree.get(3 as RegionId) ?? assert.fail());
+  assert.deepEqual(neighbours, [tree.get(4 as RegionId)], 'a gap has no region');
 });
 
 test('after random heartbeats, region ranges are disjoint and the per-store totals are correct', () => {

@@ -6,13 +6,10 @@ import { infoOfHeartbeat, type RegionInfo } from '../../../pd/cluster/region-inf
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
 import type { RegionTraffic, StoreHeartbeat } from '../../../pd/index.ts';
 import type { ClusterView } from '../../../pd/schedule/cluster-view.ts';
-import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
-import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
-import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
 import { balanceHotRegion } from '../../../pd/schedule/schedulers/balance-hot-region.ts';
 import { balanceLeader } from '../../../pd/schedule/schedulers/balance-leader.ts';
-import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
+import { aHeartbeat, aPeer, aRegion } from '../support/fixtures.ts';
+import { aView } from '../support/view.ts';
 
 const SECONDS = 10;
 const [FIRST, SECOND, THIRD] = [1 as StoreId, 2 as StoreId, 3 as StoreId];
@@ -50,16 +47,7 @@ function busyFirst(rates: readonly number[], reports = 3): { readonly view: Clus
       ),
       regions,
     );
-  const stores = [FIRST, SECOND, THIRD].map((id) => ({ store: aStore(id), heartbeat: undefined, silentMs: 0 }));
-  const view = {
-    config: { ...DEFAULT_SCHEDULE, maxReplicas: 3 },
-    nowMs: 0,
-    regions,
-    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
-    hot,
-    stores: new Map(stores.map((store) => [store.store.storeId, store])),
-    takePeerId: () => undefined,
-  };
+  const view = aView(regions, [FIRST, SECOND, THIRD], hot);
   return { view, hot };
 }
 
@@ -69,12 +57,12 @@ function carriedOut(
   propose: typeof balanceLeader,
 ): readonly (readonly [region: number, to: number])[] {
   const moved: (readonly [number, number])[] = [];
-  for (const { regionId, steps } of propose(view, new OperatorController())) {
+  for (const { regionId, steps } of propose(view)) {
     const [step] = steps;
     assert.ok(step?.kind === 'transfer-leader');
     const info = infoOf(regionId, step.to);
     view.regions.put(info);
-    view.hot?.moved(info);
+    view.hot.moved(info);
     moved.push([regionId, step.to]);
   }
   return moved;

@@ -3,13 +3,9 @@ import { test } from 'node:test';
 import type { StoreId } from '../../../base/index.ts';
 import { infoOfHeartbeat } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
-import type { ClusterView } from '../../../pd/schedule/cluster-view.ts';
-import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
-import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
-import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
 import { balanceLeader } from '../../../pd/schedule/schedulers/balance-leader.ts';
-import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
+import { aHeartbeat, aPeer, aRegion } from '../support/fixtures.ts';
+import { aView } from '../support/view.ts';
 
 const STORES = 200;
 const LED_BY_EACH = 20;
@@ -34,23 +30,11 @@ test('to find leaders to move to a new store in a large cluster, PD scans the re
     const region = aRegion({ id: id + 1, start: keyOf(id), end: keyOf(id + 1), peers });
     regions.put(infoOfHeartbeat(aHeartbeat(region)));
   }
-  const stores = Array.from({ length: NEWCOMER }, (_, i) => ({
-    store: aStore(i + 1),
-    heartbeat: undefined,
-    silentMs: 0,
-  }));
-  const view: ClusterView = {
-    config: { ...DEFAULT_SCHEDULE, maxReplicas: 3 },
-    nowMs: 0,
-    regions,
-    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
-    stores: new Map(stores.map((store) => [store.store.storeId, store])),
-    takePeerId: () => undefined,
-  };
-  const operators = new OperatorController();
+  const storeIds = Array.from({ length: NEWCOMER }, (_, i) => i + 1);
+  const view = aView(regions, storeIds);
   const steps = [];
-  for (const plan of balanceLeader(view, operators)) {
-    assert.ok(operators.add(plan, view));
+  for (const plan of balanceLeader(view)) {
+    assert.ok(view.operators.add(plan, view));
     steps.push(...plan.steps);
   }
   const transfer = { kind: 'transfer-leader', to: NEWCOMER as StoreId };

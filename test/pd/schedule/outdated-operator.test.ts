@@ -2,13 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { infoOfHeartbeat, type RegionInfo } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
-import type { ClusterView } from '../../../pd/schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
 import { planMembership } from '../../../pd/schedule/membership-plan.ts';
-import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
-import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
+import type { OperatorController } from '../../../pd/schedule/operator-controller.ts';
 import { aHeartbeat, aPeer, aRegion } from '../support/fixtures.ts';
+import { aView } from '../support/view.ts';
 
 const members = [aPeer(11, 1), aPeer(12, 2), aPeer(13, 3)];
 const newcomer = aPeer(14, 4);
@@ -22,16 +20,9 @@ function replacing(): { readonly operators: OperatorController; heard(info: Regi
   const regions = new RegionTree();
   const first = infoOf(5);
   regions.put(first);
-  const view: ClusterView = {
-    config: DEFAULT_SCHEDULE,
-    nowMs: 0,
-    regions,
-    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
-    stores: new Map(),
-    takePeerId: () => undefined,
-  };
+  const view = aView(regions, []);
   const steps = planMembership(first, { voters: [aPeer(11, 1), aPeer(12, 2), newcomer] }) ?? [];
-  const operators = new OperatorController();
+  const { operators } = view;
   assert.ok(operators.add({ regionId: first.region.regionId, kind: 'region', description: 'move', steps }, view));
   return { operators, heard: (info) => operators.advance(info, DEFAULT_SCHEDULE, 0)?.kind };
 }
