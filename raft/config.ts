@@ -68,28 +68,23 @@ const DEFAULT_MAX_INFLIGHT_MSGS = 256;
 
 /** Fills in the defaults; throws AssertionError when the settings contradict each other. */
 export function completeConfig(config: Config, trace: Trace | undefined): FullConfig {
-  const maxSizePerMsg = config.maxSizePerMsg ?? Number.POSITIVE_INFINITY;
   const full: FullConfig = {
-    id: config.id,
-    electionTick: config.electionTick,
-    heartbeatTick: config.heartbeatTick,
-    storage: config.storage,
-    randomBelow: config.randomBelow,
-    applied: config.applied ?? 0,
-    asyncStorageWrites: config.asyncStorageWrites ?? false,
-    maxSizePerMsg,
-    maxCommittedSizePerReady: config.maxCommittedSizePerReady ?? maxSizePerMsg,
-    maxUncommittedEntriesSize: config.maxUncommittedEntriesSize ?? Number.POSITIVE_INFINITY,
-    maxInflightMsgs: config.maxInflightMsgs ?? DEFAULT_MAX_INFLIGHT_MSGS,
-    maxInflightBytes: config.maxInflightBytes ?? Number.POSITIVE_INFINITY,
-    batchAppends: config.batchAppends ?? false,
-    lazyCommits: config.lazyCommits ?? false,
-    checkQuorum: config.checkQuorum ?? false,
-    preVote: config.preVote ?? false,
-    readOnlyOption: config.readOnlyOption ?? 'safe',
-    disableProposalForwarding: config.disableProposalForwarding ?? false,
-    disableConfChangeValidation: config.disableConfChangeValidation ?? false,
-    stepDownOnRemoval: config.stepDownOnRemoval ?? false,
+    applied: 0,
+    asyncStorageWrites: false,
+    maxSizePerMsg: Number.POSITIVE_INFINITY,
+    maxCommittedSizePerReady: config.maxSizePerMsg ?? Number.POSITIVE_INFINITY,
+    maxUncommittedEntriesSize: Number.POSITIVE_INFINITY,
+    maxInflightMsgs: DEFAULT_MAX_INFLIGHT_MSGS,
+    maxInflightBytes: Number.POSITIVE_INFINITY,
+    batchAppends: false,
+    lazyCommits: false,
+    checkQuorum: false,
+    preVote: false,
+    readOnlyOption: 'safe',
+    disableProposalForwarding: false,
+    disableConfChangeValidation: false,
+    stepDownOnRemoval: false,
+    ...config,
     trace,
   };
   assert(Number.isSafeInteger(full.id) && full.id !== NO_NODE_ID, 'a node id is a non-zero safe integer');
@@ -97,10 +92,7 @@ export function completeConfig(config: Config, trace: Trace | undefined): FullCo
   assert(full.electionTick > full.heartbeatTick, 'electionTick must be greater than heartbeatTick');
   assert(full.maxInflightMsgs > 0, 'maxInflightMsgs must be greater than 0');
   assert(full.maxCommittedSizePerReady > 0, 'maxCommittedSizePerReady must be greater than 0');
-  assert(
-    full.maxInflightBytes >= full.maxSizePerMsg || full.maxInflightBytes === Number.POSITIVE_INFINITY,
-    'maxInflightBytes must be at least maxSizePerMsg',
-  );
+  assert(full.maxInflightBytes >= full.maxSizePerMsg, 'maxInflightBytes must be at least maxSizePerMsg');
   assert(full.batchAppends || !full.lazyCommits, 'lazyCommits needs batchAppends');
   assert(
     full.readOnlyOption !== 'leaseBased' || full.checkQuorum,

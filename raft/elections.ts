@@ -8,56 +8,24 @@
  */
 import type { FullConfig } from './config.ts';
 import { SCAN_PAGE_BYTES } from './limits.ts';
-import type { RaftLog } from './log/raft-log.ts';
-import {
-  CAMPAIGN_TRANSFER,
-  isTransferContext,
-  type Message,
-  type MessageType,
-  NO_NODE_ID,
-  type StateType,
-} from './message.ts';
-import type { Outbox } from './outbox.ts';
+import { CAMPAIGN_TRANSFER, isTransferContext, type Message, type MessageType, NO_NODE_ID } from './message.ts';
 import { isVoter, jointVoterIds } from './quorum/quorum.ts';
-import type { Replication } from './replication.ts';
+import type { Raft } from './raft.ts';
 import type { Progress } from './tracker/progress.ts';
-import type { ProgressTracker } from './tracker/tracker.ts';
-
-/** The parts of `Raft` that elections use. */
-export interface ElectingNode {
-  readonly id: number;
-  readonly term: number;
-  readonly lead: number;
-  readonly state: StateType;
-  /** The candidate that this node voted for in its term. `Elections` sets it. */
-  vote: number;
-  readonly log: RaftLog;
-  readonly tracker: ProgressTracker;
-  readonly outbox: Outbox;
-  readonly replication: Pick<Replication, 'sendAppend' | 'broadcastAppend'>;
-  becomeFollower(term: number, lead: number): void;
-  /** Keeps the term, so that a campaign that cannot be won does not disrupt the group. */
-  becomePreCandidate(): void;
-  /** Increments the term and votes for this node. */
-  becomeCandidate(): void;
-  becomeLeader(): void;
-}
-
-type ElectionConfig = Pick<FullConfig, 'electionTick' | 'randomBelow' | 'checkQuorum' | 'preVote' | 'trace'>;
 
 /** A transfer campaign skips pre-vote and overrides the lease of the leader that requested it. */
 type CampaignType = 'preElection' | 'election' | 'transfer';
 
 export class Elections {
-  readonly #node: ElectingNode;
-  readonly #config: ElectionConfig;
+  readonly #node: Raft;
+  readonly #config: FullConfig;
   /** The target of the running leader transfer, or NONE. The leader drops proposals during a transfer. */
   leadTransferee = NO_NODE_ID;
   /** Ticks since the last message of a leader (followers) or the last quorum check (leaders). */
   #electionElapsedTicks = 0;
   #randomizedTimeout = 0;
 
-  constructor(node: ElectingNode, config: ElectionConfig) {
+  constructor(node: Raft, config: FullConfig) {
     this.#node = node;
     this.#config = config;
   }

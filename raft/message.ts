@@ -196,10 +196,6 @@ export function isResponseMessage(type: MessageType): boolean {
   }
 }
 
-export function isEmptyHardState(state: HardState): boolean {
-  return state.term === 0 && state.vote === 0 && state.commit === 0;
-}
-
 /**
  * Returns the protobuf-encoded size of an entry in bytes, which is the unit of maxSizePerMsg and
  * maxCommittedSizePerReady.
@@ -250,11 +246,7 @@ export const CAMPAIGN_TRANSFER = Uint8Array.from('CampaignTransfer', (letter) =>
 
 /** Returns whether a vote request comes from a leader transfer. */
 export function isTransferContext(context: Uint8Array | undefined): boolean {
-  return (
-    context !== undefined &&
-    context.length === CAMPAIGN_TRANSFER.length &&
-    CAMPAIGN_TRANSFER.every((byte, i) => context[i] === byte)
-  );
+  return context !== undefined && Buffer.compare(context, CAMPAIGN_TRANSFER) === 0;
 }
 
 /** Returns whether only a leader sends this message, so that it resets the election timer. */

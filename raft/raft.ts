@@ -32,7 +32,6 @@ import {
   type Entry,
   entriesSize,
   type HardState,
-  isEmptyHardState,
   isFromLeader,
   type Message,
   NO_NODE_ID,
@@ -87,7 +86,7 @@ export class Raft {
     this.tracker = new ProgressTracker();
     const { hardState, confState } = config.storage.initialState();
     this.#switchToMembership(restoreMembership(confState, this.#newMemberContext()));
-    if (!isEmptyHardState(hardState)) this.#loadState(hardState);
+    this.#loadState(hardState);
     if (config.applied > 0) {
       // Applied entries are committed, even if that commit index was never persisted.
       this.log.commitTo(config.applied);
@@ -250,6 +249,7 @@ export class Raft {
     this.#trace?.({ kind: 'role-changed' });
   }
 
+  /** Keeps the term, so that a campaign that cannot be won does not disrupt the group. */
   becomePreCandidate(): void {
     assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
     this.tracker.resetVotes();
@@ -258,6 +258,7 @@ export class Raft {
     this.#trace?.({ kind: 'role-changed' });
   }
 
+  /** Increments the term and votes for this node. */
   becomeCandidate(): void {
     assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
     this.#resetForTerm(this.term + 1);
@@ -310,19 +311,20 @@ export class Raft {
   // Followers
 
   #stepFollower(message: Message): StepOutcome {
+    if (isFromLeader(message)) {
+      this.elections.heardFromLeader();
+      this.lead = message.from;
+    }
     switch (message.type) {
       case 'MsgProp':
         return this.#forwardProposal(message);
       case 'MsgApp':
-        this.#heardFromLeader(message.from);
         this.#handleAppend(message);
         return 'ok';
       case 'MsgHeartbeat':
-        this.#heardFromLeader(message.from);
         this.#answerHeartbeat(message);
         return 'ok';
       case 'MsgSnap':
-        this.#heardFromLeader(message.from);
         this.#handleSnapshot(message);
         return 'ok';
       case 'MsgTransferLeader':
@@ -359,11 +361,6 @@ export class Raft {
     }
     this.outbox.forward(message, this.lead, 0);
     return 'ok';
-  }
-
-  #heardFromLeader(lead: number): void {
-    this.elections.heardFromLeader();
-    this.lead = lead;
   }
 
   #answerHeartbeat(message: Message): void {
@@ -416,14 +413,8 @@ export class Raft {
   // Leaders
 
   #stepLeader(message: Message): StepOutcome {
-    switch (message.type) {
-      case 'MsgProp':
-        return this.#handleProposal(message.entries);
-      case 'MsgReadIndex':
-        return this.reads.requested(message);
-      default:
-        break;
-    }
+    if (message.type === 'MsgProp') return this.#handleProposal(message.entries);
+    if (message.type === 'MsgReadIndex') return this.reads.requested(message);
     const progress = this.#progressOf(message.from);
     if (progress === undefined) return 'ok';
     if (message.type === 'MsgAppResp') {
@@ -501,11 +492,6 @@ export class Raft {
     return true;
   }
 
-  /** Queues a read index request that the next heartbeat confirms. It is for the leader of several voters. */
-  readWithHeartbeat(message: Message): StepOutcome {
-    return this.state === 'StateLeader' ? this.reads.requestedWithHeartbeat(message) : 'readDropped';
-  }
-
   // Applying and membership
 
   #onEntriesApplied(entries: readonly Entry[]): void {
@@ -545,8 +531,9 @@ export class Raft {
       if (this.#config.stepDownOnRemoval) this.becomeFollower(this.term, NO_NODE_ID);
       return confState;
     }
-    if (this.maybeCommit()) this.replication.broadcastAppend();
-    else this.replication.probeNewMembers();
+    // Even without a new commit index, this probes new members immediately instead of at the next heartbeat.
+    const hasCommitted = this.maybeCommit();
+    this.replication.broadcastAppend(hasCommitted);
     this.elections.recheckTransferee();
     return confState;
   }

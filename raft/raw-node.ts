@@ -60,8 +60,7 @@ export class RawNode {
   readonly id: number;
   readonly #raft: Raft;
   readonly #asyncStorageWrites: boolean;
-  #previousLead: number;
-  #previousState: SoftState['raftState'];
+  #previousSoftState: SoftState;
   #previousHardState: HardState;
   #messagesToStepOnAdvance: Message[] = [];
 
@@ -70,8 +69,7 @@ export class RawNode {
     this.id = config.id;
     this.#raft = new Raft(config);
     this.#asyncStorageWrites = config.asyncStorageWrites === true;
-    this.#previousLead = this.#raft.lead;
-    this.#previousState = this.#raft.state;
+    this.#previousSoftState = { lead: this.#raft.lead, raftState: this.#raft.state };
     this.#previousHardState = this.#hardState();
   }
 
@@ -87,13 +85,9 @@ export class RawNode {
 
   /** Handles a message from another node, or the response of a local storage thread. */
   step(message: Message): StepOutcome {
-    if (isLocalMessage(message.type) && !isLocalTarget(message.from)) return 'localMessage';
-    if (
-      isResponseMessage(message.type) &&
-      !isLocalTarget(message.from) &&
-      this.#raft.tracker.get(message.from) === undefined
-    ) {
-      return 'unknownPeer';
+    if (!isLocalTarget(message.from)) {
+      if (isLocalMessage(message.type)) return 'localMessage';
+      if (isResponseMessage(message.type) && this.#raft.tracker.get(message.from) === undefined) return 'unknownPeer';
     }
     return this.#raft.step(message);
   }
@@ -151,7 +145,7 @@ export class RawNode {
    * Returns 'readDropped' before the first commit of the term.
    */
   readIndexWithHeartbeat(requestContext: Uint8Array): StepOutcome {
-    return this.#raft.readWithHeartbeat(newReadRequest(requestContext));
+    return this.isLeader ? this.#raft.reads.requestedWithHeartbeat(newReadRequest(requestContext)) : 'readDropped';
   }
 
   /** Whether the next tick of this leader broadcasts a heartbeat. */
@@ -368,15 +362,12 @@ export class RawNode {
   }
 
   #softStateChanged(): boolean {
-    return this.#raft.lead !== this.#previousLead || this.#raft.state !== this.#previousState;
+    return this.#raft.lead !== this.#previousSoftState.lead || this.#raft.state !== this.#previousSoftState.raftState;
   }
 
   #acceptReady(softState: SoftState | undefined, hardState: HardState | undefined, committed: readonly Entry[]): void {
     const raft = this.#raft;
-    if (softState !== undefined) {
-      this.#previousLead = softState.lead;
-      this.#previousState = softState.raftState;
-    }
+    if (softState !== undefined) this.#previousSoftState = softState;
     if (hardState !== undefined) this.#previousHardState = hardState;
     if (raft.reads.states.length > 0) raft.reads.states = [];
     raft.outbox.messages = [];

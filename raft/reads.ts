@@ -6,23 +6,8 @@
 import { keyFromBytes } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
 import { MAX_PENDING_READS } from './limits.ts';
-import type { RaftLog } from './log/raft-log.ts';
 import { type Message, NO_NODE_ID, type ReadState, type StepOutcome } from './message.ts';
-import type { Outbox } from './outbox.ts';
-import type { Replication } from './replication.ts';
-import type { ProgressTracker } from './tracker/tracker.ts';
-
-/** The parts of `Raft` that reads use. */
-export interface ReadIndexNode {
-  readonly id: number;
-  readonly term: number;
-  readonly log: RaftLog;
-  readonly tracker: ProgressTracker;
-  readonly outbox: Outbox;
-  /** Whether the leader has committed an entry of its term, so that its commit index is up to date. */
-  readonly committedInCurrentTerm: boolean;
-  readonly replication: Pick<Replication, 'broadcastHeartbeat' | 'announceCommit'>;
-}
+import type { Raft } from './raft.ts';
 
 interface PendingRead {
   readonly request: Message;
@@ -37,8 +22,8 @@ function requestContextOf(message: Message): Uint8Array | undefined {
 }
 
 export class Reads {
-  readonly #node: ReadIndexNode;
-  readonly #config: Pick<FullConfig, 'readOnlyOption' | 'trace'>;
+  readonly #node: Readonly<Raft>;
+  readonly #config: FullConfig;
   /** The reads that wait for a quorum, by context and in order of arrival. The host must make contexts unique. */
   readonly #pending = new Map<string, PendingRead>();
   /** The context of the newest pending read. Every heartbeat carries it, so a lost confirmation is requested again. */
@@ -48,7 +33,7 @@ export class Reads {
   /** The results that the host has not fetched yet. */
   states: ReadState[] = [];
 
-  constructor(node: ReadIndexNode, config: Pick<FullConfig, 'readOnlyOption' | 'trace'>) {
+  constructor(node: Readonly<Raft>, config: FullConfig) {
     this.#node = node;
     this.#config = config;
   }

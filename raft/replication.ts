@@ -7,36 +7,19 @@
  */
 import { assert } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
-import type { RaftLog } from './log/raft-log.ts';
-import { type Message, NO_ENTRIES, payloadsSize, type StateType } from './message.ts';
-import type { Outbox } from './outbox.ts';
+import { type Message, NO_ENTRIES, payloadsSize } from './message.ts';
+import type { Raft } from './raft.ts';
 import type { Progress } from './tracker/progress.ts';
-import type { ProgressTracker } from './tracker/tracker.ts';
-
-/** The parts of `Raft` that replication uses. */
-export interface ReplicatingNode {
-  readonly id: number;
-  readonly term: number;
-  readonly state: StateType;
-  readonly log: RaftLog;
-  readonly tracker: ProgressTracker;
-  readonly outbox: Outbox;
-  readonly reads: { readonly lastContext: Uint8Array | undefined };
-  /** Commits the entries that a quorum has. Returns whether the commit index advanced. */
-  maybeCommit(): boolean;
-}
-
-type ReplicationConfig = Pick<FullConfig, 'maxSizePerMsg' | 'batchAppends' | 'lazyCommits' | 'trace'>;
 
 export class Replication {
-  readonly #node: ReplicatingNode;
-  readonly #config: ReplicationConfig;
+  readonly #node: Readonly<Raft>;
+  readonly #config: FullConfig;
   /** With batchAppends, true if followers may need entries or a commit index. */
   #needsAppendBroadcast = false;
   /** With lazyCommits, true if the commit index must be sent even without entries. */
   #needsCommitBroadcast = false;
 
-  constructor(node: ReplicatingNode, config: ReplicationConfig) {
+  constructor(node: Readonly<Raft>, config: FullConfig) {
     this.#node = node;
     this.#config = config;
   }
@@ -91,18 +74,10 @@ export class Replication {
     this.#needsCommitBroadcast = false;
   }
 
-  broadcastAppend(): void {
+  broadcastAppend(evenIfEmpty = true): void {
     const { id: own, tracker } = this.#node;
     for (const id of tracker.ids) {
-      if (id !== own) this.sendAppend(id, true);
-    }
-  }
-
-  /** Probes new members immediately instead of at the next heartbeat. */
-  probeNewMembers(): void {
-    const { id: own, tracker } = this.#node;
-    for (const id of tracker.ids) {
-      if (id !== own) this.sendAppend(id, false);
+      if (id !== own) this.sendAppend(id, evenIfEmpty);
     }
   }
 

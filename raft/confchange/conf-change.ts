@@ -3,7 +3,7 @@
  * UpdateNode, which eraftpb lacks, has the value 3.
  */
 import { assert, ByteReader, ByteWriter, defined } from '../../base/index.ts';
-import { EMPTY_BYTES, type Entry, type EntryType } from '../message.ts';
+import { EMPTY_BYTES, type Entry } from '../message.ts';
 
 export type ConfChangeType = 'AddNode' | 'RemoveNode' | 'AddLearnerNode' | 'UpdateNode';
 
@@ -60,10 +60,7 @@ function writeBytesField(out: ByteWriter, field: number, value: Uint8Array): voi
 }
 
 /** Returns the entry type and data for proposing a change. Leaving a joint configuration has empty data. */
-export function encodeConfChange(change: ConfChange | ConfChangeV2): {
-  readonly type: EntryType;
-  readonly data: Uint8Array;
-} {
+export function encodeConfChange(change: ConfChange | ConfChangeV2): Pick<Entry, 'type' | 'data'> {
   const out = new ByteWriter();
   if (change.kind === 'ConfChange') {
     writeVarintField(out, 2, TYPES.indexOf(change.type));
@@ -98,44 +95,26 @@ function readFields(data: Uint8Array): readonly ProtobufField[] {
   return fields;
 }
 
-function typeOf(value: number): ConfChangeType {
-  return defined(TYPES[value], `unexpected conf change type ${value}`);
+/** As in protobuf, the last occurrence counts, and an absent field is zero or empty. */
+function fieldOf(fields: readonly ProtobufField[], number: number): ProtobufField {
+  return fields.findLast((field) => field.number === number) ?? { number, value: 0, bytes: EMPTY_BYTES };
 }
 
-function decodeSingleChange(data: Uint8Array): ConfChangeSingle {
-  let type: ConfChangeType = 'AddNode';
-  let nodeId = 0;
-  for (const field of readFields(data)) {
-    if (field.number === 1) type = typeOf(field.value);
-    else if (field.number === 2) nodeId = field.value;
-  }
-  return { type, nodeId };
-}
-
-function decodeV1(data: Uint8Array): ConfChange {
-  let { type, nodeId, context }: Omit<ConfChange, 'kind'> = { type: 'AddNode', nodeId: 0, context: EMPTY_BYTES };
-  for (const field of readFields(data)) {
-    if (field.number === 2) type = typeOf(field.value);
-    else if (field.number === 3) nodeId = field.value;
-    else if (field.number === 4) context = field.bytes.slice();
-  }
-  return { kind: 'ConfChange', type, nodeId, context };
-}
-
-function decodeV2(data: Uint8Array): ConfChangeV2 {
-  let transition: ConfChangeTransition = 'Auto';
-  let context: Uint8Array = EMPTY_BYTES;
-  const changes: ConfChangeSingle[] = [];
-  for (const field of readFields(data)) {
-    if (field.number === 1) transition = defined(TRANSITIONS[field.value], `unexpected transition ${field.value}`);
-    else if (field.number === 2) changes.push(decodeSingleChange(field.bytes));
-    else if (field.number === 3) context = field.bytes.slice();
-  }
-  return { kind: 'ConfChangeV2', transition, changes, context };
+function decodeSingleChange(fields: readonly ProtobufField[], typeField: number, idField: number): ConfChangeSingle {
+  const { value } = fieldOf(fields, typeField);
+  const type = defined(TYPES[value], `unexpected conf change type ${value}`);
+  return { type, nodeId: fieldOf(fields, idField).value };
 }
 
 /** Returns the change in an entry, or undefined for EntryNormal. Throws AssertionError if the data is malformed. */
 export function decodeConfChange(entry: Pick<Entry, 'type' | 'data'>): ConfChange | ConfChangeV2 | undefined {
   if (entry.type === 'EntryNormal') return undefined;
-  return entry.type === 'EntryConfChange' ? decodeV1(entry.data) : decodeV2(entry.data);
+  const fields = readFields(entry.data);
+  if (entry.type === 'EntryConfChange')
+    return { kind: 'ConfChange', ...decodeSingleChange(fields, 2, 3), context: fieldOf(fields, 4).bytes.slice() };
+  const { value } = fieldOf(fields, 1);
+  const transition = defined(TRANSITIONS[value], `unexpected transition ${value}`);
+  const singles = fields.filter(({ number }) => number === 2);
+  const changes = singles.map(({ bytes }) => decodeSingleChange(readFields(bytes), 1, 2));
+  return { kind: 'ConfChangeV2', transition, changes, context: fieldOf(fields, 3).bytes.slice() };
 }
