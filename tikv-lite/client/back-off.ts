@@ -66,16 +66,13 @@ export interface BackOffOptions {
   readonly timers: Timers;
   /** Without it waits have no jitter. */
   readonly random?: Random | undefined;
-  readonly limitMs?: number;
+  readonly limitMs?: number | undefined;
   /** The retry budget shared with other operations. Without it, each operation backs off independently. */
   readonly budget?: RetryBudget | undefined;
 }
 
 export class BackOff {
-  readonly #timers: Timers;
-  readonly #random: Random | undefined;
-  readonly #limitMs: number;
-  readonly #budget: RetryBudget | undefined;
+  readonly #options: BackOffOptions;
   readonly #nextDelayMs = new Map<BackOffClass, number>();
   #totalMs = 0;
   /** The total wait that busy stores have requested. */
@@ -83,10 +80,7 @@ export class BackOff {
   #resolvedLocks = 0;
 
   constructor(options: BackOffOptions) {
-    this.#timers = options.timers;
-    this.#random = options.random;
-    this.#budget = options.budget;
-    this.#limitMs = options.limitMs ?? MAX_TOTAL_BACK_OFF_MS;
+    this.#options = options;
   }
 
   /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
@@ -102,7 +96,7 @@ export class BackOff {
     const isAsked = askedMs > 0;
     const [waitedMs, limitMs] = isAsked
       ? [this.#serverRequestedWaitMs, MAX_BUSY_BACK_OFF_MS]
-      : [this.#totalMs, this.#limitMs];
+      : [this.#totalMs, this.#options.limitMs ?? MAX_TOTAL_BACK_OFF_MS];
     if (waitedMs >= limitMs)
       throw new TransactionError('unavailable', `gave up after waiting ${Math.round(waitedMs)} ms for ${reason}`);
     const { firstMs, longestMs } = DELAYS_BY_CLASS[kind];
@@ -111,14 +105,14 @@ export class BackOff {
       this.#nextDelayMs.set(kind, firstMs);
       return;
     }
-    const isSlowed = RETRY_BUDGET_CLASSES.has(kind) && this.#budget?.take() === false;
+    const isSlowed = RETRY_BUDGET_CLASSES.has(kind) && this.#options.budget?.take() === false;
     const baseMs = isSlowed ? Math.max(longestMs, OVER_BUDGET_WAIT_MS) : (this.#nextDelayMs.get(kind) ?? firstMs);
     this.#nextDelayMs.set(kind, Math.min(longestMs, baseMs * 2));
-    const chance = this.#random?.float() ?? 1;
+    const chance = this.#options.random?.float() ?? 1;
     const jitteredMs = baseMs / 2 + chance * (baseMs / 2);
     const delayMs = Math.max(isAsked ? askedMs + (chance * askedMs) / 2 : 0, jitteredMs);
     if (isAsked) this.#serverRequestedWaitMs += delayMs;
     else this.#totalMs += delayMs;
-    await pause(this.#timers, delayMs);
+    await pause(this.#options.timers, delayMs);
   }
 }

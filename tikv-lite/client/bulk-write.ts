@@ -10,7 +10,7 @@ import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
+import { backOffOrThrow, isRetryable, regionFailure } from './failures.ts';
 import type { BulkWrite, BulkWriteOptions, CommitTsUpperBound, Storage, Transaction } from './storage.ts';
 
 /** A transaction of this size commits in one phase, and is cheap to repeat after a conflict. */
@@ -104,9 +104,7 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
       left.push(...(await region.ingest({ ...request, pairs: pairs.slice(at, end) })));
       at = end;
     } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      context.router.failed(region, error);
-      await backOffAfterError(error, backOff);
+      await backOffOrThrow(context.router, region, error, backOff);
     }
   }
   context.garbage.require(asOf);

@@ -63,7 +63,8 @@ export class ByteArena {
     this.#freeBytes = 0;
     this.#spillOldest();
     this.#memoryBytes += bytes.length;
-    return (this.#blocks.push({ bytes: asBuffer(bytes), usedBytes: bytes.length, fileOffset: -1 }) - 1) * BLOCK_BYTES;
+    this.#blocks.push({ bytes: partOf(bytes, 0, bytes.length), usedBytes: bytes.length, fileOffset: -1 });
+    return (this.#blocks.length - 1) * BLOCK_BYTES;
   }
 
   /** An oversized value gets its own block, so every value starts at an offset below BLOCK_BYTES. */
@@ -115,13 +116,9 @@ export class ByteArena {
     const start = offset - this.#readWindow.offset;
     if (start >= 0 && start + length <= this.#readWindow.bytes.length)
       return Buffer.from(this.#readWindow.bytes.subarray(start, start + length));
-    if (!isSequential || length > READ_WINDOW_BYTES) return asBuffer(file.readNow(offset, length));
+    if (!isSequential || length > READ_WINDOW_BYTES) return partOf(file.readNow(offset, length), 0, length);
     const ahead = Math.min(READ_WINDOW_BYTES, block.usedBytes - at);
     this.#readWindow = { offset, bytes: file.readNow(offset, ahead) };
     return Buffer.from(this.#readWindow.bytes.subarray(0, length));
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -44,6 +44,8 @@ export interface ClientContext {
   readonly hasLargeValues: () => ValueOrPromise<boolean>;
   /** Returns whether bulk writes are ingested. In a cluster, all stores must be known to support that. */
   readonly ingests: () => boolean;
+  /** See `PreparedTransactions.isSupported`. */
+  readonly keepsPreparedLocks: () => ValueOrPromise<boolean>;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -72,7 +74,7 @@ export function newBackOff(
   limitMs = context.isTikv ? MAX_TIKV_BACK_OFF_MS : undefined,
 ): BackOff {
   const { timers, random, retries: budget } = context;
-  return new BackOff(limitMs === undefined ? { timers, random, budget } : { timers, random, budget, limitMs });
+  return new BackOff({ timers, random, budget, limitMs });
 }
 
 /**

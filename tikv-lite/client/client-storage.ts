@@ -6,13 +6,13 @@ import {
   isPromise,
   type Key,
   type KeyRange,
-  type Random,
+  messageOf,
   type Timers,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import { type CoprocessorAbilities, SHOAL_ABILITIES, type TikvDialect } from '../coprocessor/pushable.ts';
+import { type CoprocessorAbilities, SHOAL_ABILITIES } from '../coprocessor/pushable.ts';
 import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { ActiveReads } from './active-reads.ts';
@@ -43,141 +43,101 @@ import {
 } from './storage.ts';
 import { ClientTransaction } from './transaction.ts';
 
-export interface ClientDependencies {
+/** What is left out of the context has the default for a single process. */
+export interface ClientDependencies extends Partial<ClientContext> {
   readonly router: RegionRouter;
-  readonly isTikv?: boolean | undefined;
-  readonly tikvDialect?: TikvDialect | undefined;
-  /** See `ClientContext.recordsOrder`. The default is false. */
-  readonly recordsOrder?: boolean | undefined;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly random?: Random | undefined;
   /** Without it nothing is collected until `collectGarbage` is called. */
   readonly gc?: GcOptions | undefined;
   readonly authority?: SafePointAuthority | undefined;
-  /** The known safe point, if other processes may advance it. */
-  readonly garbage?: SafePointLease | undefined;
-  /** See `ClientContext.hasRangeLocks`. The default is true. */
-  readonly hasRangeLocks?: (() => boolean) | undefined;
-  /** See `ClientContext.scansRanges`. The default is false. */
-  readonly scansRanges?: (() => boolean) | undefined;
-  /** See `ClientContext.hasLargeValues`. The default is true. */
-  readonly hasLargeValues?: ClientContext['hasLargeValues'] | undefined;
-  /** See `ClientContext.ingests`. By default, regions with shortcuts do. */
-  readonly ingests?: (() => boolean) | undefined;
-  /** See `StoreClient.tellAlive`. */
-  readonly tellAlive?: (() => boolean) | undefined;
-  /** See `HeartBeats.lockTtlMs`. */
-  readonly lockTtlMs?: number | undefined;
-  /** See `PreparedTransactions.isSupported`. The default is true. */
-  readonly keepsPreparedLocks?: (() => ValueOrPromise<boolean>) | undefined;
 }
 
 export class ClientStorage implements Storage {
-  readonly #context: ClientContext;
-  readonly #safePointLease: SafePointLease;
+  protected readonly context: ClientContext;
   readonly garbage: GarbageCollector;
   readonly prepared: PreparedTransactions;
   #isClosed = false;
 
-  constructor(parts: ClientDependencies) {
-    const { router, oracle, clock, timers, random, gc, authority, garbage = new SafePointLease() } = parts;
-    const { isTikv = false } = parts;
-    this.#safePointLease = garbage;
-    const resolver = new LockResolver({ router, oracle, timers, random });
-    this.#context = {
-      router,
-      isTikv,
-      tikvDialect: parts.tikvDialect,
+  constructor({ gc, authority, ...given }: ClientDependencies) {
+    const { router, clock, timers } = given;
+    this.context = {
+      isTikv: false,
       pushdown: { evaluated: 0, fallback: 0 },
-      recordsOrder: parts.recordsOrder === true,
-      scansRanges: parts.scansRanges ?? (() => false),
-      hasLargeValues: parts.hasLargeValues ?? (() => true),
-      ingests: parts.ingests ?? (() => router.hasShortcuts === true),
-      hasRangeLocks: parts.hasRangeLocks ?? (() => true),
-      oracle,
-      clock,
-      timers,
-      random,
-      resolver,
+      recordsOrder: false,
+      scansRanges: () => false,
+      hasLargeValues: () => true,
+      ingests: () => router.hasShortcuts === true,
+      hasRangeLocks: () => true,
+      keepsPreparedLocks: () => true,
+      resolver: new LockResolver(given),
       background: new BackgroundWork(),
-      heartBeats: new HeartBeats(timers, parts.tellAlive, parts.lockTtlMs),
-      garbage,
+      heartBeats: new HeartBeats(timers),
+      garbage: new SafePointLease(),
       active: new ActiveReads(),
       retries: new RetryBudget(clock),
       waits: new InterruptibleWaits(timers),
+      ...given,
     };
-    this.garbage = new GarbageCollector({
-      router,
-      resolver,
-      oracle,
-      timers,
-      options: gc,
-      authority,
-      bound: garbage,
-      active: this.#context.active,
-      retention: () => readRetention(this, gc),
-      passesPrepared: !isTikv,
-    });
-    this.prepared = new ClientPreparedTransactions(this.#context, parts.keepsPreparedLocks ?? (() => true));
+    this.garbage = new GarbageCollector(this.context, () => readRetention(this, gc), gc, authority);
+    this.prepared = new ClientPreparedTransactions(this.context);
   }
 
   get isTikv(): boolean {
-    return this.#context.isTikv;
+    return this.context.isTikv;
   }
 
   newBackOff(): BackOff {
-    const { timers, random } = this.#context;
-    return new BackOff({ timers, random });
+    return new BackOff(this.context);
   }
 
   get pushesDown(): boolean {
-    return this.#context.router.isRemote;
+    return this.context.router.isRemote;
   }
 
   get coprocessor(): CoprocessorAbilities | undefined {
-    return this.isTikv ? this.#context.tikvDialect : SHOAL_ABILITIES;
+    return this.isTikv ? this.context.tikvDialect : SHOAL_ABILITIES;
   }
 
   get pushdownCounts(): Readonly<PushdownCounts> {
-    return this.#context.pushdown;
+    return this.context.pushdown;
   }
 
   currentTs(): ValueOrPromise<Ts> {
-    const ts = this.#context.oracle.getTs();
+    const ts = this.context.oracle.getTs();
     return isPromise(ts) ? ts.catch(throwTimestampFailure) : ts;
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
-    return new SnapshotReader(contextForReads(this.#context, reads), ts, reads?.checkInterrupted);
+    return new SnapshotReader(contextForReads(this.context, reads), ts, reads?.checkInterrupted);
   }
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
     if (this.#isClosed) throw new TransactionError('unavailable', 'the storage is closed');
-    return new ClientTransaction(this.#context, startTs, options);
+    return new ClientTransaction(this.context, startTs, options);
   }
 
   beginBulkWrite(ts: Ts, options: BulkWriteOptions = {}): BulkWrite {
-    if (!this.#context.ingests()) return new TransactionalBulkWrite(this, ts, options);
-    return new IngestedBulkWrite(this.#context, ts, options.commitBound);
+    if (!this.context.ingests()) return new TransactionalBulkWrite(this, ts, options);
+    return new IngestedBulkWrite(this.context, ts, options.commitBound);
   }
 
   getLatest(key: Key, check?: () => void): ValueOrPromise<Uint8Array | undefined> {
-    const region = this.#context.router.locate(key);
-    if (isPromise(region)) return getLatestWithRetries(this.#context, key, undefined, check);
+    const region = this.context.router.locate(key);
+    if (isPromise(region)) return getLatestWithRetries(this.context, key, undefined, check);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
     try {
       value = region.getLatest(key);
     } catch (error) {
-      return getLatestWithRetries(this.#context, key, { region, error }, check);
+      return getLatestWithRetries(this.context, key, { region, error }, check);
     }
     if (value === undefined || value instanceof Uint8Array) return value;
-    return getLatestWithRetries(this.#context, key, { region, value }, check);
+    return getLatestWithRetries(this.context, key, { region, value }, check);
   }
 
   destroyRange(range: KeyRange): Promise<void> {
-    return destroyRange(this.#context, range);
+    return destroyRange(this.context, range);
   }
 
   /**
@@ -185,7 +145,7 @@ export class ClientStorage implements Storage {
    * reachable now. Returns the live transactions, each with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted?: ShouldContinue): Promise<readonly PushedTransaction[]> {
-    return scanAndResolveLocksIn(this.#context, range, upTo, isWanted);
+    return scanAndResolveLocksIn(this.context, range, upTo, isWanted);
   }
 
   /**
@@ -198,28 +158,25 @@ export class ClientStorage implements Storage {
 
   /** Reads below this timestamp are rejected. */
   get safePoint(): Ts {
-    return this.#safePointLease.safePoint;
+    return this.context.garbage.safePoint;
   }
 
   /** The number of open transactions and held snapshots. */
   get activeReads(): number {
-    return this.#context.active.size;
+    return this.context.active.size;
   }
 
   /** Waits for background work to finish. Open transactions fail or are left as they are. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#context.heartBeats.close();
+    this.context.heartBeats.close();
     await this.garbage.close();
-    await this.#context.background.drain();
+    await this.context.background.drain();
   }
 }
 
 /** Reports a failure of the timestamp oracle as 'unavailable', so that the caller may retry later. */
 function throwTimestampFailure(error: unknown): never {
   if (error instanceof TransactionError) throw error;
-  throw new TransactionError(
-    'unavailable',
-    `failed to get a timestamp: ${error instanceof Error ? error.message : String(error)}`,
-  );
+  throw new TransactionError('unavailable', `failed to get a timestamp: ${messageOf(error)}`);
 }

@@ -3,13 +3,12 @@
 import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import type { OwnStore, StoreClient } from '../txn/kv-service.ts';
-import { BackOff } from './back-off.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
 import { ClusterFeatures } from './cluster-features.ts';
-import { ClusterOracle } from './cluster-oracle.ts';
+import { clusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
-import { COLOCATED_LOCK_TTL_MS } from './heart-beats.ts';
+import { COLOCATED_LOCK_TTL_MS, HeartBeats } from './heart-beats.ts';
 import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
@@ -70,10 +69,6 @@ export class ClusterStorage extends ClientStorage {
   readonly #node: NodeStores | undefined;
   readonly #outageCauses: OutageCauses;
   readonly #pd: PdClient;
-  readonly #clock: Clock;
-  readonly #timers: Timers;
-  readonly #random: Random;
-  readonly #safePointLease: SafePointLease;
   readonly #safePointTimes: SafePointTimes;
   readonly #sameZoneStores: SameZoneStores | undefined;
   readonly features: ClusterFeatures;
@@ -82,40 +77,31 @@ export class ClusterStorage extends ClientStorage {
   #safePointRequest: Promise<void> | undefined;
 
   constructor(options: ClusterStorageOptions) {
-    const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
+    const { pd, clock, timers, random, gc, isTikv = false, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new SameZoneStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
     const node = options.ownStore && new NodeStores({ ...options, own: options.ownStore });
-    const stores = options.isTikv === true ? new TikvStores(options.stores) : (node ?? options.stores);
+    const stores = isTikv ? new TikvStores(options.stores) : (node ?? options.stores);
     const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
-    const oracle = new ClusterOracle(pd, timers, random, causes);
-    const garbage = new SafePointLease(clock);
-    const authority = {
-      advanceTxnSafePoint: (target: Ts) => pd.advanceTxnSafePoint(target),
-      advanceGcSafePoint: (target: Ts) => pd.advanceGcSafePoint(target),
-      gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
-      graceMs: safePointTimes.graceMs,
-    };
     const features = new ClusterFeatures(pd);
     super({
       router: regions,
-      isTikv: options.isTikv,
+      isTikv,
       tikvDialect: options.stores.tikvDialect,
-      recordsOrder: options.recordsOrder,
-      oracle,
+      recordsOrder: options.recordsOrder === true,
+      oracle: clusterOracle(pd, { timers, random }, causes),
       clock,
       timers,
       random,
       gc,
-      authority,
-      garbage,
-      lockTtlMs: node && COLOCATED_LOCK_TTL_MS,
-      tellAlive: () => options.stores.tellAlive?.() === true,
+      authority: { pd, graceMs: safePointTimes.graceMs },
+      garbage: new SafePointLease(clock),
+      heartBeats: new HeartBeats(timers, () => options.stores.tellAlive?.() === true, node && COLOCATED_LOCK_TTL_MS),
       hasRangeLocks: () => features.has('range-locks'),
       scansRanges: () => features.has('multi-range-scans'),
-      hasLargeValues: () => options.isTikv !== true && features.isActive('large-values'),
-      ingests: () => options.isTikv !== true && features.has('ingest'),
-      keepsPreparedLocks: () => options.isTikv === true || features.isActive('durable-xa'),
+      hasLargeValues: () => !isTikv && features.isActive('large-values'),
+      ingests: () => !isTikv && features.has('ingest'),
+      keepsPreparedLocks: () => isTikv || features.isActive('durable-xa'),
     });
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
@@ -124,10 +110,6 @@ export class ClusterStorage extends ClientStorage {
     this.#sameZoneStores = near;
     this.features = features;
     this.#pd = pd;
-    this.#clock = clock;
-    this.#timers = timers;
-    this.#random = random;
-    this.#safePointLease = garbage;
     this.#safePointTimes = safePointTimes;
     const round = (): void => {
       this.#safePointRequest ??= this.#fetchSafePoint();
@@ -143,7 +125,7 @@ export class ClusterStorage extends ClientStorage {
   /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */
   override currentTs(): ValueOrPromise<Ts> {
     const ts = super.currentTs();
-    if (this.#safePointLease.isKnown) return ts;
+    if (this.context.garbage.isKnown) return ts;
     return Promise.all([ts, this.#waitForSafePoint()]).then(([known]) => known);
   }
 
@@ -152,11 +134,11 @@ export class ClusterStorage extends ClientStorage {
    * 'unavailable'.
    */
   async #waitForSafePoint(): Promise<void> {
-    const backOff = new BackOff({ timers: this.#timers, random: this.#random });
+    const backOff = this.newBackOff();
     for (;;) {
       this.#safePointRequest ??= this.#fetchSafePoint();
       await this.#safePointRequest;
-      if (this.#safePointLease.isKnown) return;
+      if (this.context.garbage.isKnown) return;
       await backOff.wait('placement-driver', 'the safe point of garbage collection');
     }
   }
@@ -182,12 +164,12 @@ export class ClusterStorage extends ClientStorage {
    * first, so that the first transaction knows them.
    */
   async #fetchSafePoint(): Promise<void> {
-    const askedAtMs = this.#clock.monotonicMs();
+    const askedAtMs = this.context.clock.monotonicMs();
     try {
       if (!this.isTikv) await this.features.refresh();
       const { txnSafePoint } = await this.#pd.getGcState();
-      this.#safePointLease.advance(txnSafePoint);
-      this.#safePointLease.renew(askedAtMs + this.#safePointTimes.leaseMs);
+      this.context.garbage.advance(txnSafePoint);
+      this.context.garbage.renew(askedAtMs + this.#safePointTimes.leaseMs);
     } catch (error) {
       if (!(error instanceof PdError || error instanceof TransactionError)) throw error;
     } finally {

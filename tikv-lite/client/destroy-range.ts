@@ -10,7 +10,7 @@ import type { KeyRange, Ts } from '../../base/index.ts';
 import { clipRange } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
+import { backOffOrThrow } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
 import { scanAndResolveLocks } from './settle-locks.ts';
 
@@ -27,9 +27,7 @@ export async function destroyRange(context: ClientContext, range: KeyRange): Pro
       if (context.isTikv) await waitUntilUnlocked(context, region, part);
       await region.destroyRange(part);
     } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      context.router.failed(region, error);
-      await backOffAfterError(error, backOff);
+      await backOffOrThrow(context.router, region, error, backOff);
       continue;
     }
     const { end } = part;

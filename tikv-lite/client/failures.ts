@@ -5,11 +5,21 @@ import { PdError } from '../../pd/index.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
+import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { describeFailure } from './outage-causes.ts';
-import { DeadlockError, TransactionError } from './storage.ts';
+import type { RegionRouter } from './region-router.ts';
+import { DeadlockError, TransactionError, type TransactionErrorKind } from './storage.ts';
 
 export type RetryableError = RegionError | StoreUnreachableError;
+
+/** The region errors that no retry helps, and what each means for the transaction. */
+const FATAL_ERROR_KINDS: Partial<Record<RegionError['kind'], TransactionErrorKind>> = {
+  'disk-full': 'disk-full',
+  'raft-entry-too-large': 'too-large',
+  'invalid-change': 'unavailable',
+  'store-failed': 'undetermined',
+};
 
 /**
  * Returns whether the call may be retried, possibly on another store. It may already have been executed
@@ -18,16 +28,7 @@ export type RetryableError = RegionError | StoreUnreachableError;
  */
 export function isRetryable(error: unknown): error is RetryableError {
   if (error instanceof StoreUnreachableError) return true;
-  if (!(error instanceof RegionError)) return false;
-  switch (error.kind) {
-    case 'disk-full':
-    case 'raft-entry-too-large':
-    case 'invalid-change':
-    case 'store-failed':
-      return false;
-    default:
-      return true;
-  }
+  return error instanceof RegionError && FATAL_ERROR_KINDS[error.kind] === undefined;
 }
 
 /** Returns whether the failed call may have been executed, or may still be. */
@@ -59,6 +60,18 @@ export function backOffAfterError(error: RetryableError, backOff: BackOff): Prom
   }
 }
 
+/** Prepares the retry of a failed call: updates the router and backs off. Throws `regionFailure` if no retry helps. */
+export function backOffOrThrow(
+  router: RegionRouter,
+  region: RegionService | undefined,
+  error: unknown,
+  backOff: BackOff,
+): Promise<void> {
+  if (!isRetryable(error)) throw regionFailure(error);
+  if (region !== undefined) router.failed(region, error);
+  return backOffAfterError(error, backOff);
+}
+
 /** Backs off and returns true, or returns false immediately if the backoff limit is reached. */
 export function mayTryAgain(error: RetryableError, backOff: BackOff): Promise<boolean> {
   return backOffAfterError(error, backOff).then(
@@ -70,20 +83,9 @@ export function mayTryAgain(error: RetryableError, backOff: BackOff): Promise<bo
 /** The TransactionError for a region error that no retry helps. */
 export function regionFailure(error: unknown): unknown {
   if (error instanceof PdError) return new TransactionError('unavailable', error.message);
-  if (error instanceof StoreUnreachableError)
-    return new TransactionError(error.mayHaveRun ? 'undetermined' : 'unavailable', error.message);
-  if (!(error instanceof RegionError)) return error;
-  switch (error.kind) {
-    case 'disk-full':
-      return new TransactionError('disk-full', error.message);
-    case 'raft-entry-too-large':
-      return new TransactionError('too-large', error.message);
-    case 'stale-command':
-    case 'store-failed':
-      return new TransactionError('undetermined', error.message);
-    default:
-      return new TransactionError('unavailable', error.message);
-  }
+  if (!(error instanceof RegionError || error instanceof StoreUnreachableError)) return error;
+  const fatal = error instanceof RegionError ? FATAL_ERROR_KINDS[error.kind] : undefined;
+  return new TransactionError(fatal ?? (requestMayHaveExecuted(error) ? 'undetermined' : 'unavailable'), error.message);
 }
 
 /** Returns the key that an error refers to, if any. */

@@ -23,19 +23,15 @@ import {
   NO_TS,
   PeriodicTask,
   reportIfBug,
-  type Timers,
   type Ts,
   yieldNow,
 } from '../../base/index.ts';
-import type { TimestampOracle } from '../../pd/index.ts';
+import type { PdClient } from '../../pd/index.ts';
 import type { GcCursor, RegionService } from '../txn/region-service.ts';
-import type { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
+import type { ClientContext } from './client-context.ts';
 import { isRetryable, mayTryAgain } from './failures.ts';
-import type { LockResolver } from './lock-resolver.ts';
-import type { RegionRouter } from './region-router.ts';
 import type { Retention } from './retention.ts';
-import type { SafePointLease } from './safe-point-lease.ts';
 import { scanAndResolveLocks } from './settle-locks.ts';
 import type { GarbageCollection } from './storage.ts';
 
@@ -50,13 +46,9 @@ export interface GcOptions extends Partial<Retention> {
 
 export const GARBAGE_COLLECTION: GcOptions = { intervalMs: 60_000 };
 
-/** The holder of a cluster's safe points. Each advance returns the value that was reached. */
+/** The holder of a cluster's safe points. */
 export interface SafePointAuthority {
-  /** Forbids reads below the target. */
-  advanceTxnSafePoint(target: Ts): Promise<Ts>;
-  /** Declares that no lock remains below the target, so the stores may remove old versions. */
-  advanceGcSafePoint(target: Ts): Promise<Ts>;
-  gcSafePoint(): Promise<Ts>;
+  readonly pd: PdClient;
   /** The time until all reads below a new safe point have ended. */
   readonly graceMs: number;
 }
@@ -65,16 +57,11 @@ export interface SafePointAuthority {
 const MAX_REGION_BACK_OFF_MS = 1000;
 
 export class GarbageCollector implements GarbageCollection {
-  readonly #router: RegionRouter;
+  readonly #context: ClientContext;
+  /** Absent in one process, where the collector cleans by itself. */
   readonly #authority: SafePointAuthority | undefined;
-  readonly #resolver: LockResolver;
-  readonly #oracle: TimestampOracle;
-  readonly #timers: Timers;
-  readonly #safePointLease: SafePointLease;
-  readonly #activeReads: ActiveReads;
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
-  readonly #skipsPreparedXa: boolean;
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
@@ -84,39 +71,24 @@ export class GarbageCollector implements GarbageCollection {
   #wake: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(parts: {
-    readonly router: RegionRouter;
-    /** Absent in one process, where the collector cleans by itself. */
-    readonly authority: SafePointAuthority | undefined;
-    readonly resolver: LockResolver;
-    readonly oracle: TimestampOracle;
-    readonly timers: Timers;
-    readonly options: GcOptions | undefined;
-    readonly bound: SafePointLease;
-    readonly active: ActiveReads;
-    readonly retention: () => Promise<Retention>;
-    /** The stores allow the locks of prepared transactions to remain below the safe point. */
-    readonly passesPrepared: boolean;
-  }) {
-    this.#skipsPreparedXa = parts.passesPrepared;
-    this.#router = parts.router;
-    this.#authority = parts.authority;
-    this.#resolver = parts.resolver;
-    this.#oracle = parts.oracle;
-    this.#timers = parts.timers;
-    this.#safePointLease = parts.bound;
-    this.#activeReads = parts.active;
-    this.#options = parts.options;
-    this.#retention = parts.retention;
-    const { timers, options } = parts;
+  constructor(
+    context: ClientContext,
+    retention: () => Promise<Retention>,
+    options?: GcOptions,
+    authority?: SafePointAuthority,
+  ) {
+    this.#context = context;
+    this.#retention = retention;
+    this.#options = options;
+    this.#authority = authority;
     if (options === undefined) return;
     const round = (): Promise<void> => this.#runRound();
-    this.#periodicTask = new PeriodicTask({ timers, intervalMs: options.intervalMs, round });
+    this.#periodicTask = new PeriodicTask({ timers: context.timers, intervalMs: options.intervalMs, round });
     this.#periodicTask.start();
   }
 
   holdAt(position: () => Ts | undefined): () => void {
-    return this.#activeReads.holdAt(position);
+    return this.#context.active.holdAt(position);
   }
 
   afterRound(listener: (safePoint: Ts) => Promise<void>): () => void {
@@ -125,17 +97,17 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   async safePoint(): Promise<Ts> {
-    return this.#authority === undefined ? this.#collectedTs : await this.#authority.gcSafePoint();
+    return this.#authority === undefined ? this.#collectedTs : (await this.#authority.pd.getGcState()).gcSafePoint;
   }
 
   /** Returns the oldest timestamp that this process needs to stay readable. */
   async neededTs(): Promise<Ts> {
     const { lifeMs, maxWaitMs } = await this.#retention();
-    const now = await this.#oracle.getTs();
+    const now = await this.#context.oracle.getTs();
     const oldestAllowed = earlierTs(now, maxWaitMs);
-    const { safePoint } = this.#safePointLease;
+    const { safePoint } = this.#context.garbage;
     // Readers that are too old or already rejected do not hold back the safe point.
-    const reader = this.#activeReads.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
+    const reader = this.#context.active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
     let needed = earlierTs(now, lifeMs);
     for (const ts of [reader, this.#options?.neededAfter?.()]) if (ts !== undefined && ts < needed) needed = ts;
     return needed;
@@ -164,10 +136,10 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   async #collect(wanted: Ts): Promise<number> {
-    assert(wanted >= this.#safePointLease.safePoint, 'the safe point never goes back');
+    assert(wanted >= this.#context.garbage.safePoint, 'the safe point never goes back');
     const authority = this.#authority;
     if (authority === undefined) {
-      this.#safePointLease.advance(wanted);
+      this.#context.garbage.advance(wanted);
       // A full disk must not stop the round that frees it.
       await this.#options?.recordSafePoint?.(wanted).catch(reportIfBug);
       if (!(await this.#resolveAllLocks(wanted))) return 0;
@@ -179,11 +151,11 @@ export class GarbageCollector implements GarbageCollection {
       });
       return removed;
     }
-    const safePoint = await authority.advanceTxnSafePoint(wanted);
-    this.#safePointLease.advance(safePoint);
+    const safePoint = await authority.pd.advanceTxnSafePoint(wanted);
+    this.#context.garbage.advance(safePoint);
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
-    if (await this.#resolveAllLocks(safePoint)) await authority.advanceGcSafePoint(safePoint);
+    if (await this.#resolveAllLocks(safePoint)) await authority.pd.advanceGcSafePoint(safePoint);
     return 0;
   }
 
@@ -192,27 +164,28 @@ export class GarbageCollector implements GarbageCollection {
    * another is committed.
    */
   #resolveAllLocks(safePoint: Ts): Promise<boolean> {
-    const choice = { passesPrepared: this.#skipsPreparedXa };
-    return this.#forEachRegion((region) => scanAndResolveLocks(region, this.#resolver, safePoint, choice));
+    // Only Shoal's stores allow the locks of prepared transactions to remain below the safe point.
+    const choice = { passesPrepared: !this.#context.isTikv };
+    return this.#forEachRegion((region) => scanAndResolveLocks(region, this.#context.resolver, safePoint, choice));
   }
 
   /** Visits all regions and skips any that stays unavailable. Returns false if one was skipped or `work` failed. */
   async #forEachRegion(work: (region: RegionService) => Promise<boolean>): Promise<boolean> {
     let isComplete = true;
     let start: Key | undefined = MIN_KEY;
-    let backOff = new BackOff({ timers: this.#timers, limitMs: MAX_REGION_BACK_OFF_MS });
+    let backOff = new BackOff({ timers: this.#context.timers, limitMs: MAX_REGION_BACK_OFF_MS });
     while (start !== undefined && !this.#isClosed) {
-      const region: RegionService = await this.#router.locate(start);
+      const region: RegionService = await this.#context.router.locate(start);
       const { end } = region.range;
       try {
         if (!(await work(region))) isComplete = false;
       } catch (error) {
         if (!isRetryable(error)) throw error;
-        this.#router.failed(region, error);
+        this.#context.router.failed(region, error);
         if (await mayTryAgain(error, backOff)) continue;
         isComplete = false;
       }
-      backOff = new BackOff({ timers: this.#timers, limitMs: MAX_REGION_BACK_OFF_MS });
+      backOff = new BackOff({ timers: this.#context.timers, limitMs: MAX_REGION_BACK_OFF_MS });
       start = end;
     }
     return isComplete && start === undefined;
@@ -225,14 +198,14 @@ export class GarbageCollector implements GarbageCollection {
       const slice = await region.collectGarbage(safePoint, cursor);
       removed += slice.removedRecords;
       cursor = slice.next;
-      await yieldNow(this.#timers);
+      await yieldNow(this.#context.timers);
     }
     return removed;
   }
 
   async #runRound(): Promise<void> {
     const wanted = await this.neededTs();
-    if (wanted > this.#safePointLease.safePoint) await this.collect(wanted);
+    if (wanted > this.#context.garbage.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }
 
@@ -245,7 +218,7 @@ export class GarbageCollector implements GarbageCollection {
   /** Waits, but returns early if the collector is closed. */
   #pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#timers.after(delayMs, resolve);
+      const timer = this.#context.timers.after(delayMs, resolve);
       this.#wake = () => {
         timer.cancel();
         resolve();

@@ -83,7 +83,7 @@ export class KeyBlock implements WordEncodedKeys {
 
   /** Returns the number of keys in `order` that are less than `key`. */
   countBelow(order: Uint16Array, key: Key): number {
-    return firstIndexWhere(order, 0, (at) => this.keyAt(at) >= key);
+    return partitionPoint(0, order.length, (at) => this.keyAt(order[at]!) < key);
   }
 
   /** Merges by binary search, because a transaction adds few keys between two scans. */
@@ -91,7 +91,7 @@ export class KeyBlock implements WordEncodedKeys {
     const all = new Uint16Array(known.length + added.length);
     let from = 0;
     for (const [i, next] of added.entries()) {
-      const to = firstIndexWhere(known, from, (at) => compareKeys(this, at, this, next) > 0);
+      const to = partitionPoint(from, known.length, (at) => compareKeys(this, known[at]!, this, next) <= 0);
       all.set(known.subarray(from, to), from + i);
       all[to + i] = next;
       from = to;
@@ -109,8 +109,3 @@ export class KeyBlock implements WordEncodedKeys {
 }
 
 const IDENTITY_PERMUTATION = new Uint16Array(KEYS_PER_BLOCK).map((_, i) => i);
-
-/** Returns the first index from `from` on for which the monotonic predicate `holds` is true. */
-function firstIndexWhere(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
-  return partitionPoint(from, order.length, (at) => !holds(order[at]!));
-}

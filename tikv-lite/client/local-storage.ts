@@ -52,7 +52,7 @@ export class LocalStorage extends ClientStorage {
   readonly #host: RegionHost;
 
   constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
-    const { oracle, clock, timers, gc, recordsOrder } = options;
+    const { oracle, clock, timers, gc, recordsOrder = false } = options;
     super({ router: new LocalRouter(host, timers), oracle, clock, timers, gc, garbage, recordsOrder });
     this.#host = host;
   }

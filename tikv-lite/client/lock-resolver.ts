@@ -7,22 +7,12 @@
  * if all its locks exist.
  */
 
-import {
-  type Key,
-  LruCache,
-  MAX_TS,
-  NO_TS,
-  type Random,
-  reportIfBug,
-  type Timers,
-  type Ts,
-  type ValueOrPromise,
-} from '../../base/index.ts';
+import { type Key, LruCache, MAX_TS, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { TxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
-import { BackOff } from './back-off.ts';
+import { BackOff, type BackOffOptions } from './back-off.ts';
 import { isRetryable, keyFailure, mayTryAgain, regionFailure } from './failures.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import type { RegionRouter } from './region-router.ts';
@@ -50,29 +40,22 @@ export const RESOLVE_BATCH_KEYS = 256;
 /** The total backoff for the primary's region, after which the caller checks its lock again. */
 const MAX_BACK_OFF_MS = 2000;
 
-type Decision = { readonly commitTs: Ts };
+interface ResolverContext extends Pick<BackOffOptions, 'timers' | 'random'> {
+  readonly router: RegionRouter;
+  readonly oracle: TimestampOracle;
+}
 
 export class LockResolver {
-  readonly #router: RegionRouter;
-  readonly #oracle: TimestampOracle;
-  readonly #timers: Timers;
-  readonly #random: Random | undefined;
-  readonly #decisionCache = new LruCache<Ts, Decision>(MAX_CACHED_TRANSACTIONS);
+  readonly #context: ResolverContext;
+  /** The commit_ts by start_ts. It is NO_TS for a transaction that was rolled back. */
+  readonly #decisionCache = new LruCache<Ts, Ts>(MAX_CACHED_TRANSACTIONS);
   /** The primary locks of the prepared transactions that were met, as they were last seen. */
   readonly #preparedTransactionLocks = new LruCache<Ts, LockInfo>(MAX_CACHED_PREPARED_LOCKS);
   /** For recent read timestamps, the number of prepared transactions that had to be pushed above them. */
   readonly #minCommitTsPushCounts = new LruCache<Ts, number>(MAX_CACHED_TRANSACTIONS);
 
-  constructor(parts: {
-    readonly router: RegionRouter;
-    readonly oracle: TimestampOracle;
-    readonly timers: Timers;
-    readonly random: Random | undefined;
-  }) {
-    this.#router = parts.router;
-    this.#oracle = parts.oracle;
-    this.#timers = parts.timers;
-    this.#random = parts.random;
+  constructor(context: ResolverContext) {
+    this.#context = context;
   }
 
   /** `callerTs` is the timestamp of the read; MAX_TS for the latest, 0 for a writer. */
@@ -93,7 +76,7 @@ export class LockResolver {
   async #resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
     const known = this.#decisionCache.get(lock.startTs);
     if (known !== undefined && lock.kind !== 'pessimistic') {
-      await this.#commitOrRollBackLock(lock, known.commitTs);
+      await this.#commitOrRollBackLock(lock, known);
       return 'resolved';
     }
     const isRead = callerTs !== NO_TS && callerTs !== MAX_TS;
@@ -120,7 +103,7 @@ export class LockResolver {
   }
 
   async #checkTxnStatus(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
-    const currentTs = await this.#oracle.getTs();
+    const currentTs = await this.#context.oracle.getTs();
     const reply = await this.#withRegionOf(lock.primary, (region) =>
       region.checkTxnStatus({
         primary: lock.primary,
@@ -170,14 +153,10 @@ export class LockResolver {
   async #decideAsyncCommit(lock: LockInfo, primary: LockInfo, callerTs: Ts): Promise<Resolution> {
     let commitTs = primary.minCommitTs;
     const secondaries = primary.secondaries ?? [];
-    for (const [region, keys] of await groupByRegion(this.#router, secondaries)) {
+    for (const [region, keys] of await groupByRegion(this.#context.router, secondaries)) {
       const status = await this.#call(region, () => region.checkSecondaryLocks({ keys, startTs: lock.startTs }));
-      if (status.kind === 'committed') {
-        commitTs = status.commitTs;
-        break;
-      }
-      if (status.kind === 'rolled-back') {
-        commitTs = NO_TS;
+      if (status.kind === 'committed' || status.kind === 'rolled-back') {
+        commitTs = status.kind === 'committed' ? status.commitTs : NO_TS;
         break;
       }
       for (const secondary of status.locks) {
@@ -186,7 +165,7 @@ export class LockResolver {
       }
     }
     this.#cacheDecision(lock.startTs, commitTs);
-    for (const [region, keys] of await groupByRegion(this.#router, [primary.key, ...secondaries])) {
+    for (const [region, keys] of await groupByRegion(this.#context.router, [primary.key, ...secondaries])) {
       const done = await this.#call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs }));
       if (done.kind === 'failed') throw keyFailure(done.error);
     }
@@ -196,15 +175,14 @@ export class LockResolver {
   /** Handles a lock whose primary is not a primary lock: its transaction died before it wrote anything. */
   async #resolveOrphanLock(lock: LockInfo, currentTs: Ts): Promise<Resolution> {
     if (!isExpired(lock, currentTs)) return 'wait';
-    if (lock.kind === 'pessimistic') await this.#rollBackPessimisticLock(lock);
-    else await this.#commitOrRollBackLock(lock, NO_TS);
+    await this.#commitOrRollBackLock(lock, NO_TS);
     return 'resolved';
   }
 
   async #commitOrRollBackLock(lock: LockInfo, commitTs: Ts): Promise<void> {
     if (lock.kind === 'pessimistic') return this.#rollBackPessimisticLock(lock);
     const { startTs } = lock;
-    const region = await this.#router.locate(lock.key);
+    const region = await this.#context.router.locate(lock.key);
     const keys = new Set([lock.key]);
     if (lock.txnSize >= RESOLVE_LOCK_LITE_THRESHOLD) {
       const range = { start: lock.key, end: region.range.end };
@@ -224,14 +202,15 @@ export class LockResolver {
 
   /** Calls the region of a key, retrying for a limited time. */
   async #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
-    const backOff = new BackOff({ timers: this.#timers, random: this.#random, limitMs: MAX_BACK_OFF_MS });
+    const { timers, random } = this.#context;
+    const backOff = new BackOff({ timers, random, limitMs: MAX_BACK_OFF_MS });
     for (;;) {
-      const region = await this.#router.locate(key);
+      const region = await this.#context.router.locate(key);
       try {
         return await step(region);
       } catch (error) {
         if (!isRetryable(error)) throw error;
-        this.#router.failed(region, error);
+        this.#context.router.failed(region, error);
         if (!(await mayTryAgain(error, backOff))) throw error;
       }
     }
@@ -242,13 +221,13 @@ export class LockResolver {
     try {
       return await step();
     } catch (error) {
-      this.#router.failed(region, error);
+      this.#context.router.failed(region, error);
       throw error;
     }
   }
 
   #cacheDecision(startTs: Ts, commitTs: Ts): void {
     this.#preparedTransactionLocks.delete(startTs);
-    this.#decisionCache.set(startTs, { commitTs });
+    this.#decisionCache.set(startTs, commitTs);
   }
 }

@@ -17,12 +17,11 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import type { Mutation } from '../mvcc/commands/prewrite.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { lockingKeys, type ManyMutations } from './commit/mutations.ts';
-import { backOffAfterError, isRetryable, keyFailure, regionFailure } from './failures.ts';
+import { lockingKeys, type Mutations } from './commit/mutations.ts';
+import { backOffOrThrow, keyFailure } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
 import { RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
@@ -36,10 +35,7 @@ const MAX_LOCKED_RANGES = 256;
 const KEYS_PER_YIELD = 4096;
 
 /** Returns a few short ranges that cover all keys of the sorted mutations. */
-export async function lockedRanges(
-  { timers }: ClientContext,
-  mutations: readonly Mutation[] | ManyMutations,
-): Promise<readonly KeyRange[]> {
+export async function lockedRanges({ timers }: ClientContext, mutations: Mutations): Promise<readonly KeyRange[]> {
   const spans: { readonly first: Key; last: Key }[] = [];
   for (let at = 0; at < mutations.length; at += KEYS_PER_YIELD) {
     if (at > 0) await yieldNow(timers);
@@ -61,9 +57,9 @@ export class ClientPreparedTransactions implements PreparedTransactions {
   readonly isSupported: () => ValueOrPromise<boolean>;
   readonly #context: ClientContext;
 
-  constructor(context: ClientContext, isSupported: () => ValueOrPromise<boolean>) {
+  constructor(context: ClientContext) {
     this.#context = context;
-    this.isSupported = isSupported;
+    this.isSupported = context.keepsPreparedLocks;
   }
 
   async commit(locks: PreparedLocks, lastWrite?: KvPair): Promise<Ts> {
@@ -168,9 +164,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
         region = await router.locate(key);
         return await step(region);
       } catch (error) {
-        if (!isRetryable(error)) throw regionFailure(error);
-        if (region !== undefined) router.failed(region, error);
-        await backOffAfterError(error, backOff);
+        await backOffOrThrow(router, region, error, backOff);
       }
     }
   }

@@ -5,7 +5,7 @@ import { endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
-import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
+import { backOffOrThrow } from './failures.ts';
 
 /** The maximum number of ranges in one request. */
 const MAX_BATCH_RANGES = 1024;
@@ -48,9 +48,11 @@ export async function forEachRangeBatch<T extends HasRange>(
       await step(region, batch);
       left = rest;
     } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      router.failed(region, error);
-      await backOffAfterError(error, backOff);
+      await backOffOrThrow(router, region, error, backOff);
     }
   }
+}
+
+export function isWithin({ start, end }: KeyRange, region: KeyRange): boolean {
+  return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
 }

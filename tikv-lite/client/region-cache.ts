@@ -190,11 +190,9 @@ export class RegionCache implements KnownRegions {
     const backOff = new BackOff({ timers, random });
     for (;;) {
       let isInVain = this.#pendingPdLookup === undefined;
-      if (this.#pendingPdLookup === undefined) {
-        this.#pendingPdLookup = this.#fetchFromPd(key).finally(() => {
-          this.#pendingPdLookup = undefined;
-        });
-      }
+      this.#pendingPdLookup ??= this.#fetchFromPd(key).finally(() => {
+        this.#pendingPdLookup = undefined;
+      });
       let reason = 'PD to find the region of a key';
       try {
         await this.#pendingPdLookup;
@@ -225,7 +223,7 @@ export class RegionCache implements KnownRegions {
     const range = userRangeOf(region.range);
     if (range.end !== undefined && range.end <= range.start) return;
     if (!this.#evictOverlapping(range, region)) return;
-    const service = new RemoteRegion({ stores, region, range, leader });
+    const service = new RemoteRegion(stores, region, range, leader);
     const expiresAtMs = clock.monotonicMs() + TIME_TO_LIVE_MS * (1 + random.float());
     this.#byStart.set(range.start, { service, expiresAtMs });
     this.#lruStartKeys.set(range.start, true);

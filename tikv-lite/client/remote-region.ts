@@ -18,14 +18,6 @@ const TIMEOUT_MS = 5000;
 /** The timeout for calls that process much data. */
 const LONG_TIMEOUT_MS = 60_000;
 
-export interface RemoteRegionOptions {
-  readonly stores: StoreClient;
-  readonly region: Region;
-  /** In user keys. */
-  readonly range: KeyRange;
-  readonly leader: PeerDescriptor | undefined;
-}
-
 export class RemoteRegion implements RegionService {
   readonly range: KeyRange;
   readonly region: Region;
@@ -36,10 +28,10 @@ export class RemoteRegion implements RegionService {
   /** The number of replicas tried since the last successful call. */
   #triedReplicaCount = 0;
 
-  constructor(parts: RemoteRegionOptions) {
-    const { region, leader } = parts;
-    this.#stores = parts.stores;
-    this.range = parts.range;
+  /** `range` is in user keys. */
+  constructor(stores: StoreClient, region: Region, range: KeyRange, leader: PeerDescriptor | undefined) {
+    this.#stores = stores;
+    this.range = range;
     this.region = region;
     const voters = region.peers.filter(({ role }) => role !== 'learner');
     this.#candidates = voters.length > 0 ? voters : region.peers;

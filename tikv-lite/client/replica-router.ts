@@ -88,7 +88,7 @@ export class ReplicaRouter implements RegionRouter {
         stores.call(storeId, { ...context, ...flags }, method, args, options),
       close: () => Promise.resolve(),
     };
-    const view = new RemoteRegion({ stores: flagged, region: { ...region, peers: [peer] }, range, leader: peer });
+    const view = new RemoteRegion(flagged, { ...region, peers: [peer] }, range, peer);
     this.#regionByReplicaService.set(view, origin);
     return view;
   }

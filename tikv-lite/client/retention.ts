@@ -3,7 +3,7 @@
  * all processes use the same values, and the values survive a restart.
  */
 
-import { earlierTs, type Key, keyOf, NO_TS, type Ts } from '../../base/index.ts';
+import { earlierTs, type Key, keyOf, maxOfTs, NO_TS, type Ts } from '../../base/index.ts';
 import type { Storage, Transaction } from './storage.ts';
 
 export interface Retention {
@@ -48,8 +48,7 @@ export async function readRetention(
 
 /** Returns the newest timestamp up to which a collector may have run by `now`. */
 export function maxPossibleSafePoint({ lifeMs, floorTs }: StoredRetention, now: Ts): Ts {
-  const byAge = earlierTs(now, lifeMs);
-  return byAge > floorTs ? byAge : floorTs;
+  return maxOfTs(earlierTs(now, lifeMs), floorTs);
 }
 
 /** Adds the change of the setting to `transaction`. */

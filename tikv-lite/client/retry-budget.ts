@@ -14,8 +14,6 @@ export class RetryBudget {
   readonly #clock: Clock;
   #tokens = MAX_BURST;
   #lastRefillMs = 0;
-  /** The number of retries that the budget has delayed. */
-  slowed = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -26,10 +24,7 @@ export class RetryBudget {
     const nowMs = this.#clock.monotonicMs();
     this.#tokens = Math.min(MAX_BURST, this.#tokens + ((nowMs - this.#lastRefillMs) / 1000) * RETRIES_PER_SECOND);
     this.#lastRefillMs = nowMs;
-    if (this.#tokens < 1) {
-      this.slowed++;
-      return false;
-    }
+    if (this.#tokens < 1) return false;
     this.#tokens--;
     return true;
   }

@@ -29,9 +29,10 @@ import type { RecordCount, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtRegion } from './dag-stream.ts';
-import { backOffAfterError, isRetryable, type RetryableError, regionFailure } from './failures.ts';
+import { backOffAfterError, backOffOrThrow, isRetryable, type RetryableError, regionFailure } from './failures.ts';
 import { LocalDagStream } from './local-dag-stream.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
+import { isWithin } from './range-batches.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
   BatchTooLargeError,
@@ -211,7 +212,7 @@ export class SnapshotReader implements Snapshot {
     const [first] = ranges;
     if (first === undefined) return [];
     return this.#tryFastPath(first.start, (region) =>
-      ranges.every((range) => containsRange(region.range, range))
+      ranges.every((range) => isWithin(range, region.range))
         ? region.shortcuts?.scanCached(ranges, this.#at, limit)
         : undefined,
     );
@@ -226,7 +227,7 @@ export class SnapshotReader implements Snapshot {
   countRecords(table: TableId): RecordCount | undefined {
     const range = recordRange(table);
     return this.#tryFastPath(range.start, (region) =>
-      containsRange(region.range, range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
+      isWithin(range, region.range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
     );
   }
 
@@ -349,7 +350,7 @@ export class SnapshotReader implements Snapshot {
     const [first] = ranges;
     if (first === undefined) return [];
     return this.#tryFastPath(first.start, ({ range: bounds, shortcuts }) => {
-      if (shortcuts === undefined || !ranges.every((range) => containsRange(bounds, range))) return undefined;
+      if (shortcuts === undefined || !ranges.every((range) => isWithin(range, bounds))) return undefined;
       const mayPack = !dag.scan.reverse && dag.executors.every(({ kind }) => kind !== 'limit');
       const packed = mayPack ? shortcuts.packCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS) : undefined;
       return packed ?? shortcuts.scanCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS);
@@ -477,9 +478,7 @@ async function readWithRetries<T>(
       if (!(value instanceof LockedRead)) return value;
       if (!(await until(settleLock(value, backOff)))) await until(backOff.afterSettledLocks());
     } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      context.router.failed(region, error);
-      await until(backOffAfterError(error, backOff));
+      await until(backOffOrThrow(context.router, region, error, backOff));
     }
     made = undefined;
   }
@@ -680,10 +679,6 @@ function keyNearEnd(range: KeyRange): Key {
   const shorter = end.slice(0, -1);
   if (last === 0) return shorter as Key;
   return `${shorter}${String.fromCharCode(last - 1)}\xff\xff\xff\xff\xff\xff\xff\xff` as Key;
-}
-
-function containsRange(region: KeyRange, { start, end }: KeyRange): boolean {
-  return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
 }
 
 /** Extends the remaining range of one region's page to the remainder of the whole range. */

@@ -272,11 +272,11 @@ export interface LockPrefetcher {
   readonly isReady: boolean;
   /**
    * Locks the keys without waiting, so that `lockKeys` needs no request for them. `values` are their committed values at
-   * `forUpdateTs`. Returns whether all are locked. `release` must follow, also after an error.
+   * `forUpdateTs`. Returns whether all are locked. `releaseTentative` must follow, also after an error.
    */
-  lock(keys: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean>;
+  lockTentatively(keys: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean>;
   /** Releases the locks that `lockKeys` has not requested. */
-  release(): ValueOrPromise<void>;
+  releaseTentative(): ValueOrPromise<void>;
 }
 
 export interface Reader {

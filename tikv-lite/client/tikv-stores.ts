@@ -6,7 +6,7 @@
  * also has a hard limit. The transport drops a larger one unread, and the request is repeated for fewer pairs.
  */
 
-import { type Key, type KvPair, LruCache, reportIfBug, type StoreId } from '../../base/index.ts';
+import { bytesOfPairs, type Key, type KvPair, LruCache, reportIfBug, type StoreId } from '../../base/index.ts';
 import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
@@ -172,8 +172,7 @@ async function lockKey(
 
 /** Returns how many pairs of the same average size fill a page. */
 function pairsFittingInPage(pairs: readonly KvPair[]): number {
-  let bytes = 0;
-  for (const { key, value } of pairs) bytes += key.length + value.length;
+  const bytes = bytesOfPairs(pairs);
   return bytes === 0 ? MAX_PAGE_PAIRS : Math.ceil((PAGE_BYTES * pairs.length) / bytes);
 }
 

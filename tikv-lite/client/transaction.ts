@@ -9,19 +9,16 @@ import {
   isPromise,
   type Key,
   type KeyRange,
-  type KvPair,
   NO_TS,
-  type TableId,
   type Ts,
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
-import type { RecordCount } from '../txn/region-service.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
-import type { CommittingTransaction } from './commit/commit-state.ts';
+import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';
-import { type HeartBeats, keepAlive } from './heart-beats.ts';
+import { keepAlive } from './heart-beats.ts';
 import { TransactionLocks } from './locks/transaction-locks.ts';
 import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
@@ -29,16 +26,12 @@ import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
   type CommitTsUpperBound,
-  type DagSelect,
-  type DagStream,
   type LockOptions,
   type LockPrefetcher,
   type LockResult,
   type PreparedLocks,
   type PriorBufferedWrite,
   type Reader,
-  type Scanner,
-  type ScanOptions,
   type Transaction,
   type TransactionActivity,
   TransactionError,
@@ -50,18 +43,14 @@ import { UnionReader } from './union-reader.ts';
 
 const NO_TRANSACTIONS: readonly Transaction[] = [];
 
-export class ClientTransaction implements Transaction {
+export class ClientTransaction extends UnionReader implements Transaction {
   readonly startTs: Ts;
   readonly startedMs: number;
   readonly mode: 'pessimistic' | 'optimistic';
   readonly #context: ClientContext;
   /** Releases the hold that protects its snapshot from garbage collection. */
   readonly #release: () => void;
-  readonly #heartBeats: HeartBeats;
-  readonly #buffer: Membuffer;
   readonly #locks: TransactionLocks;
-  readonly #snapshot: SnapshotReader;
-  readonly #reader: UnionReader;
   readonly #commitTsBound: CommitTsUpperBound | undefined;
   readonly #writesNewKeys: boolean;
   #predecessors: readonly Transaction[];
@@ -78,8 +67,9 @@ export class ClientTransaction implements Transaction {
   #foreignKeyChecks: ForeignKeyChecks | undefined;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
+    const snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
+    super(snapshot, new Membuffer(options.maxMemoryBytes, options.spill));
     this.#context = context;
-    this.#heartBeats = context.heartBeats;
     this.startTs = startTs;
     this.startedMs = context.clock.monotonicMs();
     this.mode = options.mode;
@@ -89,15 +79,12 @@ export class ClientTransaction implements Transaction {
     this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
     this.#predecessors = options.behind ?? NO_TRANSACTIONS;
     this.#checkInterrupted = options.checkInterrupted;
-    this.#buffer = new Membuffer(options.maxMemoryBytes, options.spill);
-    this.#locks = new TransactionLocks(context, this, this.#buffer, options);
-    this.#snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
-    this.#reader = new UnionReader(this.#snapshot, this.#buffer);
+    this.#locks = new TransactionLocks(context, this, this.buffer, options);
     this.#release = context.active.hold(startTs);
   }
 
   get isDirty(): boolean {
-    return this.#buffer.size > 0 || (this.#locks.locked?.size ?? 0) > 0;
+    return this.buffer.size > 0 || (this.#locks.locked?.size ?? 0) > 0;
   }
 
   get isFinished(): boolean {
@@ -109,7 +96,7 @@ export class ClientTransaction implements Transaction {
   }
 
   get sizeBytes(): number {
-    return this.#buffer.sizeBytes;
+    return this.buffer.sizeBytes;
   }
 
   /** The primary key of the transaction, which the first pessimistic lock sets. */
@@ -117,37 +104,9 @@ export class ClientTransaction implements Transaction {
     return this.#locks.keyLocks?.primary;
   }
 
-  get prefetcher(): Reader['prefetcher'] {
-    return this.#snapshot.prefetcher;
-  }
-
-  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    return this.#reader.get(key);
-  }
-
-  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#reader.batchGet(keys, maxBytes);
-  }
-
-  scan(range: KeyRange, options: ScanOptions): Scanner {
-    return this.#reader.scan(range, options);
-  }
-
-  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    return this.#reader.scanCached(ranges, limit);
-  }
-
-  countRecords(table: TableId): RecordCount | undefined {
-    return this.#reader.countRecords(table);
-  }
-
-  select(request: DagSelect): DagStream | undefined {
-    return this.#reader.select(request);
-  }
-
   currentReader(forUpdateTs: Ts): Reader {
-    if (forUpdateTs === this.startTs) return this.#reader;
-    return new UnionReader(new SnapshotReader(this.#context, forUpdateTs, this.#checkInterrupted), this.#buffer);
+    if (forUpdateTs === this.startTs) return new UnionReader(this.snapshot, this.buffer);
+    return new UnionReader(new SnapshotReader(this.#context, forUpdateTs, this.#checkInterrupted), this.buffer);
   }
 
   beginStatement(sessionKind = 0): StatementOrder {
@@ -159,7 +118,7 @@ export class ClientTransaction implements Transaction {
       return this.#firstOrder;
     this.#lastWriteSequence = nextStatement(this.#lastWriteSequence, sessionKind);
     this.#firstOrder = this.#lastWriteSequence;
-    this.#statementStartBufferPosition = this.#buffer.position;
+    this.#statementStartBufferPosition = this.buffer.position;
     return this.#firstOrder;
   }
 
@@ -169,12 +128,10 @@ export class ClientTransaction implements Transaction {
   }
 
   put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
-    this.checkActive();
     return this.#write(key, value, order, false);
   }
 
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void {
-    this.checkActive();
     this.#write(key, value, order, true);
   }
 
@@ -185,9 +142,9 @@ export class ClientTransaction implements Transaction {
 
   #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
     this.checkActive();
-    if (!this.#hasUnlockedInserts) this.#buffer.expectNewKeys();
+    if (!this.#hasUnlockedInserts) this.buffer.expectNewKeys();
     this.#hasUnlockedInserts = true;
-    return this.#buffer.write(key, value, order, true);
+    return this.buffer.write(key, value, order, true);
   }
 
   shareKeys(): void {
@@ -195,7 +152,6 @@ export class ClientTransaction implements Transaction {
   }
 
   delete(key: Key, order?: StatementOrder): PriorBufferedWrite | undefined {
-    this.checkActive();
     return this.#write(key, null, order, false);
   }
 
@@ -205,34 +161,35 @@ export class ClientTransaction implements Transaction {
     order: StatementOrder | undefined,
     isInsert: boolean,
   ): PriorBufferedWrite | undefined {
-    const earlier = this.#buffer.write(key, value, order, isInsert);
+    this.checkActive();
+    const earlier = this.buffer.write(key, value, order, isInsert);
     if (earlier === undefined) this.#locks.noteFirstWrite(key);
     return earlier;
   }
 
   buffered(key: Key): Uint8Array | null | undefined {
-    let value = this.#buffer.get(key)?.value;
+    let value = this.buffer.get(key)?.value;
     for (let i = this.#predecessors.length - 1; i >= 0 && value === undefined; i--)
       value = this.#predecessors[i]!.buffered(key);
     return value;
   }
 
   *writes(range: KeyRange): Iterable<readonly [Key, PriorBufferedWrite]> {
-    const writes = this.#buffer.view(range, false);
+    const writes = this.buffer.view(range, false);
     for (let next = writes.next(); next.done !== true; next = writes.next()) yield next.value;
   }
 
   checkpoint(isOnly = false): Checkpoint {
-    const checkpoint = this.#buffer.checkpoint(isOnly);
+    const checkpoint = this.buffer.checkpoint(isOnly);
     this.#foreignKeyChecks?.checkpointTaken(checkpoint);
     return checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
-    const { size } = this.#buffer;
-    this.#buffer.rollbackTo(checkpoint);
+    const { size } = this.buffer;
+    this.buffer.rollbackTo(checkpoint);
     this.#foreignKeyChecks?.rolledBackTo(checkpoint);
-    if (this.#buffer.size < size) this.#locks.rangeLocks?.writesUndone();
+    if (this.buffer.size < size) this.#locks.rangeLocks?.writesUndone();
     if (checkpoint > this.#statementStartBufferPosition) return;
     this.#statementStartBufferPosition = checkpoint;
     this.#lastWriteSequence = this.#firstOrder;
@@ -245,7 +202,7 @@ export class ClientTransaction implements Transaction {
 
   get lockAhead(): LockPrefetcher | undefined {
     this.#prefetchesLocks ||= this.#context.router.prefersBatches;
-    return this.#prefetchesLocks ? this.#locks.openKeyLocks().lockAhead : undefined;
+    return this.#prefetchesLocks && this.mode === 'pessimistic' ? this.#locks.openKeyLocks() : undefined;
   }
 
   holdsLock(key: Key): boolean {
@@ -257,7 +214,7 @@ export class ClientTransaction implements Transaction {
   }
 
   async yieldPoint(): Promise<void> {
-    await this.#buffer.whenWritten();
+    await this.buffer.whenWritten();
     await yieldNow(this.#context.timers);
     this.#checkInterrupted?.();
     this.checkActive();
@@ -272,7 +229,7 @@ export class ClientTransaction implements Transaction {
     this.#foreignKeyChecks ??= new ForeignKeyChecks({
       context: this.#context,
       startTs: this.startTs,
-      buffer: this.#buffer,
+      buffer: this.buffer,
       sharesParents: this.#locks.features.has('validated-references'),
       lockedAt: (key) => this.#locks.locked?.get(key),
     });
@@ -285,23 +242,23 @@ export class ClientTransaction implements Transaction {
     await Promise.all([primary && keepAlive(this.#context, primary, this), this.#locks.rangeLocks?.keepAlive()]);
   }
 
-  commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
+  commit(): ValueOrPromise<CommitResult> {
     this.checkActive();
     if (this.#locks.keyLocks?.hasTentative === true)
       return chain(this.#locks.keyLocks.releaseTentative(), () => this.commit());
-    if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
+    if (this.buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
     if (this.#needsOrderRecords) return this.#writeStatementOrderRecords().then(() => this.commit());
     this.#isFinished = true;
     this.#predecessors = NO_TRANSACTIONS;
     this.#release();
-    let done: ValueOrPromise<{ readonly commitTs: Ts }>;
+    let done: ValueOrPromise<CommitResult>;
     try {
-      done = commitTransaction(this.#context, this.#buildCommitInput());
+      done = commitTransaction(this.#buildCommitInput());
     } catch (error) {
       this.#onTransactionEnded(NO_TS);
       throw error;
     }
-    const ended = (committed: { readonly commitTs: Ts }): { readonly commitTs: Ts } => {
+    const ended = (committed: CommitResult): CommitResult => {
       this.#onTransactionEnded(committed.commitTs === this.startTs ? NO_TS : committed.commitTs);
       return committed;
     };
@@ -317,7 +274,7 @@ export class ClientTransaction implements Transaction {
     this.#needsOrderRecords = false;
     try {
       const besideRows = this.#locks.features.has('order-records-beside-rows');
-      await writeOrderRecords(this.#buffer, { startTs: this.startTs, besideRows }, () => this.yieldPoint());
+      await writeOrderRecords(this.buffer, { startTs: this.startTs, besideRows }, () => this.yieldPoint());
     } catch (error) {
       await this.rollback();
       throw error;
@@ -329,18 +286,12 @@ export class ClientTransaction implements Transaction {
     const mayHaveLost =
       this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.router.isRemote;
     if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
-    return this.#locks.validate(mayHaveLost).then(
-      () => this.rollback(),
-      async (error: unknown) => {
-        await this.rollback();
-        throw error;
-      },
-    );
+    return this.#locks.validate(mayHaveLost).finally(() => this.rollback());
   }
 
   /** Releases the range locks in the background, and stops the heartbeats. */
   #onTransactionEnded(commitTs: Ts): void {
-    this.#heartBeats.delete(this);
+    this.#context.heartBeats.delete(this);
     const released = this.#locks.rangeLocks?.release(commitTs);
     if (isPromise(released)) void this.#context.background.run(() => released);
   }
@@ -352,7 +303,7 @@ export class ClientTransaction implements Transaction {
     this.#release();
     try {
       const committing = this.#buildCommitInput();
-      await prepareTransaction(this.#context, { ...committing, isPrepared: true }, record);
+      await prepareTransaction({ ...committing, isPrepared: true }, record);
       // A prepared transaction cannot fail any more, so its references and ranges are checked now.
       await committing.references?.validate();
       await this.#locks.validate(false);
@@ -364,18 +315,19 @@ export class ClientTransaction implements Transaction {
 
   endPrepared(): void {
     this.#onTransactionEnded(NO_TS);
-    this.#buffer.clear();
+    this.buffer.clear();
     this.#locks.keyLocks?.forget();
   }
 
   #buildCommitInput(): CommittingTransaction {
     return {
+      context: this.#context,
       startTs: this.startTs,
       startedMs: this.startedMs,
       isPessimistic: this.mode === 'pessimistic',
       forUpdateTs: this.#locks.keyLocks?.forUpdateTs ?? this.startTs,
-      sizeBytes: this.#buffer.sizeBytes,
-      buffer: this.#buffer,
+      sizeBytes: this.buffer.sizeBytes,
+      buffer: this.buffer,
       locked: this.#locks.locked,
       primary: this.primary,
       bound: this.#commitTsBound,
@@ -393,8 +345,8 @@ export class ClientTransaction implements Transaction {
     if (this.#isFinished) return undefined;
     this.#isFinished = true;
     this.#release();
-    this.#buffer.clear();
-    this.#heartBeats.delete(this);
+    this.buffer.clear();
+    this.#context.heartBeats.delete(this);
     const ranges = this.#locks.rangeLocks?.release(NO_TS);
     const keys = this.#locks.keyLocks?.releaseAll();
     return isPromise(ranges) ? Promise.all([ranges, keys]).then(() => undefined) : keys;

@@ -18,57 +18,57 @@ import type { SnapshotReader } from './snapshot.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from './storage.ts';
 
 export class UnionReader implements Reader {
-  readonly #snapshot: SnapshotReader;
-  readonly #buffer: Membuffer;
+  protected readonly snapshot: SnapshotReader;
+  protected readonly buffer: Membuffer;
 
   constructor(snapshot: SnapshotReader, buffer: Membuffer) {
-    this.#snapshot = snapshot;
-    this.#buffer = buffer;
+    this.snapshot = snapshot;
+    this.buffer = buffer;
   }
 
   get prefetcher(): Reader['prefetcher'] {
-    return this.#snapshot.prefetcher;
+    return this.snapshot.prefetcher;
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    const own = this.#buffer.get(key);
+    const own = this.buffer.get(key);
     if (own !== undefined) return own.value ?? undefined;
-    return this.#snapshot.get(key);
+    return this.snapshot.get(key);
   }
 
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
-    if (this.#buffer.size === 0) return this.#snapshot.batchGet(keys, maxBytes);
+    if (this.buffer.size === 0) return this.snapshot.batchGet(keys, maxBytes);
     const own = new Map<Key, Uint8Array>();
     const others: Key[] = [];
     for (const key of keys) {
-      const write = this.#buffer.get(key);
+      const write = this.buffer.get(key);
       if (write === undefined) others.push(key);
       else if (write.value !== null) own.set(key, write.value);
     }
-    return chain(this.#snapshot.batchGet(others, maxBytes), (found) => {
+    return chain(this.snapshot.batchGet(others, maxBytes), (found) => {
       for (const [key, value] of own) found.set(key, value);
       return found;
     });
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    if (this.#buffer.size === 0) return this.#snapshot.scan(range, options);
+    if (this.buffer.size === 0) return this.snapshot.scan(range, options);
     const reverse = options.reverse === true;
-    return overlayScanner(this.#snapshot.scan(range, options), this.#buffer.view(range, reverse), reverse);
+    return overlayScanner(this.snapshot.scan(range, options), this.buffer.view(range, reverse), reverse);
   }
 
   scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    return this.#buffer.size === 0 ? this.#snapshot.scanCached(ranges, limit) : undefined;
+    return this.buffer.size === 0 ? this.snapshot.scanCached(ranges, limit) : undefined;
   }
 
   countRecords(table: TableId): RecordCount | undefined {
-    return this.#buffer.size === 0 ? this.#snapshot.countRecords(table) : undefined;
+    return this.buffer.size === 0 ? this.snapshot.countRecords(table) : undefined;
   }
 
   select(request: DagSelect): DagStream | undefined {
-    const isTouched = (range: KeyRange): boolean => this.#buffer.view(range, false).next().done !== true;
-    if (this.#buffer.size > 0 && request.ranges.some(isTouched)) return undefined;
-    return this.#snapshot.select(request);
+    const isTouched = (range: KeyRange): boolean => this.buffer.view(range, false).next().done !== true;
+    if (this.buffer.size > 0 && request.ranges.some(isTouched)) return undefined;
+    return this.snapshot.select(request);
   }
 }
 
@@ -143,18 +143,14 @@ class MergeScanner implements Scanner {
   #mergeNextPair(pairs: KvPair[]): boolean {
     const theirs = this.#page[this.#indexInPage];
     const own = this.#nextBuffered;
-    if (own === undefined) {
-      if (theirs === undefined) return false;
-      this.#indexInPage++;
-      pairs.push(theirs);
-      return true;
-    }
-    const isTheirsNearer = theirs !== undefined && theirs.key !== own[0] && theirs.key < own[0] !== this.#reverse;
+    const isTheirsNearer =
+      theirs !== undefined && (own === undefined || (this.#reverse ? theirs.key > own[0] : theirs.key < own[0]));
     if (isTheirsNearer) {
       this.#indexInPage++;
       pairs.push(theirs);
       return true;
     }
+    if (own === undefined) return false;
     if (theirs?.key === own[0]) this.#indexInPage++;
     const { value } = own[1];
     if (value === null) this.#shadowedPairs++;

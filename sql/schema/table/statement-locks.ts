@@ -171,7 +171,7 @@ export class StatementLocks {
     const { lockAhead } = this.transaction;
     if (lockAhead === undefined) return false;
     const known = values ?? (await this.readAhead(keys));
-    return known !== undefined && lockAhead.lock(keys, known, this.forUpdateTs);
+    return known !== undefined && lockAhead.lockTentatively(keys, known, this.forUpdateTs);
   }
 
   /**
@@ -205,7 +205,7 @@ export class StatementLocks {
 
   releaseAhead(): ValueOrPromise<void> {
     this.#shareLockedValues = undefined;
-    return this.transaction.lockAhead?.release();
+    return this.transaction.lockAhead?.releaseTentative();
   }
 
   /** Takes shared locks on rows that were read at `forUpdateTs`. Throws a write conflict if one has changed since. */

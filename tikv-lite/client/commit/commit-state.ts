@@ -8,17 +8,14 @@ import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, mayHaveWritten, requestMayHaveExecuted } from '../failures.ts';
-import { ageMsOf, MANAGED_LOCK_TTL_MS } from '../heart-beats.ts';
+import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
-import { type CommitTsUpperBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from '../storage.ts';
+import { type CommitTsUpperBound, MAX_REMOTE_VALUE_BYTES, MAX_VALUE_BYTES, TransactionError } from '../storage.ts';
 import type { ForeignKeyChecks } from '../tikv-locks/references.ts';
-import { valueLimitOf, valueTooLarge } from '../value-size.ts';
-import type { ManyMutations, Writes } from './mutations.ts';
+import type { ManyMutations, Mutations, Writes } from './mutations.ts';
 
-export interface CommittingTransaction extends Writes {
-  readonly startTs: Ts;
-  /** The start time on the monotonic clock. */
-  readonly startedMs: number;
+export interface CommittingTransaction extends Writes, TransactionStart {
+  readonly context: ClientContext;
   readonly forUpdateTs: Ts;
   readonly sizeBytes: number;
   readonly primary: Key | undefined;
@@ -79,25 +76,26 @@ export class CommitState {
    */
   #isRetry = false;
 
-  constructor(
-    context: ClientContext,
-    committing: CommittingTransaction,
-    mutations: readonly Mutation[] | ManyMutations,
-  ) {
-    this.context = context;
+  constructor(committing: CommittingTransaction, mutations: Mutations) {
+    this.context = committing.context;
     this.committing = committing;
     if ('endOfPiece' in mutations) this.many = mutations;
     else this.few = mutations;
     this.primary = committing.primary ?? choosePrimary(mutations);
-    this.backOff = newBackOff(context, MAX_PREWRITE_BACK_OFF_MS);
+    this.backOff = newBackOff(this.context, MAX_PREWRITE_BACK_OFF_MS);
   }
 
   async requireValueSizes(): Promise<void> {
     const { buffer } = this.committing;
     if (buffer.longestValue <= MAX_REMOTE_VALUE_BYTES) return;
-    const limit = await valueLimitOf(this.context);
-    const key = buffer.keyOfValueAbove(limit.bytes);
-    if (key !== undefined) throw valueTooLarge(key, buffer.get(key)!.value!.length, limit);
+    // This may ask PD, so it is done only for large values.
+    const hasLargeValues = await this.context.hasLargeValues();
+    const maxBytes = hasLargeValues ? MAX_VALUE_BYTES : MAX_REMOTE_VALUE_BYTES;
+    const key = buffer.keyOfValueAbove(maxBytes);
+    if (key === undefined) return;
+    let message = `${buffer.get(key)!.value!.length} bytes, but the limit is ${maxBytes} bytes`;
+    if (!hasLargeValues) message += this.context.isTikv ? ' on TiKV' : ' until all stores are upgraded';
+    throw new TransactionError('too-large', message, key);
   }
 
   checkInterrupted(): void {
@@ -173,7 +171,7 @@ function earlierTimestamp(a: Ts | undefined, b: Ts | undefined): Ts | undefined 
   return a === undefined || (b !== undefined && b < a) ? b : a;
 }
 
-function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {
+function choosePrimary(mutations: Mutations): Key {
   for (let at = 0; at < mutations.length; at += FEW_COMMITTED_KEYS) {
     const first = mutations.slice(at, at + FEW_COMMITTED_KEYS).find((mutation) => mutation.op !== 'check-not-exists');
     if (first !== undefined) return first.key;

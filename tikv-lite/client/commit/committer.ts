@@ -11,86 +11,74 @@ import { type KvPair, type ValueOrPromise, yieldNow } from '../../../base/index.
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
 import { ingestPairs } from '../bulk-write.ts';
-import { type ClientContext, newBackOff } from '../client-context.ts';
+import { newBackOff } from '../client-context.ts';
 import { MAX_ONE_PHASE_INSERTS } from '../membuffer.ts';
 import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from '../storage.ts';
 import { type CommitResult, CommitState, type CommittingTransaction, FEW_COMMITTED_KEYS } from './commit-state.ts';
-import { largeMutationListOf, type ManyMutations, mutationsOf } from './mutations.ts';
+import { largeMutationListOf, type ManyMutations, type Mutations, mutationsOf } from './mutations.ts';
 import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
 /** The batch size for new keys that no reader can see yet. */
 const NEW_KEYS_PER_CHUNK = 1024;
 
-export function commitTransaction(
-  context: ClientContext,
-  committing: CommittingTransaction,
-): ValueOrPromise<CommitResult> {
-  const { buffer, locked, startTs, hasUnlockedInserts } = committing;
+export function commitTransaction(committing: CommittingTransaction): ValueOrPromise<CommitResult> {
+  const { context, buffer, locked, startTs, hasUnlockedInserts } = committing;
   const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_ONE_PHASE_INSERTS : FEW_COMMITTED_KEYS;
-  if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few)
-    return commitInChunks(context, committing);
+  if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few) return commitInChunks(committing);
   const mutations = mutationsOf(committing);
   if (mutations.length === 0) return { commitTs: startTs };
-  if (committing.writesNewKeys && mayIngest(context, committing, mutations))
-    return ingestNewKeys(context, committing, mutations);
-  return commitMutations(context, committing, mutations);
+  if (committing.writesNewKeys && mayIngest(committing, mutations)) return ingestNewKeys(committing, mutations);
+  return commitMutations(committing, mutations);
 }
 
-function commitMutations(
-  context: ClientContext,
-  committing: CommittingTransaction,
-  mutations: readonly Mutation[] | ManyMutations,
-): ValueOrPromise<CommitResult> {
-  return new OnePhaseCommit(new CommitState(context, committing, mutations)).run();
+function commitMutations(committing: CommittingTransaction, mutations: Mutations): ValueOrPromise<CommitResult> {
+  return new OnePhaseCommit(new CommitState(committing, mutations)).run();
 }
 
 /** In one process, a commit of new keys is as cheap as ingesting them. */
-function mayIngest(context: ClientContext, { buffer }: CommittingTransaction, mutations: readonly Mutation[]): boolean {
+function mayIngest({ context, buffer }: CommittingTransaction, mutations: readonly Mutation[]): boolean {
   if (!context.router.isRemote || !context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
   return mutations.every(({ op }) => op === 'put' || op === 'insert');
 }
 
 /** Like `commitNewKeys`, this is not atomic. The keys that the stores reject are committed in the ordinary way. */
-async function ingestNewKeys(
-  context: ClientContext,
-  committing: CommittingTransaction,
-  mutations: readonly Mutation[],
-): Promise<CommitResult> {
+async function ingestNewKeys(committing: CommittingTransaction, mutations: readonly Mutation[]): Promise<CommitResult> {
+  const { context, startTs } = committing;
   const pairs = mutations as readonly KvPair[];
-  const rejected = new Set(await ingestPairs(context, { pairs, asOf: committing.startTs, areDistinct: false }));
-  if (rejected.size === 0) return { commitTs: committing.startTs };
+  const rejected = new Set(await ingestPairs(context, { pairs, asOf: startTs, areDistinct: false }));
+  if (rejected.size === 0) return { commitTs: startTs };
   const left = mutations.filter(({ key }) => rejected.has(key));
-  return commitMutations(context, committing, left);
+  return commitMutations(committing, left);
 }
 
-async function commitInChunks(context: ClientContext, committing: CommittingTransaction): Promise<CommitResult> {
-  const mutations = await sortMutations(context, committing);
-  if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
-  return commitMutations(context, committing, mutations);
+async function commitInChunks(committing: CommittingTransaction): Promise<CommitResult> {
+  const mutations = await sortMutations(committing);
+  if (committing.writesNewKeys) return commitNewKeys(committing, mutations);
+  return commitMutations(committing, mutations);
 }
 
 /** See `Transaction.prepare`. */
 export async function prepareTransaction(
-  context: ClientContext,
   committing: CommittingTransaction,
   record: (locks: PreparedLocks) => Promise<void>,
 ): Promise<void> {
   const { buffer, locked } = committing;
   const isLarge = buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > FEW_COMMITTED_KEYS;
-  const mutations = isLarge ? await sortMutations(context, committing) : mutationsOf(committing);
-  if (mutations.length > 0) await new TwoPhaseCommit(new CommitState(context, committing, mutations)).prepare(record);
+  const mutations = isLarge ? await sortMutations(committing) : mutationsOf(committing);
+  if (mutations.length > 0) await new TwoPhaseCommit(new CommitState(committing, mutations)).prepare(record);
 }
 
 /** Sorts the keys of a large transaction. If that is interrupted, the transaction is rolled back. */
-function sortMutations(context: ClientContext, committing: CommittingTransaction): Promise<ManyMutations> {
+function sortMutations(committing: CommittingTransaction): Promise<ManyMutations> {
+  const { context } = committing;
   const yieldPoint = async (): Promise<void> => {
     await yieldNow(context.timers);
     committing.checkInterrupted?.();
   };
   return largeMutationListOf(committing, yieldPoint).catch(async (error: unknown) => {
     committing.buffer.release();
-    await context.background.run(() => unlock(context, committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
+    await context.background.run(() => unlock(committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
     throw error;
   });
 }
@@ -99,11 +87,7 @@ function sortMutations(context: ClientContext, committing: CommittingTransaction
  * Commits each batch as its own transaction. This is safe because the keys are not read until all are written, and are
  * not needed if the commit fails.
  */
-async function commitNewKeys(
-  context: ClientContext,
-  committing: CommittingTransaction,
-  mutations: ManyMutations,
-): Promise<CommitResult> {
+async function commitNewKeys(committing: CommittingTransaction, mutations: ManyMutations): Promise<CommitResult> {
   let commitTs = committing.startTs;
   for (let at = 0; at < mutations.length; ) {
     const end = mutations.endOfPiece(at, NEW_KEYS_PER_CHUNK, ONE_PC_MAX_BYTES / 4);
@@ -111,8 +95,8 @@ async function commitNewKeys(
     at = end;
     let sizeBytes = 0;
     for (const { key, value } of piece) sizeBytes += key.length + (value?.length ?? 0);
-    if (piece.length > 0) ({ commitTs } = await commitMutations(context, { ...committing, sizeBytes }, piece));
-    await yieldNow(context.timers);
+    if (piece.length > 0) ({ commitTs } = await commitMutations({ ...committing, sizeBytes }, piece));
+    await yieldNow(committing.context.timers);
   }
   return { commitTs };
 }

@@ -28,6 +28,8 @@ export interface ManyMutations {
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number;
 }
 
+export type Mutations = readonly Mutation[] | ManyMutations;
+
 /** The number of locked keys looked up in packed writes between two yields. */
 const LOCKED_KEYS_PER_YIELD = 4096;
 
@@ -53,7 +55,7 @@ export function mutationsOf(writes: Writes): Mutation[] {
 /** Sorts the keys of a large transaction, which must not write any more. */
 export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
   const { packed } = writes.buffer;
-  if (packed === undefined) return new SortedMutations(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
+  if (packed === undefined) return mutationsOfKeys(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
   const locked = writes.locked?.keys();
   while (locked !== undefined && !markNextLockedKeys(packed, locked)) await yieldPoint();
   return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
@@ -90,41 +92,27 @@ function markNextLockedKeys(packed: PackedWrites, rest: MapIterator<Key>): boole
   return true;
 }
 
-class SortedMutations implements ManyMutations {
-  readonly #writes: Writes;
-  readonly #keys: readonly Key[];
-
-  constructor(writes: Writes, keys: readonly Key[]) {
-    this.#writes = writes;
-    this.#keys = keys;
-  }
-
-  get length(): number {
-    return this.#keys.length;
-  }
-
-  slice(from: number, to: number): readonly Mutation[] {
-    const mutations: Mutation[] = [];
-    for (const key of this.#keys.slice(from, to)) {
-      const { buffer, isPessimistic, locked } = this.#writes;
-      const write = buffer.get(key);
-      const mutation =
-        write === undefined
-          ? lockMutationOf(this.#writes, key)
-          : mutationOf(isPessimistic, locked?.has(key) === true, key, write);
-      if (mutation !== undefined) mutations.push(mutation);
-    }
-    return mutations;
-  }
-
-  keys(from: number, to: number): readonly Key[] {
-    return lockingKeys(this.slice(from, to));
-  }
-
-  endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
-    const lengthAt = (at: number): number => this.#writes.buffer.get(this.#keys[at]!)?.value?.length ?? 0;
-    return endOfChunk(from, Math.min(this.length, from + maxKeys), maxBytes, lengthAt);
-  }
+/** Builds the mutations of sorted keys on demand. */
+function mutationsOfKeys(writes: Writes, keys: readonly Key[]): ManyMutations {
+  const { buffer, isPessimistic, locked } = writes;
+  const mutationAt = (key: Key): Mutation | undefined => {
+    const write = buffer.get(key);
+    if (write === undefined) return lockMutationOf(writes, key);
+    return mutationOf(isPessimistic, locked?.has(key) === true, key, write);
+  };
+  const slice = (from: number, to: number): readonly Mutation[] =>
+    keys
+      .slice(from, to)
+      .map(mutationAt)
+      .filter((mutation) => mutation !== undefined);
+  const lengthAt = (at: number): number => buffer.get(keys[at]!)?.value?.length ?? 0;
+  return {
+    length: keys.length,
+    slice,
+    keys: (from, to) => lockingKeys(slice(from, to)),
+    endOfPiece: (from, maxKeys, maxBytes) =>
+      endOfChunk(from, Math.min(keys.length, from + maxKeys), maxBytes, lengthAt),
+  };
 }
 
 class PackedMutations implements ManyMutations {

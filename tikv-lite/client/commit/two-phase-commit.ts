@@ -13,8 +13,8 @@ import {
   type Key,
   type KeyRange,
   MAX_TS,
+  messageOf,
   NO_TS,
-  recoverWith,
   reportIfBug,
   type Ts,
   within,
@@ -25,8 +25,8 @@ import type { KeyError } from '../../mvcc/key-error.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import type { OkOrFailed, PrewriteReply, RegionService } from '../../txn/region-service.ts';
 import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '../back-off.ts';
-import { type ClientContext, newBackOff } from '../client-context.ts';
-import { backOffAfterError, isRetryable, keyFailure, mayHaveWritten, regionFailure } from '../failures.ts';
+import { newBackOff } from '../client-context.ts';
+import { backOffOrThrow, isRetryable, keyFailure, mayHaveWritten, mayTryAgain, regionFailure } from '../failures.ts';
 import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from '../region-groups.ts';
@@ -91,11 +91,8 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   constructor(state: CommitState) {
     this.#state = state;
-    this.#batchLimits = state.context.router.isRemote
-      ? REMOTE_BATCH_LIMITS
-      : state.many === undefined
-        ? LOCAL_BATCH_LIMITS
-        : LOCAL_SORTED_BATCH_LIMITS;
+    const localLimits = state.many === undefined ? LOCAL_BATCH_LIMITS : LOCAL_SORTED_BATCH_LIMITS;
+    this.#batchLimits = state.context.router.isRemote ? REMOTE_BATCH_LIMITS : localLimits;
   }
 
   async run(): Promise<CommitResult> {
@@ -112,16 +109,12 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   /** Runs the prewrite of a two-phase commit, and stops there. */
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
-    const mutations = this.#state.few ?? this.#state.many!;
+    const { context, committing, primary, few, many } = this.#state;
+    const mutations = few ?? many!;
     try {
       await this.#state.requireValueSizes();
-      const ranges = await lockedRanges(this.#state.context, mutations);
-      await record({
-        startTs: this.#state.committing.startTs,
-        primary: this.#state.primary,
-        keyCount: mutations.length,
-        ranges,
-      });
+      const ranges = await lockedRanges(context, mutations);
+      await record({ startTs: committing.startTs, primary, keyCount: mutations.length, ranges });
       await this.#prewriteChunks({ isAsync: false, minCommitTs: NO_TS });
     } catch (error) {
       await this.giveUp(regionFailure(error));
@@ -210,9 +203,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         reply = await batch.region.prewrite(request);
       } catch (error) {
         this.#state.noteFailure(error, mode.isAsync);
-        if (!isRetryable(error)) throw error;
-        this.#state.context.router.failed(batch.region, error);
-        await backOffAfterError(error, this.#state.backOff);
+        await backOffOrThrow(this.#state.context.router, batch.region, error, this.#state.backOff);
         return this.#prewriteAll(batch.mutations, mode);
       }
       if (reply.kind === 'prewritten') return reply.minCommitTs === NO_TS ? undefined : reply.minCommitTs;
@@ -250,12 +241,10 @@ export class TwoPhaseCommit implements HeartBeatSender {
         done = await region.commit({ keys: [this.#state.primary], startTs, commitTs });
       } catch (error) {
         this.#state.noteFailure(error, true);
-        if (!isRetryable(error)) return this.giveUp(regionFailure(error));
-        if (region !== undefined) this.#state.context.router.failed(region, error);
         try {
-          await backOffAfterError(error, backOff);
-        } catch (exhausted) {
-          return this.giveUp(exhausted);
+          await backOffOrThrow(this.#state.context.router, region, error, backOff);
+        } catch (failure) {
+          return this.giveUp(failure);
         }
         continue;
       }
@@ -379,11 +368,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       } catch (error) {
         if (!isRetryable(error)) throw undeterminedCommitError(cause);
         if (region !== undefined) this.#state.context.router.failed(region, error);
-        await backOffAfterError(error, backOff).catch(
-          recoverWith(() => {
-            throw undeterminedCommitError(cause);
-          }),
-        );
+        if (!(await mayTryAgain(error, backOff))) throw undeterminedCommitError(cause);
       }
     }
   }
@@ -399,7 +384,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         ? inKeyBatches(this.#state.context, this.#prewritten, rollBack)
         : rollBack([this.#state.primary]).then(() => this.#removeLocks(many, backOff)),
     );
-    await unlock(this.#state.context, this.#state.committing, backOff);
+    await unlock(this.#state.committing, backOff);
   }
 
   /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
@@ -444,12 +429,8 @@ export class TwoPhaseCommit implements HeartBeatSender {
 }
 
 /** Releases the pessimistic locks of a transaction that did not commit. */
-export async function unlock(
-  context: ClientContext,
-  committing: CommittingTransaction,
-  backOff: BackOff,
-): Promise<void> {
-  const { startTs, locked, isPessimistic } = committing;
+export async function unlock(committing: CommittingTransaction, backOff: BackOff): Promise<void> {
+  const { context, startTs, locked, isPessimistic } = committing;
   if (!isPessimistic || locked === undefined) return;
   await inKeyBatches(context, [...locked.keys()], (piece) =>
     forEachRegion(context, piece, backOff, (region, keys) =>
@@ -476,6 +457,5 @@ function endOfBatch(
 }
 
 function undeterminedCommitError(cause: unknown): TransactionError {
-  const message = cause instanceof Error ? cause.message : String(cause);
-  return new TransactionError('undetermined', `the outcome of the commit is not known: ${message}`);
+  return new TransactionError('undetermined', `the outcome of the commit is not known: ${messageOf(cause)}`);
 }

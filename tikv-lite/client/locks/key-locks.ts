@@ -3,18 +3,33 @@
  * optimistic one only lists them for its commit. With local regions and no conflict, a few keys are locked synchronously.
  */
 
-import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  maxOfTs,
+  NO_TS,
+  nextKey,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import type { OkOrFailed, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { isRetryable, keyFailure, keyOf, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-beats.ts';
 import type { Membuffer } from '../membuffer.ts';
 import { forEachRegion } from '../region-groups.ts';
-import { type LockOptions, type LockPrefetcher, type LockResult, type Reader, TransactionError } from '../storage.ts';
+import {
+  type LockOptions,
+  type LockPrefetcher,
+  type LockResult,
+  type Transaction,
+  TransactionError,
+} from '../storage.ts';
 import { bypassSharedLock, SHARED_MIN_COMMIT_TS, sharedLockIn } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
-import type { RangeLocks } from './range-locks.ts';
+import type { RangeLocks, RangeLocksDependencies } from './range-locks.ts';
 import { releaseLocks } from './release-locks.ts';
 import { TentativeLocks } from './tentative-locks.ts';
 
@@ -28,22 +43,24 @@ const MAX_CACHED_VALUE_BYTES = 4096;
 
 const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
 
-/** What the locks need of their transaction. */
-export interface LockOwner {
-  readonly context: ClientContext;
-  readonly start: TransactionStart & HeartBeatSender;
-  readonly buffer: Membuffer;
-  readonly waiter: LockWaiter;
-  readonly isPessimistic: boolean;
-  readonly writesNewKeys: boolean;
-  isFinished(): boolean;
+/** The transaction that holds the locks. */
+export interface LockingTransaction
+  extends TransactionStart,
+    HeartBeatSender,
+    Pick<Transaction, 'mode' | 'currentReader'> {
+  readonly isFinished: boolean;
   /** Throws if the transaction has ended. */
   checkActive(): void;
   /** Yields the event loop, and throws if the statement is interrupted or the transaction has ended. */
   yieldPoint(): Promise<void>;
-  rangeLocks(): RangeLocks;
-  /** Returns a reader of the data at `ts`, with the transaction's writes on top. */
-  readerAt(ts: Ts): Reader;
+}
+
+/** What the key locks need of `TransactionLocks`. */
+interface LockOwner extends RangeLocksDependencies {
+  readonly transaction: LockingTransaction;
+  readonly buffer: Membuffer;
+  readonly writesNewKeys: boolean;
+  openRangeLocks(): RangeLocks;
 }
 
 interface LockOperation {
@@ -56,9 +73,10 @@ interface LockOperation {
   readonly readers?: Map<Key, Ts> | undefined;
 }
 
-export class KeyLocks {
+export class KeyLocks implements LockPrefetcher {
   readonly #owner: LockOwner;
   readonly #context: ClientContext;
+  readonly #transaction: LockingTransaction;
   readonly #startTs: Ts;
   readonly #buffer: Membuffer;
   readonly #waiter: LockWaiter;
@@ -75,7 +93,8 @@ export class KeyLocks {
   constructor(owner: LockOwner) {
     this.#owner = owner;
     this.#context = owner.context;
-    this.#startTs = owner.start.startTs;
+    this.#transaction = owner.transaction;
+    this.#startTs = owner.transaction.startTs;
     this.#buffer = owner.buffer;
     this.#waiter = owner.waiter;
     this.#forUpdateTs = this.#startTs;
@@ -114,7 +133,7 @@ export class KeyLocks {
       readers: options.isShared === true && this.#context.isTikv ? new Map() : undefined,
     };
     this.advanceTo(options.forUpdateTs);
-    if (!this.#owner.isPessimistic) return this.#lockOptimistically(locking);
+    if (this.#transaction.mode === 'optimistic') return this.#lockOptimistically(locking);
     const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
       keys.length > few && mayLockInBatch(options) ? this.#lockInBatches(locking) : this.#lockKeysFromIndex(locking, 0);
@@ -129,10 +148,10 @@ export class KeyLocks {
     const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
     const own = new Set(locked);
     const keys = locking.keys.filter((key) => (encounteredSharedLock(locking) ? !own.has(key) : readers.has(key)));
-    const lockedTs = [...readers.values()].reduce((newest, ts) => (ts > newest ? ts : newest));
-    await this.#owner.rangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
+    const lockedTs = [...readers.values()].reduce(maxOfTs);
+    await this.#owner.openRangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
     if (returnValues === true)
-      for (const [key, value] of await this.#owner.readerAt(readTs).batchGet(keys)) values.set(key, value);
+      for (const [key, value] of await this.#transaction.currentReader(readTs).batchGet(keys)) values.set(key, value);
     return { locked: locked.concat(onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys), values };
   }
 
@@ -152,13 +171,13 @@ export class KeyLocks {
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockBatch(region, run, locking, mayHold);
-          if (!this.#context.router.prefersBatches) await this.#owner.yieldPoint();
+          if (!this.#context.router.prefersBatches) await this.#transaction.yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
           continue;
         }
         if (!this.#isLockedAlready(key, locking)) await this.#lockKey(key, locking);
-        if (++i % KEYS_PER_YIELD === 0) await this.#owner.yieldPoint();
+        if (++i % KEYS_PER_YIELD === 0) await this.#transaction.yieldPoint();
       }
     } catch (error) {
       const strays = [...mayHold].filter((key) => this.#locked?.has(key) !== true);
@@ -211,7 +230,7 @@ export class KeyLocks {
       throw error;
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
-    if (this.#owner.isFinished()) return this.#releaseLocksGrantedAfterEnd(keys);
+    if (this.#transaction.isFinished) return this.#releaseLocksGrantedAfterEnd(keys);
     for (const key of keys) this.#recordLock(key, forUpdateTs, locking);
     locking.locked.push(...keys);
     return undefined;
@@ -224,7 +243,9 @@ export class KeyLocks {
       this.#sharedLockKeys.add(key);
     } else if (readers === undefined && this.#sharedLockKeys?.delete(key) === true) {
       // The upgrade has raised the lock's for_update_ts, so it would not reveal that the shared lock had been lost.
-      this.#owner.rangeLocks().held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
+      this.#owner
+        .openRangeLocks()
+        .held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
     }
     locked.set(key, forUpdateTs);
   }
@@ -245,7 +266,7 @@ export class KeyLocks {
   }
 
   async #lockRemainingKeysAsync(locking: LockOperation, from: number): Promise<LockResult> {
-    await this.#owner.yieldPoint();
+    await this.#transaction.yieldPoint();
     return this.#lockKeysFromIndex(locking, from);
   }
 
@@ -302,20 +323,12 @@ export class KeyLocks {
     return isHeld || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
   }
 
-  get lockAhead(): LockPrefetcher | undefined {
-    if (!this.#owner.isPessimistic) return undefined;
-    const hasPrimary = (): boolean => this.#primary !== undefined;
-    return {
-      get isReady() {
-        return hasPrimary();
-      },
-      lock: (keys, values, forUpdateTs) => this.#lockTentatively(keys, values, forUpdateTs),
-      release: () => this.releaseTentative(),
-    };
+  get isReady(): boolean {
+    return this.#primary !== undefined;
   }
 
-  async #lockTentatively(all: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean> {
-    this.#owner.checkActive();
+  async lockTentatively(all: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean> {
+    this.#transaction.checkActive();
     const keys = [...new Set(all)].filter((key) => !this.#isLockedOrWritten(key));
     const primary = this.#primary;
     if (primary === undefined) return keys.length === 0;
@@ -326,7 +339,7 @@ export class KeyLocks {
     const [lockTtlMs, minCommitTs] = [this.#lockTtlMs(), this.#leastCommitTs()];
     const request = { keys, primary, startTs: this.#startTs, lockTtlMs, minCommitTs, forUpdateTs };
     const areLocked = await tentative.lock(request, values);
-    return this.#owner.isFinished() ? this.#releaseLocksGrantedAfterEnd(keys) : areLocked;
+    return this.#transaction.isFinished ? this.#releaseLocksGrantedAfterEnd(keys) : areLocked;
   }
 
   /** Serves a lock request from a tentative lock, as the store would. Returns false if there is none. */
@@ -385,7 +398,7 @@ export class KeyLocks {
     return reply
       .then((late) => {
         if (late === undefined) return undefined;
-        if (this.#owner.isFinished()) return this.#releaseLocksGrantedAfterEnd([key]);
+        if (this.#transaction.isFinished) return this.#releaseLocksGrantedAfterEnd([key]);
         this.#onLockReply(key, locking, late);
         if (metRangeLock && locking.options.failsIfChanged === true)
           throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
@@ -402,9 +415,7 @@ export class KeyLocks {
     const lock = sharedLockIn(reply);
     if (lock === undefined) return reply;
     const { key, forUpdateTs } = lock;
-    const value = await this.#owner
-      .readerAt(forUpdateTs > this.#forUpdateTs ? forUpdateTs : this.#forUpdateTs)
-      .get(key);
+    const value = await this.#transaction.currentReader(maxOfTs(forUpdateTs, this.#forUpdateTs)).get(key);
     return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
   }
 
@@ -437,7 +448,7 @@ export class KeyLocks {
   #initializePrimaryLock(primary: Key): Map<Key, Ts> {
     this.#locked = new Map();
     this.#primary = primary;
-    this.#context.heartBeats.add(this.#owner.start);
+    this.#context.heartBeats.add(this.#transaction);
     return this.#locked;
   }
 
@@ -475,7 +486,7 @@ export class KeyLocks {
   }
 
   #lockTtlMs(): number {
-    return this.#context.heartBeats.lockTtlMs + ageMsOf(this.#context, this.#owner.start);
+    return this.#context.heartBeats.lockTtlMs + ageMsOf(this.#context, this.#transaction);
   }
 
   #leastCommitTs(): Ts {
@@ -492,7 +503,7 @@ export class KeyLocks {
 
   unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
     const locked = this.#locked;
-    if (locked === undefined || !this.#owner.isPessimistic) return undefined;
+    if (locked === undefined || this.#transaction.mode === 'optimistic') return undefined;
     if (this.#tentative !== undefined) return chain(this.releaseTentative(), () => this.unlockLast(keys));
     // Other locks name the primary, so it is released only with all of them.
     const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
@@ -549,7 +560,7 @@ export class KeyLocks {
     }
     if (options.returnValues !== true && options.shouldNotExist !== true)
       return { locked: keys, values: locking.values };
-    return chain(this.#owner.readerAt(this.#startTs).batchGet(keys), (values) => {
+    return chain(this.#transaction.currentReader(this.#startTs).batchGet(keys), (values) => {
       const existing = options.shouldNotExist === true ? keys.find((key) => values.has(key)) : undefined;
       if (existing !== undefined) throw new TransactionError('key-exists', 'the key exists', existing);
       return { locked: keys, values: options.returnValues === true ? values : NO_VALUES };
@@ -561,7 +572,7 @@ export class KeyLocks {
     const locked = this.#locked;
     for (const key of this.#tentative?.keys() ?? []) locked?.set(key, this.#startTs);
     this.forget();
-    if (locked === undefined || !this.#owner.isPessimistic) return undefined;
+    if (locked === undefined || this.#transaction.mode === 'optimistic') return undefined;
     return releaseLocks(this.#context, this.#startTs, [...locked.keys()]);
   }
 

@@ -4,7 +4,7 @@
  * transaction keeps its place in the store's queue between these requests, and gives it up with a last one that does not wait.
  */
 
-import { isPromise, type Key, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { isKilled, isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
 import { isExpired } from '../../mvcc/lock.ts';
 import type { Failed, RegionService } from '../../txn/region-service.ts';
@@ -118,7 +118,7 @@ export class LockWaiter {
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
         const { key } = this.#recordLockWait(request, blocked);
-        isLeaving = this.#keepsQueuePosition && this.#isInterrupted();
+        isLeaving = this.#keepsQueuePosition && isKilled({ checkKilled: () => this.#checkInterrupted?.() });
         if (isLeaving) continue;
         this.#checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isUnexpiredPessimisticLock(blocked, skipsAt))) return undefined;
@@ -146,16 +146,6 @@ export class LockWaiter {
       }
     } finally {
       this.state = undefined;
-    }
-  }
-
-  #isInterrupted(): boolean {
-    try {
-      this.#checkInterrupted?.();
-      return false;
-    } catch (error) {
-      reportIfBug(error);
-      return true;
     }
   }
 

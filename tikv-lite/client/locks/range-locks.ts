@@ -5,6 +5,7 @@
  */
 
 import {
+  type ActiveFeatures,
   chain,
   isPromise,
   type Key,
@@ -21,10 +22,10 @@ import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from 
 import type { RangeLockReply, RangeLockRequest, RegionService } from '../../txn/region-service.ts';
 import type { RangesScan } from '../../txn/scan-ranges.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
-import { type ClientContext, newBackOff } from '../client-context.ts';
+import { newBackOff } from '../client-context.ts';
 import { keyFailure, regionFailure } from '../failures.ts';
-import type { TransactionStart } from '../heart-beats.ts';
-import { forEachRangeBatch, splitAtRegion } from '../range-batches.ts';
+import type { HeartBeatSender, TransactionStart } from '../heart-beats.ts';
+import { forEachRangeBatch, isWithin, splitAtRegion } from '../range-batches.ts';
 import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 import { type RangeLockOptions, TransactionError } from '../storage.ts';
 import { RangeWaits } from '../tikv-locks/range-waits.ts';
@@ -42,20 +43,16 @@ const MAX_REPEATED_READS = 4096;
 const UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS = 250;
 const NONE: readonly never[] = [];
 
-export interface RangeLocksDependencies {
-  readonly context: ClientContext;
-  readonly start: TransactionStart;
+export interface RangeLocksDependencies extends ValidationContext {
+  readonly transaction: TransactionStart & HeartBeatSender;
   readonly waiter: LockWaiter;
-  /** The stores have range locks. */
-  readonly areLocked: boolean;
-  /** The feature 'combined-range-requests' is active. */
-  readonly combinesRequests: boolean;
-  /** Called before each request to a store in another process, where locks need heartbeats. */
-  readonly beforeRemoteLock: () => void;
+  readonly features: ActiveFeatures;
 }
 
 export class RangeLocks {
   readonly held = new HeldRanges();
+  /** The feature 'combined-range-requests' is in use. */
+  readonly combinesRequests: boolean;
   readonly #dependencies: RangeLocksDependencies;
   /** For each region that was asked, by its start key, a range that covers all requests. */
   readonly #requestedRanges = new Map<Key, KeyRange>();
@@ -76,8 +73,9 @@ export class RangeLocks {
 
   constructor(parts: RangeLocksDependencies) {
     this.#dependencies = parts;
-    const { context, start, waiter } = parts;
-    this.#waits = context.isTikv ? new RangeWaits(context, start.startTs, waiter) : undefined;
+    const { context, transaction, waiter, areLocked, features } = parts;
+    this.combinesRequests = areLocked && context.router.isRemote && features.has('combined-range-requests');
+    this.#waits = context.isTikv ? new RangeWaits(context, transaction.startTs, waiter) : undefined;
   }
 
   /** See `TransactionRangeLocks.prefetch`. */
@@ -110,15 +108,15 @@ export class RangeLocks {
 
   /** See `TransactionRangeLocks.lockingScan`. */
   lockingScan(range: KeyRange, mode: RangeLockMode): RangesScan | undefined {
-    const { combinesRequests, start } = this.#dependencies;
+    const { transaction } = this.#dependencies;
     const whole: RangeLock = { range, mode: 'gap' };
-    if (!combinesRequests || this.held.isNearLimit || this.held.sinceTs(whole) !== undefined) return undefined;
+    if (!this.combinesRequests || this.held.isNearLimit || this.held.sinceTs(whole) !== undefined) return undefined;
     return async (region, request) => {
       if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
       this.#holdsOnlyWriteIntents = false;
       this.#recordRequestedRange(region, { locks: [whole], intents: NONE, expires: true });
       this.#unansweredScans++;
-      const reply = await region.scanRanges({ ...request, lock: { startTs: start.startTs, mode } });
+      const reply = await region.scanRanges({ ...request, lock: { startTs: transaction.startTs, mode } });
       this.#unansweredScans--;
       const [page] = reply.pages;
       if (this.#hasEnded) void this.release(NO_TS);
@@ -169,7 +167,7 @@ export class RangeLocks {
     if ((await this.lock(locks, options)) !== undefined)
       throw new TransactionError('write-conflict', 'another transaction was writing one of the keys', keys[0]);
     const reads = ranges.map((range) => ({ range, sinceTs: options.readTs }));
-    if (lockedTs > options.readTs) await validateReads(this.validation, reads, lockedTs);
+    if (lockedTs > options.readTs) await validateReads(this.#dependencies, reads, lockedTs);
   }
 
   /** See `TransactionRangeLocks.forgetSince`. */
@@ -231,7 +229,7 @@ export class RangeLocks {
     patience: WaitLimit,
     partIn: (region: KeyRange) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
   ): ValueOrPromise<boolean> {
-    const { context, start, waiter } = this.#dependencies;
+    const { context, transaction, waiter } = this.#dependencies;
     let sent: RangeLockRequest | undefined;
     let attempts = 0;
     const reply = waiter.request<Extract<RangeLockReply, { kind: 'locked' }>>({
@@ -239,7 +237,7 @@ export class RangeLocks {
       patience,
       send: (region, waitMs, keepsPlace) => {
         attempts++;
-        sent = { startTs: start.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
+        sent = { startTs: transaction.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
         if (!sent.isInstant) this.#recordRequestedRange(region, sent);
         return region.lockRanges(sent, waitMs);
       },
@@ -267,12 +265,13 @@ export class RangeLocks {
       start: known.start < start ? known.start : start,
       end: endOf(known) > endOf({ start, end }) ? known.end : end,
     });
-    if (expires) this.#dependencies.beforeRemoteLock();
+    // Locks on a store in another process need heartbeats.
+    if (expires) this.#dependencies.context.heartBeats.add(this.#dependencies.transaction);
   }
 
   /** Renews the locks in every region. */
   keepAlive(): Promise<void> {
-    const { startTs } = this.#dependencies.start;
+    const { startTs } = this.#dependencies.transaction;
     const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
     return this.#forEachRequestedRegion((region) => region.lockRanges(request, 0));
   }
@@ -285,11 +284,6 @@ export class RangeLocks {
     return this.held.size > 0 && (context.router.isRemote || !areLocked);
   }
 
-  get validation(): ValidationContext {
-    const { context, start, areLocked } = this.#dependencies;
-    return { context, start, isOnStores: areLocked };
-  }
-
   /** Throws TransactionError if another transaction has changed a locked range by `commitTs`. */
   validate(commitTs: Ts): Promise<void> {
     return this.#validateSince(NO_TS, commitTs);
@@ -297,18 +291,18 @@ export class RangeLocks {
 
   #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
     const reads = [...this.held.reads(), ...this.#readsToRevalidate].filter(({ sinceTs }) => sinceTs >= fromTs);
-    return validateReads(this.validation, reads, ts);
+    return validateReads(this.#dependencies, reads, ts);
   }
 
   /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */
   readsFor(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
-    const { context, areLocked, combinesRequests } = this.#dependencies;
+    const { context, areLocked } = this.#dependencies;
     if (!areLocked || this.held.size > MAX_READS_IN_PREWRITE) return undefined;
     const reads = this.held.reads();
     const [first] = regions as [RegionService];
     if (regions.length === 1 && reads.every(({ range }) => isWithin(range, first.range))) return reads;
     const isBeside = (region: RegionService): boolean => region.leaderStoreId === first.leaderStoreId;
-    if (!combinesRequests || !regions.every(isBeside)) return undefined;
+    if (!this.combinesRequests || !regions.every(isBeside)) return undefined;
     let parts = 0;
     for (const { range } of reads) {
       for (let { start } = range; start < endOf(range); ) {
@@ -318,10 +312,6 @@ export class RangeLocks {
       }
     }
     return reads;
-  }
-
-  get combinesRequests(): boolean {
-    return this.#dependencies.combinesRequests;
   }
 
   /** Leaves the release of the locks in `regions` to commit requests, which report to `committedIn`. */
@@ -339,10 +329,10 @@ export class RangeLocks {
   release(commitTs: Ts): ValueOrPromise<unknown> {
     this.#hasEnded = true;
     if (this.#requestedRanges.size === 0 || (commitTs !== NO_TS && this.#holdsOnlyWriteIntents)) return undefined;
-    const { context, start } = this.#dependencies;
+    const { context, transaction } = this.#dependencies;
     const expires = context.router.isRemote;
     const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
-      region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
+      region.releaseRanges({ startTs: transaction.startTs, commitTs, range, expires });
     if (!expires && this.#releaseLocally(release)) return undefined;
     const commits = this.#pendingRegionCommits;
     if (commits === undefined) {
@@ -379,8 +369,4 @@ export class RangeLocks {
       ).catch(reportIfBug),
     );
   }
-}
-
-function isWithin(range: KeyRange, region: KeyRange): boolean {
-  return range.start >= region.start && endOf(range) <= endOf(region);
 }

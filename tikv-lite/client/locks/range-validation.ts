@@ -7,7 +7,7 @@
  * timestamps and compares the results.
  */
 
-import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
+import { groupBy, type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
@@ -25,9 +25,9 @@ const PARALLEL_READS = 8;
 
 export interface ValidationContext {
   readonly context: ClientContext;
-  readonly start: TransactionStart;
+  readonly transaction: TransactionStart;
   /** The stores have range locks. */
-  readonly isOnStores: boolean;
+  readonly areLocked: boolean;
 }
 
 /**
@@ -39,11 +39,11 @@ export async function validateReads(
   reads: readonly RangeRead[],
   commitTs: Ts,
 ): Promise<void> {
-  const { context, start, isOnStores } = validation;
-  const { startTs } = start;
+  const { context, transaction, areLocked } = validation;
+  const { startTs } = transaction;
   // Below the safe point, a deletion may have been garbage-collected.
   for (const { sinceTs } of reads) context.garbage.require(sinceTs);
-  if (isOnStores)
+  if (areLocked)
     return forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) =>
       throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
     );
@@ -60,18 +60,13 @@ export async function validateLocks(
   locked: ReadonlyMap<Key, Ts>,
   primary: Key,
 ): Promise<void> {
-  const { context, start, isOnStores } = validation;
-  const { startTs } = start;
+  const { context, transaction, areLocked } = validation;
+  const { startTs } = transaction;
   const check = async (region: RegionService, lockedKeys: readonly Key[]): Promise<void> => {
-    if (isOnStores) return throwIfFailed(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
+    if (areLocked) return throwIfFailed(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
     // Locking the keys again fails if another transaction has changed or locked one of them.
-    const lockTtlMs = MANAGED_LOCK_TTL_MS + ageMsOf(context, start);
-    const byTs = new Map<Ts, Key[]>();
-    for (const key of lockedKeys) {
-      const forUpdateTs = locked.get(key) ?? startTs;
-      if (byTs.get(forUpdateTs)?.push(key) === undefined) byTs.set(forUpdateTs, [key]);
-    }
-    for (const [forUpdateTs, keys] of byTs) {
+    const lockTtlMs = MANAGED_LOCK_TTL_MS + ageMsOf(context, transaction);
+    for (const [forUpdateTs, keys] of groupBy(lockedKeys, (key) => locked.get(key) ?? startTs)) {
       const minCommitTs = (forUpdateTs + 1n) as Ts;
       const done = await region.pessimisticLockAll({ keys, primary, startTs, forUpdateTs, lockTtlMs, minCommitTs });
       if (done.kind === 'failed') throw new TransactionError('aborted', 'the transaction lost its locks', keys[0]);
@@ -99,7 +94,7 @@ async function compareReads(
 
 /** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */
 async function comparePages(
-  { context, start: { startTs } }: ValidationContext,
+  { context, transaction: { startTs } }: ValidationContext,
   region: RegionService,
   { range, sinceTs }: RangeRead,
   commitTs: Ts,

@@ -20,14 +20,8 @@ import type { RangeLock, RangeLockMode } from '../../mvcc/range-lock.ts';
 import type { ClientContext } from '../client-context.ts';
 import { FEW_COMMITTED_KEYS } from '../commit/commit-state.ts';
 import type { Membuffer } from '../membuffer.ts';
-import type {
-  RangeLockOptions,
-  Transaction,
-  TransactionActivity,
-  TransactionOptions,
-  TransactionRangeLocks,
-} from '../storage.ts';
-import { KeyLocks } from './key-locks.ts';
+import type { RangeLockOptions, TransactionActivity, TransactionOptions, TransactionRangeLocks } from '../storage.ts';
+import { KeyLocks, type LockingTransaction } from './key-locks.ts';
 import { LockWaiter } from './lock-waiter.ts';
 import { RangeLocks } from './range-locks.ts';
 import { validateLocks } from './range-validation.ts';
@@ -39,22 +33,13 @@ const DEFAULT_LOCK_WAIT_MS = 50_000;
 
 const BASELINE_FEATURES = featuresAt(BASELINE_FEATURE_VERSION);
 
-/** The transaction that holds the locks. */
-export interface LockingTransaction extends Pick<Transaction, 'startTs' | 'mode' | 'currentReader'> {
-  readonly startedMs: number;
-  readonly isFinished: boolean;
-  checkActive(): void;
-  yieldPoint(): Promise<void>;
-  heartBeat(): Promise<void>;
-}
-
 export class TransactionLocks implements TransactionRangeLocks {
   readonly areLocked: boolean;
-  readonly #context: ClientContext;
-  readonly #owner: LockingTransaction;
-  readonly #buffer: Membuffer;
-  readonly #writesNewKeys: boolean;
-  readonly #waiter: LockWaiter;
+  readonly context: ClientContext;
+  readonly transaction: LockingTransaction;
+  readonly buffer: Membuffer;
+  readonly writesNewKeys: boolean;
+  readonly waiter: LockWaiter;
   readonly features: ActiveFeatures;
   readonly #lockWaitTimeoutMs: (() => number) | undefined;
   keyLocks: KeyLocks | undefined;
@@ -64,12 +49,12 @@ export class TransactionLocks implements TransactionRangeLocks {
   #sentWriteIntentCount = 0;
   sharesKeys = false;
 
-  constructor(context: ClientContext, owner: LockingTransaction, buffer: Membuffer, options: TransactionOptions) {
-    this.#context = context;
-    this.#owner = owner;
-    this.#buffer = buffer;
-    this.#writesNewKeys = options.writesNewKeys === true;
-    this.#waiter = new LockWaiter(context, options.checkInterrupted);
+  constructor(context: ClientContext, transaction: LockingTransaction, buffer: Membuffer, options: TransactionOptions) {
+    this.context = context;
+    this.transaction = transaction;
+    this.buffer = buffer;
+    this.writesNewKeys = options.writesNewKeys === true;
+    this.waiter = new LockWaiter(context, options.checkInterrupted);
     this.features = options.features ?? BASELINE_FEATURES;
     this.areLocked = this.features.has('range-locks') && context.hasRangeLocks();
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
@@ -85,47 +70,28 @@ export class TransactionLocks implements TransactionRangeLocks {
       lockedKeys: this.locked?.keys() ?? [],
       rangeLocks: () => (this.areLocked ? (this.rangeLocks?.held.locks() ?? []) : []),
       lockCount: (this.locked?.size ?? 0) + (this.areLocked ? (this.rangeLocks?.held.size ?? 0) : 0),
-      writeCount: this.#buffer.size,
-      waitsFor: this.#waiter.state,
+      writeCount: this.buffer.size,
+      waitsFor: this.waiter.state,
     };
   }
 
   openKeyLocks(): KeyLocks {
-    this.keyLocks ??= new KeyLocks({
-      context: this.#context,
-      start: this.#owner,
-      buffer: this.#buffer,
-      waiter: this.#waiter,
-      isPessimistic: this.#owner.mode === 'pessimistic',
-      writesNewKeys: this.#writesNewKeys,
-      isFinished: () => this.#owner.isFinished,
-      checkActive: () => this.#owner.checkActive(),
-      yieldPoint: () => this.#owner.yieldPoint(),
-      rangeLocks: () => this.#openRangeLocks(),
-      readerAt: (ts) => this.#owner.currentReader(ts),
-    });
+    this.keyLocks ??= new KeyLocks(this);
     return this.keyLocks;
   }
 
-  #openRangeLocks(): RangeLocks {
-    this.rangeLocks ??= new RangeLocks({
-      context: this.#context,
-      start: this.#owner,
-      waiter: this.#waiter,
-      areLocked: this.areLocked,
-      combinesRequests: this.areLocked && this.#context.router.isRemote && this.features.has('combined-range-requests'),
-      beforeRemoteLock: () => this.#context.heartBeats.add(this.#owner),
-    });
+  openRangeLocks(): RangeLocks {
+    this.rangeLocks ??= new RangeLocks(this);
     return this.rangeLocks;
   }
 
   prefetch(range: KeyRange, readTs: Ts): void {
-    if (this.#context.isTikv) this.#openRangeLocks().prefetch(range, readTs);
+    if (this.context.isTikv) this.openRangeLocks().prefetch(range, readTs);
   }
 
   lock(locks: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
-    this.#owner.checkActive();
-    return chain(this.#openRangeLocks().lock(locks, options), (changedTs) => {
+    this.transaction.checkActive();
+    return chain(this.openRangeLocks().lock(locks, options), (changedTs) => {
       this.openKeyLocks().advanceTo(changedTs ?? options.readTs);
       return changedTs;
     });
@@ -133,8 +99,8 @@ export class TransactionLocks implements TransactionRangeLocks {
 
   lockingScan(range: KeyRange, mode: RangeLockMode): ReturnType<TransactionRangeLocks['lockingScan']> {
     // The transaction's own writes decide which parts count as gaps, and the store does not know them.
-    const isUnwritten = this.#buffer.view(range, false).next().done === true;
-    return isUnwritten ? this.#openRangeLocks().lockingScan(range, mode) : undefined;
+    const isUnwritten = this.buffer.view(range, false).next().done === true;
+    return isUnwritten ? this.openRangeLocks().lockingScan(range, mode) : undefined;
   }
 
   forgetSince(ts: Ts): void {
@@ -142,20 +108,20 @@ export class TransactionLocks implements TransactionRangeLocks {
   }
 
   noteFirstWrite(key: Key): void {
-    if (this.#buffer.size > FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS) return;
+    if (this.buffer.size > FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS) return;
     this.#unsentWriteIntents.push(key);
     this.#sentWriteIntentCount++;
   }
 
   announceWrites(): ValueOrPromise<void> {
     // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
-    const locksWrites = this.#context.isTikv && !this.sharesKeys;
+    const locksWrites = this.context.isTikv && !this.sharesKeys;
     if (this.#unsentWriteIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;
     const keys = this.#unsentWriteIntents.filter(
       (key) =>
         (isIndexKey(key) || isRecordKey(key)) &&
         this.keyLocks?.holdsLock(key) !== true &&
-        this.#buffer.get(key) !== undefined,
+        this.buffer.get(key) !== undefined,
     );
     this.#unsentWriteIntents = [];
     if (keys.length === 0) return undefined;
@@ -164,15 +130,14 @@ export class TransactionLocks implements TransactionRangeLocks {
 
   /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
   announce(keys: readonly Key[]): ValueOrPromise<void> {
-    const patience = this.#waiter.patience(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
-    return this.#openRangeLocks().announce(keys, patience);
+    const patience = this.waiter.patience(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
+    return this.openRangeLocks().announce(keys, patience);
   }
 
   async validate(withKeys: boolean): Promise<void> {
-    const ranges = this.#openRangeLocks();
+    const ranges = this.openRangeLocks();
     const primary = this.keyLocks?.primary;
-    if (withKeys && this.locked !== undefined && primary !== undefined)
-      await validateLocks(ranges.validation, this.locked, primary);
+    if (withKeys && this.locked !== undefined && primary !== undefined) await validateLocks(this, this.locked, primary);
     if (ranges.needsValidation) await ranges.validate(await ranges.freshTs());
   }
 }
