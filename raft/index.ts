@@ -33,14 +33,5 @@ export {
   type Snapshot,
   type StepOutcome,
 } from './message.ts';
-export {
-  isVoter,
-  type JointConfig,
-  jointCommittedIndex,
-  jointVoteResult,
-  jointVoterIds,
-  majorityCommittedIndex,
-  majorityVoteResult,
-} from './quorum/quorum.ts';
 export { RawNode, type Status } from './raw-node.ts';
 export type { Ready } from './ready.ts';

@@ -3,7 +3,7 @@
  * are strings. A stored setting overrides the startup configuration.
  */
 
-import { reportIfBug, type StoreId } from '../../base/index.ts';
+import { parseDuration, reportIfBug, type StoreId } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
@@ -21,11 +21,8 @@ type ConfigKeyOfType<Value> = {
 }[keyof ScheduleConfig];
 
 const SECOND_MS = 1000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
 const MEGABYTE = 1 << 20;
 const MAX_LABELS = 10;
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: SECOND_MS, m: MINUTE_MS, h: HOUR_MS };
 
 interface IntegerSettingRange {
   readonly from: number;
@@ -60,7 +57,8 @@ function durationSetting(key: ConfigKeyOfType<number>, leastMs: number): Setting
   return {
     show: (config) => durationText(config[key]),
     read: (text) => {
-      const value = durationOf(text);
+      // Unlike Go's durations, these have no fractions and no microseconds.
+      const value = /^(\d{1,9}(ms|s|m|h))+$/.test(text) ? parseDuration(text) : undefined;
       if (value !== undefined && value >= leastMs) return { [key]: value };
       throw new RangeError(`a time such as 90s, 30m or 1h30m, at least ${durationText(leastMs)}`);
     },
@@ -169,12 +167,6 @@ export function shownSettings(config: ScheduleConfig): Settings {
 
 function listOf(text: string): readonly string[] {
   return text === '' ? [] : text.split(',');
-}
-
-function durationOf(text: string): number | undefined {
-  const parts = [...text.matchAll(/(\d{1,9})(ms|s|m|h)/g)];
-  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) return undefined;
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNITS[unit ?? ''] ?? 0), 0);
 }
 
 /** Formats a duration like `1h30m`, `20s` or `500ms`. */

@@ -203,12 +203,12 @@ export class ClusterAdmin implements PdAdmin {
 
   async #startOperator(operator: AdminOperator): Promise<void> {
     await this.#host.prepareIds(IDS_PER_OPERATOR);
-    const { operators } = this.#host.coordinator;
     const view = this.#host.view();
     const [first, second] = plansFor(view, operator);
     this.#host.coordinator.placedByAdmin(operator.regionId as RegionId, view.nowMs);
     if (first === undefined || (second === undefined && first.steps.length === 0)) return;
-    const isTaken = second === undefined ? operators.add(first, view) : operators.addPair(first, second, view);
+    const isTaken =
+      second === undefined ? view.operators.add(first, view) : view.operators.addPair(first, second, view);
     if (isTaken) return;
     throw new PdError('invalid-value', `another operator is running for region ${operator.regionId}; cancel it first`);
   }

@@ -3,7 +3,7 @@
  * regions.
  */
 
-import { type Key, type KeyRange, MIN_KEY } from '../../base/index.ts';
+import { type KeyRange, MIN_KEY, rangesOverlap } from '../../base/index.ts';
 import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalanceScores } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
@@ -82,7 +82,7 @@ async function regionStatus(cluster: ClusterView, context: VirtualContext): Prom
   const parts = allTableAndIndexRanges(context);
   return regions.flatMap((region) => {
     const common = regionRow(region);
-    const inside = parts.filter(({ range }) => overlaps(range, region.keys));
+    const inside = parts.filter(({ range }) => rangesOverlap(range, region.keys));
     return inside.length === 0 ? [common] : inside.map(({ row }) => ({ ...common, ...row }));
   });
 }
@@ -98,7 +98,7 @@ async function hotRegions(cluster: ClusterView, context: VirtualContext): Promis
   return found.flatMap((regions, kind) =>
     regions.flatMap(({ regionId, leaderStoreId, hotDegree, bytesPerSecond }) => {
       const range = keys.get(regionId);
-      const inside = range === undefined ? [] : parts.filter((part) => overlaps(part.range, range));
+      const inside = range === undefined ? [] : parts.filter((part) => rangesOverlap(part.range, range));
       return inside.map(({ row: { IS_INDEX, ...row } }) => ({
         ...row,
         REGION_ID: regionId,
@@ -218,11 +218,6 @@ export function uptime(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor((seconds % 3600) / 60)];
   return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds % 60}s`;
-}
-
-function overlaps(a: KeyRange, b: KeyRange): boolean {
-  const isBelow = (key: Key, end: Key | undefined): boolean => end === undefined || key < end;
-  return isBelow(a.start, b.end) && isBelow(b.start, a.end);
 }
 
 export const regionRows: RowProviders = {

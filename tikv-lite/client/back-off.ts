@@ -24,37 +24,25 @@ const MAX_BUSY_BACK_OFF_MS = 600_000;
 /** After resolving the locks of dead transactions this many times in a row, an operation starts to back off. */
 const MAX_IMMEDIATE_RETRIES = 16;
 
-export type BackOffClass =
-  /** The region moved or has no leader. */
-  | 'region-miss'
-  /**
-   * The region has split and the error names its successors. The waits are short so that a reader keeps up with many
-   * splits.
-   */
-  | 'region-split'
-  /** The store does not respond. */
-  | 'store-unreachable'
-  | 'server-busy'
-  /** Another transaction's lock blocks the request. */
-  | 'lock'
-  /** A new leader does not know yet which reads its predecessor served. */
-  | 'max-timestamp'
-  | 'stale-command'
-  /** A transaction on metadata is run again. */
-  | 'write-conflict'
-  | 'placement-driver';
+export type BackOffClass = keyof typeof DELAYS_BY_CLASS;
 
-const DELAYS_BY_CLASS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly longestMs: number }>> = {
+const DELAYS_BY_CLASS = {
+  /** The region moved or has no leader. */
   'region-miss': { firstMs: 2, longestMs: 100 },
+  /** The error names the successors of the region. The waits are short so that a reader keeps up with many splits. */
   'region-split': { firstMs: 1, longestMs: 8 },
+  /** The store does not respond. */
   'store-unreachable': { firstMs: 20, longestMs: 500 },
   'server-busy': { firstMs: 20, longestMs: 2000 },
+  /** Another transaction's lock blocks the request. */
   lock: { firstMs: 1, longestMs: 100 },
+  /** A new leader does not know yet which reads its predecessor served. */
   'max-timestamp': { firstMs: 2, longestMs: 200 },
   'stale-command': { firstMs: 2, longestMs: 250 },
+  /** A transaction on metadata is run again. */
   'write-conflict': { firstMs: 4, longestMs: 50 },
   'placement-driver': { firstMs: 20, longestMs: 1000 },
-};
+} as const;
 
 /** The minimum backoff once the shared retry budget is exhausted. */
 const OVER_BUDGET_WAIT_MS = 250;

@@ -4,14 +4,13 @@
  */
 
 import { earlierTs, type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
-import type { TimestampOracle } from '../../pd/index.ts';
 import { clipRange } from '../kv/key-tree.ts';
 import { LARGE_TRANSACTION_LOCKS } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
+import type { ClientContext } from './client-context.ts';
 import { isRetryable } from './failures.ts';
 import { type LockResolver, RESOLVE_BATCH_KEYS, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-resolver.ts';
-import type { RegionRouter } from './region-router.ts';
 
 const LOCKS_PER_PAGE = RESOLVE_BATCH_KEYS;
 /** Transactions of at least this age are pushed together with a prepared one. */
@@ -36,12 +35,7 @@ interface LockSelection {
   readonly isWanted?: ShouldContinue | undefined;
 }
 
-interface ResolveContext {
-  readonly router: RegionRouter;
-  readonly resolver: LockResolver;
-  readonly oracle: TimestampOracle;
-  readonly isTikv?: boolean;
-}
+type ResolveContext = Pick<ClientContext, 'router' | 'resolver' | 'oracle'> & { readonly isTikv?: boolean };
 
 /**
  * Resolves the locks of ended transactions that started at or below `upTo`. Returns false if a live transaction blocks

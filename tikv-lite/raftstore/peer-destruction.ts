@@ -7,13 +7,12 @@
  * cleanup.
  */
 
-import { type KeyRange, LruCache, MIN_KEY, type RegionId } from '../../base/index.ts';
+import { type KeyRange, LruCache, MIN_KEY, type RegionId, rangesOverlap } from '../../base/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import { clearRegionData, rangesOutsideRegions } from './clear-data.ts';
 import { MAX_TOMBSTONES, SPACE_CHECK_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
-import { rangesOverlap } from './peer-directory.ts';
 import type { StoreContext } from './store-context.ts';
 
 /** How a replica ends. */

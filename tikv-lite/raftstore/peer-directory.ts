@@ -3,16 +3,12 @@
  * ranges never overlap.
  */
 
-import { assert, type Key, type KeyRange, partitionPoint, type RegionId } from '../../base/index.ts';
+import { assert, type Key, type KeyRange, partitionPoint, type RegionId, rangesOverlap } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { Peer } from './peer/peer.ts';
 
 function endsBefore(range: KeyRange, start: Key): boolean {
   return range.end !== undefined && range.end <= start;
-}
-
-export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
-  return !endsBefore(a, b.start) && !endsBefore(b, a.start);
 }
 
 export class PeerDirectory {

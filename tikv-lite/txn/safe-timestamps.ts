@@ -6,8 +6,7 @@
  * replica has applied the log up to that index, and only if the region's version is still the same.
  */
 
-import { type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
-import { rangesOverlap } from '../raftstore/peer-directory.ts';
+import { type KeyRange, NO_TS, rangesOverlap, type Ts } from '../../base/index.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import type { ReadState } from './leader-check.ts';
 

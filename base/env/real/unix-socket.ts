@@ -1,5 +1,6 @@
 /** Listens on a Unix domain socket, or on a named pipe on Windows. */
 
+import { once } from 'node:events';
 import { promises as fs } from 'node:fs';
 import { connect, type ListenOptions, type Server } from 'node:net';
 import { reportIfBug } from '../../bugs.ts';
@@ -35,12 +36,7 @@ export async function listenOnSocket(server: Server, options: ListenOptions & { 
   if (Buffer.byteLength(path) > MAX_PATH_BYTES) throw refusal(`its path is longer than ${MAX_PATH_BYTES} bytes`);
   try {
     if (await isAbandoned(path)) await fs.unlink(path);
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject).listen(options, () => {
-        server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(server.listen(options), 'listening');
   } catch (error) {
     throw refusal(LISTEN_ERROR_MESSAGES[systemCodeOf(error)] ?? String(error));
   }

@@ -12,7 +12,6 @@ import {
   type Entry,
   type HardState,
   isLocalTarget,
-  isVoter,
   MemoryStorage,
   type Message,
   newMessage,
@@ -20,6 +19,7 @@ import {
   type Snapshot,
   type StepOutcome,
 } from '../../../raft/index.ts';
+import { isVoter } from '../../../raft/quorum/quorum.ts';
 import { describeEntries, describeMessage, describeProgressMap, describeReady } from './describe.ts';
 import { logLinesOf } from './log-lines.ts';
 import { Output } from './output.ts';

@@ -6,7 +6,7 @@ import {
   jointVoterIds,
   majorityCommittedIndex,
   majorityVoteResult,
-} from '../../../raft/index.ts';
+} from '../../../raft/quorum/quorum.ts';
 import { describeProgressBars } from './describe.ts';
 import { type Case, valuesOf } from './script.ts';
 

@@ -4,12 +4,11 @@
  * all DDL jobs must finish, the tables must be consistent, and the regions must satisfy the placement rules.
  */
 
-import { type Key, type PeerId, SeededRandom, type StoreId } from '../../../base/index.ts';
+import { type Key, type PeerId, rangesOverlap, SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
 import { compareEpochs, type Region, type StoreDescriptor } from '../../../pd/index.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
-import { rangesOverlap } from '../../../tikv-lite/raftstore/peer-directory.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { GatewayClients } from '../binlog/gateway-clients.ts';
 import { type GatewayLife, GatewayProcess } from '../binlog/gateway-process.ts';

@@ -11,7 +11,7 @@
  * 5. The replica resumes normal work. Once the next checkpoint has recorded that, the file is deleted.
  */
 
-import { type KeyRange, type RegionId, recoverWith, reportIfBug } from '../../../base/index.ts';
+import { type KeyRange, type RegionId, rangesOverlap, recoverWith, reportIfBug } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Snapshot } from '../../../raft/index.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
@@ -19,7 +19,6 @@ import { clearRegionData } from '../clear-data.ts';
 import { MAX_INCOMING_SNAPSHOTS } from '../limits.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { PeerDestruction } from '../peer-destruction.ts';
-import { rangesOverlap } from '../peer-directory.ts';
 import { RegionError } from '../region-kv.ts';
 import type { StaleReplicas } from '../stale-replicas.ts';
 import type { StoreContext } from '../store-context.ts';
