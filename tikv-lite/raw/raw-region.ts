@@ -3,28 +3,16 @@
  * compare-and-swap is atomic with respect to other swaps and to writes that are marked `forCas`.
  */
 
-import { bytesOfPairs, type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
+import { bytesOfPairs, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
 import { clipRange, rangeContains } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { rawKey, rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { Latches } from '../txn/latches.ts';
 import { crc64 } from './crc64.ts';
-import { decodeRawValue, encodeRawValue, type RawApiVersion, type RawValue } from './raw-value.ts';
 
-export interface RawOptions {
-  readonly api: RawApiVersion;
-  readonly clock: Clock;
-  /** Shared by the whole store. */
-  readonly latches: Latches;
-}
-
-export interface RawWrite extends KvPair {
-  /** The TTL in seconds, or 0 for none. */
-  readonly ttlS: number;
-}
-
-export interface RawCompareAndSwap extends Omit<RawWrite, 'value'> {
+export interface RawCompareAndSwap {
+  readonly key: Key;
   /** The expected value, or undefined if the key must be absent. */
   readonly expected: Uint8Array | undefined;
   /** undefined deletes. */
@@ -41,26 +29,27 @@ const SCAN_PAGE_SIZE = 1024;
 
 export class RawRegion {
   readonly #region: RegionKv;
-  readonly #options: RawOptions;
+  /** Shared by the whole store. */
+  readonly #latches: Latches;
 
-  constructor(region: RegionKv, options: RawOptions) {
+  constructor(region: RegionKv, latches: Latches) {
     this.#region = region;
-    this.#options = options;
+    this.#latches = latches;
   }
 
   /** undefined when there is none. The bytes must not be changed. */
-  get(key: Key): RawValue | undefined {
+  get(key: Key): Uint8Array | undefined {
     this.#checkKey(key);
     const found = this.#read(key);
-    this.#region.noteRead?.(key, 1, found?.value.length ?? 0, true);
+    this.#region.noteRead?.(key, 1, found?.length ?? 0, true);
     return found;
   }
 
-  put(writes: readonly RawWrite[], options: { readonly forCas: boolean }): Promise<void> {
+  put(writes: readonly KvPair[], options: { readonly forCas: boolean }): Promise<void> {
     const operations: WriteOperation[] = [];
-    for (const { key, value, ttlS } of writes) {
+    for (const { key, value } of writes) {
       this.#checkKey(key);
-      operations.push({ kind: 'put', key: rawKey(key), value: this.#encode(value, ttlS) });
+      operations.push({ kind: 'put', key: rawKey(key), value: new Uint8Array(value) });
     }
     return this.#write(operations, options.forCas);
   }
@@ -88,13 +77,13 @@ export class RawRegion {
   }
 
   /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */
-  swap({ key, expected, value, ttlS }: RawCompareAndSwap): Promise<{
+  swap({ key, expected, value }: RawCompareAndSwap): Promise<{
     readonly succeeded: boolean;
     readonly previous: Uint8Array | undefined;
   }> {
     this.#checkKey(key);
     return this.#withLatches([key], async () => {
-      const previous = this.#read(key)?.value;
+      const previous = this.#read(key);
       const matches =
         expected === undefined || previous === undefined
           ? expected === previous
@@ -103,7 +92,7 @@ export class RawRegion {
       const operation: WriteOperation =
         value === undefined
           ? { kind: 'delete', key: rawKey(key) }
-          : { kind: 'put', key: rawKey(key), value: this.#encode(value, ttlS) };
+          : { kind: 'put', key: rawKey(key), value: new Uint8Array(value) };
       await this.#region.propose([operation]);
       return { succeeded: true, previous };
     });
@@ -123,16 +112,8 @@ export class RawRegion {
     return { checksum, keys, bytes };
   }
 
-  #nowSeconds(): number {
-    return Math.floor(this.#options.clock.nowMs() / 1000);
-  }
-
-  #read(key: Key): RawValue | undefined {
-    return decodeRawValue(this.#options.api, this.#region.read().get(rawKey(key)), this.#nowSeconds());
-  }
-
-  #encode(value: Uint8Array, ttlS: number): Uint8Array {
-    return encodeRawValue(this.#options.api, value, ttlS === 0 ? 0 : this.#nowSeconds() + ttlS);
+  #read(key: Key): Uint8Array | undefined {
+    return this.#region.read().get(rawKey(key));
   }
 
   async *#scanPairs(range: KeyRange, reverse: boolean): AsyncGenerator<KvPair> {
@@ -142,10 +123,7 @@ export class RawRegion {
       const page = await this.#region.read().scan(rest, SCAN_PAGE_SIZE, reverse);
       if (this.#region.epoch.version !== version)
         throw this.#error('epoch-not-match', 'the region changed during the scan');
-      for (const { key, value } of page) {
-        const decoded = decodeRawValue(this.#options.api, value, this.#nowSeconds());
-        if (decoded !== undefined) yield { key: userKeyOfRaw(key), value: decoded.value };
-      }
+      for (const { key, value } of page) yield { key: userKeyOfRaw(key), value };
       const last = page[SCAN_PAGE_SIZE - 1]?.key;
       if (last === undefined) return;
       rest = reverse ? { start: rest.start, end: last } : { start: `${last}\0` as Key, end: rest.end };
@@ -159,7 +137,7 @@ export class RawRegion {
   }
 
   async #withLatches<R>(keys: readonly Key[], work: () => Promise<R>): Promise<R> {
-    const ticket = this.#options.latches.acquire([...new Set(keys)]);
+    const ticket = this.#latches.acquire([...new Set(keys)]);
     try {
       if (!ticket.isHeld) {
         await ticket.held();
@@ -167,7 +145,7 @@ export class RawRegion {
       }
       return await work();
     } finally {
-      this.#options.latches.release(ticket);
+      this.#latches.release(ticket);
     }
   }
 

@@ -3,47 +3,40 @@
  * the full requested number of pairs, because clients take a shorter result for the end of the region.
  */
 
-import { type Clock, type KeyRange, type KvPair, keyFromBytes, type Logger } from '../../base/index.ts';
+import { type KeyRange, type KvPair, keyFromBytes, type Logger } from '../../base/index.ts';
 import { kvrpcpb } from '../../base/rpc/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { RawRegion } from '../raw/raw-region.ts';
-import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
 import { type CommandWrapper, commandWrapper } from './command-support.ts';
 import { contextFromProto, keysFromBytes, NO_BYTES, pairToProto } from './convert/basics.ts';
-
-export interface RawCommandOptions {
-  readonly kv: KvService;
-  readonly clock: Clock;
-  readonly api: RawApiVersion;
-  readonly logger?: Logger | undefined;
-}
 
 /** The request cannot be served as it is. */
 class RefusedRequest extends Error {
   override readonly name = 'RefusedRequest';
 }
 
-export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
+const TTL_NOT_ENABLED = 'TTL is not enabled on this store';
+
+function refuseTtl(ttl: bigint): void {
+  if (ttl !== 0n) throw new RefusedRequest(TTL_NOT_ENABLED);
+}
+
+export function rawCommands(kv: KvService, logger: Logger | undefined) {
   const answering = commandWrapper(logger);
   const latches = new Latches();
-  const wireApi = api === 'v1' ? kvrpcpb.APIVersion.V1 : kvrpcpb.APIVersion.V1TTL;
 
   /** Returns the request's region, which this store must lead. Rejects with RegionError or RefusedRequest. */
   const regionOf = async (request: {
     readonly context?: kvrpcpb.Context | undefined;
     readonly cf?: string;
   }): Promise<RawRegion> => {
-    if (request.context !== undefined && request.context.apiVersion !== wireApi)
-      throw new RefusedRequest(`API version mismatch: this store uses ${api}`);
+    if (request.context !== undefined && request.context.apiVersion !== kvrpcpb.APIVersion.V1)
+      throw new RefusedRequest('API version mismatch: this store uses v1');
     if (request.cf !== undefined && request.cf !== '' && request.cf !== 'default')
       throw new RefusedRequest(`no column family ${request.cf}`);
-    return new RawRegion(await kv.lead(contextFromProto(request.context)), { api, clock, latches });
-  };
-  const ttlOf = (ttl: bigint): number => {
-    if (ttl !== 0n && api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
-    return Number(ttl);
+    return new RawRegion(await kv.lead(contextFromProto(request.context)), latches);
   };
   /** Like `answering`, for the commands whose response has an `error` field. */
   const refusable: CommandWrapper = (type, run) =>
@@ -58,7 +51,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
     rawGet: refusable(kvrpcpb.RawGetResponse, async (request: kvrpcpb.RawGetRequest) => {
       const region = await regionOf(request);
       const found = region.get(keyFromBytes(request.key));
-      return { error: '', value: found?.value ?? NO_BYTES, notFound: found === undefined };
+      return { error: '', value: found ?? NO_BYTES, notFound: found === undefined };
     }),
 
     rawBatchGet: answering(kvrpcpb.RawBatchGetResponse, async (request: kvrpcpb.RawBatchGetRequest) => {
@@ -66,24 +59,22 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
       const pairs: kvrpcpb.KvPair[] = [];
       for (const key of keysFromBytes(request.keys)) {
         const found = region.get(key);
-        if (found !== undefined) pairs.push(pairToProto({ key, value: found.value }));
+        if (found !== undefined) pairs.push(pairToProto({ key, value: found }));
       }
       return { pairs };
     }),
 
     rawPut: refusable(kvrpcpb.RawPutResponse, async (request: kvrpcpb.RawPutRequest) => {
-      const write = { key: keyFromBytes(request.key), value: request.value, ttlS: ttlOf(request.ttl) };
+      refuseTtl(request.ttl);
+      const write = { key: keyFromBytes(request.key), value: request.value };
       await (await regionOf(request)).put([write], { forCas: request.forCas });
       return { error: '' };
     }),
 
     rawBatchPut: refusable(kvrpcpb.RawBatchPutResponse, async (request: kvrpcpb.RawBatchPutRequest) => {
       const { pairs, ttl, ttls, forCas } = request;
-      const writes = pairs.map(({ key, value }, at) => ({
-        key: keyFromBytes(key),
-        value,
-        ttlS: ttlOf(ttls[ttls.length === 1 ? 0 : at] ?? ttl),
-      }));
+      for (const at of pairs.keys()) refuseTtl(ttls[ttls.length === 1 ? 0 : at] ?? ttl);
+      const writes = pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
       await (await regionOf(request)).put(writes, { forCas });
       return { error: '' };
     }),
@@ -121,19 +112,16 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
     }),
 
     rawGetKeyTTL: refusable(kvrpcpb.RawGetKeyTTLResponse, async (request: kvrpcpb.RawGetKeyTTLRequest) => {
-      const region = await regionOf(request);
-      const found = region.get(keyFromBytes(request.key));
-      if (api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
-      const leftS = found === undefined || found.expiresAtS === 0 ? 0 : found.expiresAtS - clock.nowMs() / 1000;
-      return { error: '', ttl: BigInt(Math.ceil(leftS)), notFound: found === undefined };
+      await regionOf(request);
+      throw new RefusedRequest(TTL_NOT_ENABLED);
     }),
 
     rawCompareAndSwap: refusable(kvrpcpb.RawCASResponse, async (request: kvrpcpb.RawCASRequest) => {
+      refuseTtl(request.ttl);
       const { succeeded, previous } = await (await regionOf(request)).swap({
         key: keyFromBytes(request.key),
         expected: request.previousNotExist ? undefined : request.previousValue,
         value: request.delete ? undefined : request.value,
-        ttlS: ttlOf(request.ttl),
       });
       return {
         error: '',

@@ -31,7 +31,6 @@ import { clipRange, endOf } from '../kv/key-tree.ts';
 import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
-import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { confirmLeaderClaims } from '../txn/leader-check.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
@@ -70,8 +69,6 @@ export interface TikvServiceOptions extends RpcContext {
   readonly lockWaits?: (() => readonly LockWait[]) | undefined;
   /** Receives the function that tells whether the client of a transaction is gone. */
   readonly watchClients?: ((isAbandoned: (startTs: Ts) => boolean) => void) | undefined;
-  /** The storage format of raw values. It never changes for a cluster. */
-  readonly rawApi?: RawApiVersion | undefined;
   readonly tracer?: Tracer | undefined;
 }
 
@@ -86,7 +83,7 @@ export const INTERNAL_METHODS: ReadonlySet<string> = new Set([
 
 /** Adds the service of a store, and the health check for it. */
 export function addTikvService(server: GrpcServer, options: TikvServiceOptions): void {
-  const { store, kv, timers, clock, rawApi: api = 'v1', logger } = options;
+  const { store, kv, timers, logger } = options;
   const owners = new TxnOwners(timers);
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
@@ -95,7 +92,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
     options.tracer,
     server.isTikvOnly ? tikvOnlyCommands({ ...own, coprocessor: tikvOnlyCoprocessor(kv, logger) }) : own,
   );
-  const raw = rawCommands({ kv, clock, api, logger });
+  const raw = rawCommands(kv, logger);
   let feedbacks = 0n;
   const getHealthFeedback = (): kvrpcpb.GetHealthFeedbackResponse => {
     const slowScore = Math.floor(store.flow.slowScore);

@@ -9,10 +9,9 @@ test('a raw KV command to a leader with an expired lease waits until the leaders
   const stores = await Stores.open({ seed: 5, stores: 3 });
   const leader = await stores.leaderAt('a');
   const { storeId } = leader.peer;
-  const { machine } = stores.cluster.node(storeId);
   const kv = stores.service(storeId);
   assert.ok(kv !== undefined);
-  const raw = rawCommands({ kv, clock: machine.clock, api: 'v1' });
+  const raw = rawCommands(kv, undefined);
   const context = kvrpcpb.Context.create({
     regionId: BigInt(leader.regionId),
     regionEpoch: epochToProto(leader.epoch),

@@ -6,7 +6,6 @@ import { type errorpb, kvrpcpb, type ServiceClient, tikvpb } from '../../../base
 import { epochToProto, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RegionAdmin } from '../../../tikv-lite/index.ts';
 import { crc64 } from '../../../tikv-lite/raw/crc64.ts';
-import { decodeRawValue, encodeRawValue } from '../../../tikv-lite/raw/raw-value.ts';
 import { openNetworkedCluster } from './network.ts';
 
 const SOON = { timeoutMs: 10_000 };
@@ -160,15 +159,14 @@ test('a region split in raw KV mode uses the key unencoded, and outdated request
   assert.equal(keyOf('m'), regionOf('z').region.range.start);
 });
 
-test('a raw value expires in the second in which its TTL ends', () => {
-  const stored = encodeRawValue('v1ttl', bytes('v'), 100);
-  assert.equal(Buffer.from(stored).toString('hex'), '760000000000000064');
-  assert.equal(text(decodeRawValue('v1ttl', stored, 99)!.value), 'v');
-  assert.equal(decodeRawValue('v1ttl', stored, 100), undefined);
-  assert.equal(decodeRawValue('v1ttl', encodeRawValue('v1ttl', bytes('v'), 0), 1e9)?.expiresAtS, 0);
-});
-
 test('the raw KV checksum matches CRC-64/XZ', () => {
   assert.equal(crc64(bytes('123456789')), 0x995dc9bbdf1939fan);
   assert.equal(crc64(bytes('1234'), bytes('56789')), 0x995dc9bbdf1939fan);
+});
+
+test('a raw put with a TTL is refused and stores nothing', async (context) => {
+  const { raw, rpc, regionOf } = await openRaw(context);
+  const request = kvrpcpb.RawPutRequest.create({ context: contextOf(regionOf('a')), key: bytes('a'), ttl: 5n });
+  assert.match((await rpc.rawPut(request, SOON)).error, /TTL is not enabled/);
+  assert.equal(await raw.get('a'), undefined);
 });
