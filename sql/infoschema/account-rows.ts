@@ -3,6 +3,7 @@
  * server started.
  */
 
+import { groupBy } from '../../base/index.ts';
 import { type AccountActivity, StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { Process } from '../session/monitoring/process-list.ts';
 import { totalsColumns } from './statement-rows.ts';
@@ -17,17 +18,10 @@ interface AccountGroup {
 
 /** Groups the activities by user, host, or both. */
 function groupByAccount({ server }: VirtualContext, columns: readonly AccountColumn[]): Iterable<AccountGroup> {
-  const found = new Map<string, AccountGroup>();
-  for (const activity of server.activities.all()) {
-    const names = Object.fromEntries(
-      columns.map((column) => [column, column === 'USER' ? activity.user : activity.host]),
-    );
-    const key = JSON.stringify(names);
-    const owner = found.get(key);
-    if (owner === undefined) found.set(key, { names, activities: [activity] });
-    else owner.activities.push(activity);
-  }
-  return found.values();
+  const namesOf = ({ user, host }: AccountActivity): VirtualRow =>
+    Object.fromEntries(columns.map((column) => [column, column === 'USER' ? user : host]));
+  const groups = groupBy(server.activities.all(), (activity) => JSON.stringify(namesOf(activity)));
+  return [...groups.values()].map((activities) => ({ names: namesOf(activities[0]!), activities }));
 }
 
 function* connectionCountRows(context: VirtualContext, ...columns: readonly AccountColumn[]): Generator<VirtualRow> {

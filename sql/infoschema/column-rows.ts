@@ -1,6 +1,6 @@
 /** The rows of information_schema.COLUMNS. */
 
-import { type ColumnInfo, declaredName, type FieldType, type TableInfo } from '../../engine/index.ts';
+import { type ColumnInfo, type Datum, declaredName, type FieldType, type TableInfo } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import { typeText } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
@@ -29,14 +29,8 @@ interface ColumnWithTable {
   readonly privileges: readonly string[];
 }
 
-const COLUMNS: ColumnGetters<ColumnWithTable> = {
-  TABLE_CATALOG: () => 'def',
-  TABLE_SCHEMA: ({ schema }) => schema,
-  TABLE_NAME: ({ table }) => table.name,
-  COLUMN_NAME: ({ name }) => name,
-  ORDINAL_POSITION: ({ position }) => position,
-  COLUMN_DEFAULT: ({ column }, { statement }) => defaultText(columnInZone(column, statement.evaluation.timeZone)),
-  IS_NULLABLE: ({ type }) => (type.nullable ? 'YES' : 'NO'),
+/** The columns that describe a type, which ROUTINES and PARAMETERS have too. */
+export const TYPE_COLUMNS: Readonly<Record<string, (typed: { readonly type: FieldType }) => Datum>> = {
   DATA_TYPE: ({ type }) => declaredName(type),
   CHARACTER_MAXIMUM_LENGTH: ({ type }) => characterLengths(type)[0],
   CHARACTER_OCTET_LENGTH: ({ type }) => characterLengths(type)[1],
@@ -45,6 +39,17 @@ const COLUMNS: ColumnGetters<ColumnWithTable> = {
   DATETIME_PRECISION: ({ type }) => (supportsFractionalSeconds(type) ? Math.max(type.scale, 0) : null),
   CHARACTER_SET_NAME: ({ type }) => (isText(type) ? type.charset.name : null),
   COLLATION_NAME: ({ type }) => (isText(type) ? type.collation.name : null),
+};
+
+const COLUMNS: ColumnGetters<ColumnWithTable> = {
+  TABLE_CATALOG: () => 'def',
+  TABLE_SCHEMA: ({ schema }) => schema,
+  TABLE_NAME: ({ table }) => table.name,
+  COLUMN_NAME: ({ name }) => name,
+  ORDINAL_POSITION: ({ position }) => position,
+  COLUMN_DEFAULT: ({ column }, { statement }) => defaultText(columnInZone(column, statement.evaluation.timeZone)),
+  IS_NULLABLE: ({ type }) => (type.nullable ? 'YES' : 'NO'),
+  ...TYPE_COLUMNS,
   COLUMN_TYPE: ({ type }) => typeText(type),
   COLUMN_KEY: ({ table, column }) => columnKey(table, column),
   EXTRA: ({ column }) => extraText(column),

@@ -7,38 +7,22 @@ import {
   type FieldType,
   type INTEGER_BYTES,
   type TableInfo,
+  textFunction,
   timeText,
 } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
-import {
-  bitBytes,
-  dateTimeText,
-  decimalText,
-  enumText,
-  realText,
-  setText,
-} from '../protocol/mysql/messages/value-text.ts';
+import { BLOB_BYTES } from '../protocol/mysql/messages/column-definition.ts';
+import { dateTimeText, decimalText, realText } from '../protocol/mysql/messages/value-text.ts';
 import { implicitPrimaryKey } from '../schema/table/promoted-key.ts';
 
 function fractionalSecondsSuffix(type: FieldType): string {
   return type.scale > 0 ? `(${type.scale})` : '';
 }
 
-const TEXT_TYPE_MAX_BYTES: Partial<Record<FieldType['name'], number>> = {
-  tinytext: 255,
-  tinyblob: 255,
-  text: 65_535,
-  blob: 65_535,
-  mediumtext: 16_777_215,
-  mediumblob: 16_777_215,
-  longtext: 4_294_967_295,
-  longblob: 4_294_967_295,
-};
-
 /** CHARACTER_MAXIMUM_LENGTH and CHARACTER_OCTET_LENGTH. */
 export function characterLengths(type: FieldType): readonly [number | null, number | null] {
-  if (type.geometry !== undefined || type.vector !== undefined) return [null, null];
-  const bytes = TEXT_TYPE_MAX_BYTES[type.name];
+  if (type.geometry !== undefined || type.vector !== undefined || type.class === 'json') return [null, null];
+  const bytes = BLOB_BYTES[type.name];
   if (bytes !== undefined)
     return [type.class === 'string' ? Math.floor(bytes / codeUnitBytes(type.charset)) : bytes, bytes];
   const lengths = type.elements.map((element) => [...element].length);
@@ -98,20 +82,12 @@ function valueText(value: Datum, type: FieldType): string | null {
     case 'real':
       return realText(value as number, type);
     case 'enum':
-      return enumText(value as number, type);
     case 'set':
-      return setText(value as number | bigint, type);
-    case 'bytes':
-      return Buffer.from(value as Uint8Array).toString('latin1');
+      return textFunction(type)(value);
     default:
-      if (type.name === 'bit') return bitText(value, type);
+      if (type.name === 'bit') return `b'${BigInt.asUintN(64, BigInt(value as number | bigint)).toString(2)}'`;
       return type.zerofill && type.name !== 'year' ? String(value).padStart(type.length, '0') : String(value);
   }
-}
-
-function bitText(value: NonNullable<Datum>, type: FieldType): string {
-  const bits = [...bitBytes(value, type.length)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
-  return `b'${bits.replace(/^0+(?=.)/, '')}'`;
 }
 
 /** COLUMN_DEFAULT. */

@@ -3,6 +3,7 @@
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
 import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
 import { applyFilters } from './name-index.ts';
+import { localProcesses, processRow } from './server-rows.ts';
 import { statusVariables } from './status-variables.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, visibleProcessFilter } from './virtual-rows.ts';
 
@@ -84,21 +85,10 @@ export const performanceRows: RowProviders = {
     }
   },
   log_status: logStatus,
-  *processlist(context) {
-    const { server } = context;
-    for (const process of server.processes.all().filter(visibleProcessFilter(context))) {
-      yield {
-        ID: process.connectionId,
-        USER: process.user,
-        HOST: process.host,
-        DB: process.database(),
-        COMMAND: process.command(),
-        TIME: server.processes.seconds(process),
-        STATE: process.stage(),
-        INFO: process.info(),
-      };
-    }
-  },
+  processlist: (context) =>
+    localProcesses(context)
+      .filter(visibleProcessFilter(context))
+      .map((entry) => processRow(entry)),
   setup_actors: () => [{ HOST: '%', USER: '%', ROLE: '%', ENABLED: 'YES', HISTORY: 'YES' }],
   setup_consumers: () =>
     Object.entries(SETUP_CONSUMERS).map(([name, isEnabled]) => ({ NAME: name, ENABLED: isEnabled ? 'YES' : 'NO' })),

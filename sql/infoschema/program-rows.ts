@@ -1,20 +1,13 @@
 /** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
-import {
-  type DateTime,
-  declaredName,
-  type FieldType,
-  findTimeZone,
-  stableTableId,
-  type TimeZone,
-} from '../../engine/index.ts';
+import { type DateTime, type FieldType, findTimeZone, stableTableId, type TimeZone } from '../../engine/index.ts';
 import { returnTypeText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
 import { parsedProgram } from '../planning/binder/parsed-program.ts';
 import { mayReadRoutineBody, seesRoutine } from '../schema/privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
-import { characterLengths, isText, numericPrecision, supportsFractionalSeconds } from './column-text.ts';
+import { TYPE_COLUMNS } from './column-rows.ts';
 import { applyFilters } from './name-index.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
 import { matchingSchemas, type SchemaWithTables } from './wanted-tables.ts';
@@ -71,32 +64,19 @@ function compare(left: string, right: string): number {
 /** Returns the columns that describe a type in ROUTINES and PARAMETERS. */
 function typeColumns(type: FieldType | undefined): VirtualRow {
   if (type === undefined) return { DATA_TYPE: '' };
-  const [characters, octets] = characterLengths(type);
-  const [precision, scale] = numericPrecision(type);
   return {
-    DATA_TYPE: declaredName(type),
-    CHARACTER_MAXIMUM_LENGTH: characters,
-    CHARACTER_OCTET_LENGTH: octets,
-    NUMERIC_PRECISION: precision,
-    NUMERIC_SCALE: scale,
-    DATETIME_PRECISION: supportsFractionalSeconds(type) ? Math.max(type.scale, 0) : null,
-    CHARACTER_SET_NAME: isText(type) ? type.charset.name : null,
-    COLLATION_NAME: isText(type) ? type.collation.name : null,
+    ...Object.fromEntries(Object.entries(TYPE_COLUMNS).map(([name, compute]) => [name, compute({ type })])),
     DTD_IDENTIFIER: returnTypeText(type).replace(/ CHARSET .*/, ''),
   };
 }
 
-function creationContextColumns({
-  sqlMode,
-  characterSetClient,
-  collationConnection,
-  databaseCollation,
-}: ProgramInfo): VirtualRow {
+function creationContextColumns(program: ProgramInfo): VirtualRow {
   return {
-    SQL_MODE: sqlMode,
-    CHARACTER_SET_CLIENT: characterSetClient,
-    COLLATION_CONNECTION: collationConnection,
-    DATABASE_COLLATION: databaseCollation,
+    DEFINER: program.definer,
+    SQL_MODE: program.sqlMode,
+    CHARACTER_SET_CLIENT: program.characterSetClient,
+    COLLATION_CONNECTION: program.collationConnection,
+    DATABASE_COLLATION: program.databaseCollation,
   };
 }
 
@@ -109,7 +89,7 @@ function returnedType(program: ProgramInfo): FieldType | undefined {
 function* routines(context: VirtualContext): Generator<VirtualRow> {
   const { access, evaluation } = context.statement;
   for (const program of programs(context, 'function', 'procedure')) {
-    const { kind, name, database, definer, body, comment, createdAt, alteredAt, routine } = program;
+    const { kind, name, database, body, comment, createdAt, alteredAt, routine } = program;
     yield {
       SPECIFIC_NAME: name,
       ROUTINE_CATALOG: CATALOG,
@@ -127,7 +107,6 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
       CREATED: localTime(createdAt, evaluation.timeZone),
       LAST_ALTERED: localTime(alteredAt, evaluation.timeZone),
       ROUTINE_COMMENT: comment,
-      DEFINER: definer,
       ...creationContextColumns(program),
     };
   }
@@ -202,7 +181,7 @@ function triggersInOrder(context: VirtualContext): readonly TableTrigger[] {
 function* triggers(context: VirtualContext): Generator<VirtualRow> {
   const { access, evaluation } = context.statement;
   for (const { program, trigger, table } of triggersInOrder(context)) {
-    const { name, database, definer, body, createdAt } = program;
+    const { name, database, body, createdAt } = program;
     if (!access.tablePrivileges(database, table).has('TRIGGER')) continue;
     yield {
       TRIGGER_CATALOG: CATALOG,
@@ -219,7 +198,6 @@ function* triggers(context: VirtualContext): Generator<VirtualRow> {
       ACTION_REFERENCE_OLD_ROW: 'OLD',
       ACTION_REFERENCE_NEW_ROW: 'NEW',
       CREATED: localTime(createdAt, evaluation.timeZone),
-      DEFINER: definer,
       ...creationContextColumns(program),
     };
   }
@@ -228,7 +206,7 @@ function* triggers(context: VirtualContext): Generator<VirtualRow> {
 function* events(context: VirtualContext): Generator<VirtualRow> {
   const { timeZone } = context.statement.evaluation;
   for (const program of programs(context, 'event')) {
-    const { name, database, definer, body, comment, createdAt, alteredAt, event } = program;
+    const { name, database, body, comment, createdAt, alteredAt, event } = program;
     if (event === undefined) continue;
     // The schedule is shown in the time zone of the event.
     const ownZone = findTimeZone(event.timeZone) ?? context.server.systemTimeZone;
@@ -236,7 +214,6 @@ function* events(context: VirtualContext): Generator<VirtualRow> {
       EVENT_CATALOG: CATALOG,
       EVENT_SCHEMA: database,
       EVENT_NAME: name,
-      DEFINER: definer,
       TIME_ZONE: event.timeZone,
       EVENT_BODY: 'SQL',
       EVENT_DEFINITION: body,

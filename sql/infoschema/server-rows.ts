@@ -83,9 +83,12 @@ const PLUGINS: readonly VirtualRow[] = [
   plugin('InnoDB', 'STORAGE ENGINE', 'Supports transactions, row-level locking, and foreign keys'),
 ];
 
+export function localProcesses({ server: { processes } }: VirtualContext): ProcessEntry[] {
+  return processes.all().map((process) => processEntry(processes, process));
+}
+
 async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
-  const { processes } = context.server;
-  const entries = processes.all().map((process) => processEntry(processes, process));
+  const entries = localProcesses(context);
   const states = await ddlProcessStates(context, entries);
   return entries.filter(visibleProcessFilter(context)).map((entry) => processRow(entry, states));
 }
@@ -110,25 +113,23 @@ function ddlProcessState(altering: string | undefined, state = 'executing'): str
   return altering === undefined || state.startsWith('Waiting') ? state : altering;
 }
 
-function processRow(
+export function processRow(
   { id, user, host, database, command, seconds, state, info }: ProcessEntry,
-  states: ReadonlyMap<number, string>,
+  states?: ReadonlyMap<number, string>,
 ): VirtualRow {
-  const STATE = command === 'Sleep' ? '' : ddlProcessState(states.get(id), state);
+  const STATE = command === 'Sleep' ? '' : ddlProcessState(states?.get(id), state);
   return { ID: id, USER: user, HOST: host, DB: database, COMMAND: command, TIME: seconds, STATE, INFO: info };
 }
 
 /** The connections of all gateways. */
 async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]> {
   const { gateways, address } = context.server;
-  if (gateways !== undefined) {
-    const entries = await gateways.processes();
-    const states = await ddlProcessStates(context, entries);
-    return entries
-      .filter(visibleProcessFilter(context))
-      .map((entry) => ({ INSTANCE: entry.instance, ...processRow(entry, states) }));
-  }
-  return (await processlist(context)).map((row) => ({ INSTANCE: address, ...row }));
+  const entries =
+    (await gateways?.processes()) ?? localProcesses(context).map((entry) => ({ ...entry, instance: address }));
+  const states = await ddlProcessStates(context, entries);
+  return entries
+    .filter(visibleProcessFilter(context))
+    .map((entry) => ({ INSTANCE: entry.instance, ...processRow(entry, states) }));
 }
 
 /** Lists the clients that read the binlog through this server, and how far each lags. */

@@ -47,7 +47,9 @@ function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
+/** Requires the PROCESS privilege, because the rows include other accounts' statements. */
 function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
+  if (!context.statement.access.holdsGlobally('PROCESS')) return;
   const timeOf = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;
@@ -67,15 +69,8 @@ function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** Requires the PROCESS privilege, because the rows include other accounts' statements. */
-function requiringProcessPrivilege(rows: (context: VirtualContext) => Iterable<VirtualRow>): RowProviders[string] {
-  return (context) => (context.statement.access.holdsGlobally('PROCESS') ? rows(context) : []);
-}
-
 export const digestRows: RowProviders = { events_statements_summary_by_digest: digestSummaryRows };
-export const statementErrorProviders: RowProviders = {
-  statement_errors: requiringProcessPrivilege(statementErrorRows),
-};
+export const statementErrorProviders: RowProviders = { statement_errors: statementErrorRows };
 
 /** Returns the columns that all statement summary tables have. */
 export function totalsColumns(sum: StatementTotals): VirtualRow {

@@ -86,13 +86,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
 const sysDefinitions = new SysDefinitions(SCHEMAS.length - 1);
 
 /** The definitions are parsed on first use, and shared by all servers in a process. */
-const tablesBySchema = SCHEMAS.map(([, lines], i) => {
-  let tables: readonly SystemTableDefinition[] | undefined;
-  return () => {
-    tables ??= parseTables(lines, i);
-    return tables;
-  };
-});
+const tablesBySchema: (readonly SystemTableDefinition[])[] = [];
 
 /** `catalog` returns the latest schema on each call. `tables` supplies the ids and statistics of stored tables. */
 export function createVirtualSchemas(
@@ -100,31 +94,27 @@ export function createVirtualSchemas(
   catalog: () => CatalogSnapshot,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
 ): readonly VirtualSchema[] {
-  const schemas = SCHEMAS.map(([name, , providers], i) => ({
-    name,
-    tables: new Map(
-      defined(tablesBySchema[i], 'each schema has its tables')().map((table): [string, VirtualTable] => {
-        const key = table.name.toLowerCase();
-        const provider = providers[key] ?? NO_ROWS;
-        return [
-          key,
-          {
-            get info() {
-              return table.info;
-            },
-            rows: (statement: ContextWithCatalog, offsets, filters) => {
-              const columns = offsets.map((offset) => defined(table.info.columns[offset], 'the table has the column'));
-              const selected = new Set(columns.map((column) => column.name));
-              const described = statement.described ?? catalog();
-              const records = provider({ server, catalog: described, statement, filters, selected, ...tables });
-              return chain(records, (ready) => rowsInColumnOrder(columns, ready));
-            },
-          },
-        ];
-      }),
-    ),
-  }));
-  return schemas.map((schema) => (schema.name === 'sys' ? withSysDefinitions(schema) : schema));
+  const virtualTable = (table: SystemTableDefinition, provider = NO_ROWS): VirtualTable => ({
+    get info() {
+      return table.info;
+    },
+    rows: (statement: ContextWithCatalog, offsets, filters) => {
+      const columns = offsets.map((offset) => defined(table.info.columns[offset], 'the table has the column'));
+      const selected = new Set(columns.map((column) => column.name));
+      const described = statement.described ?? catalog();
+      const records = provider({ server, catalog: described, statement, filters, selected, ...tables });
+      return chain(records, (ready) => rowsInColumnOrder(columns, ready));
+    },
+  });
+  return SCHEMAS.map(([name, lines, providers], i) => {
+    const schema = { name, tables: new Map<string, VirtualTable>() };
+    tablesBySchema[i] ??= parseTables(lines, i);
+    for (const table of tablesBySchema[i]) {
+      const key = table.name.toLowerCase();
+      schema.tables.set(key, virtualTable(table, providers[key]));
+    }
+    return name === 'sys' ? withSysDefinitions(schema) : schema;
+  });
 }
 
 function withSysDefinitions({ name, tables }: VirtualSchema): VirtualSchema {

@@ -70,39 +70,29 @@ export function matchingSchemas(
   );
 }
 
-function* listTables(
+/** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */
+export function* matchingTables(
   context: VirtualContext,
-  schemas: readonly SchemaWithTables[],
-  columns: NameFilterColumns,
-  access: Visibility,
+  columns = DEFAULT_NAME_COLUMNS,
+  access: Visibility = context.statement.access,
+  includesSystemSchemas = true,
 ): Generator<TableInSchema> {
+  const schemas = matchingSchemas(context, columns.schema, (name) => access.seesDatabase(name));
   const filters = context.filters(columns.table);
   for (const { name: schema, isVirtual, tables } of schemas) {
+    if (isVirtual && !includesSystemSchemas) continue;
     const isVisible = (name: string): boolean => access.seesTable(schema, name);
     for (const table of tables().matching(filters, isVisible)) yield { schema, table, isVirtual };
   }
 }
 
-/** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */
-export function matchingTables(context: VirtualContext, columns = DEFAULT_NAME_COLUMNS): Generator<TableInSchema> {
-  const { access } = context.statement;
-  const schemas = matchingSchemas(context, columns.schema, (name) => access.seesDatabase(name));
-  return listTables(context, schemas, columns, access);
-}
-
 /** Like `matchingTables`, without the system schemas. */
 export function storedTables(
   context: VirtualContext,
-  columns = DEFAULT_NAME_COLUMNS,
-  access: Visibility = context.statement.access,
+  columns?: NameFilterColumns,
+  access?: Visibility,
 ): Generator<TableInSchema> {
-  const schemas = matchingSchemas(context, columns.schema, (name) => access.seesDatabase(name));
-  return listTables(
-    context,
-    schemas.filter(({ isVirtual }) => !isVirtual),
-    columns,
-    access,
-  );
+  return matchingTables(context, columns, access, false);
 }
 
 export function findTable({ catalog }: VirtualContext, database: string, name: string): TableInfo | undefined {

@@ -11,76 +11,61 @@ import {
   WAIT_TIMER_COLUMNS,
 } from './shared-columns.ts';
 
+const HISTOGRAM_BUCKET = `BUCKET_NUMBER int unsigned NOT NULL
+  BUCKET_TIMER_LOW bigint unsigned NOT NULL
+  BUCKET_TIMER_HIGH bigint unsigned NOT NULL
+  COUNT_BUCKET bigint unsigned NOT NULL
+  COUNT_BUCKET_AND_LOWER bigint unsigned NOT NULL
+  BUCKET_QUANTILE double(7,6) NOT NULL`;
+
+const TRANSACTION_EVENT = `THREAD_ID bigint unsigned NOT NULL
+  EVENT_ID bigint unsigned NOT NULL
+  END_EVENT_ID bigint unsigned
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  STATE enum('ACTIVE','COMMITTED','ROLLED BACK') COLLATE utf8mb4_0900_ai_ci
+  TRX_ID bigint unsigned`;
+
+const USER = 'USER char(32) COLLATE utf8mb4_bin';
+const HOST = 'HOST char(255) COLLATE ascii_general_ci';
+const EVENT_NAME = 'EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL';
+
+/** The columns that precede the totals in each summary table. */
+const GROUPING_COLUMNS = {
+  by_account: [USER, HOST],
+  by_host: [HOST],
+  by_thread: ['THREAD_ID bigint unsigned NOT NULL'],
+  by_user: [USER],
+  global: [],
+};
+
+/** Defines the five summaries of one kind of event, such as `events_waits_summary_by_host_by_event_name`. */
+function summaryTables(events: string, key: string, totals: readonly string[]): string {
+  return Object.entries(GROUPING_COLUMNS)
+    .map(([grouping, columns]) => [`${events}_summary_${grouping}_by_${key}`, ...columns, ...totals].join('\n  '))
+    .join('\n');
+}
+
 export const EVENT_TABLES = `
-events_errors_summary_by_account_by_error
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  ${ERROR_TOTALS}
-events_errors_summary_by_host_by_error
-  HOST char(255) COLLATE ascii_general_ci
-  ${ERROR_TOTALS}
-events_errors_summary_by_thread_by_error
-  THREAD_ID bigint unsigned NOT NULL
-  ${ERROR_TOTALS}
-events_errors_summary_by_user_by_error
-  USER char(32) COLLATE utf8mb4_bin
-  ${ERROR_TOTALS}
-events_errors_summary_global_by_error
-  ${ERROR_TOTALS}
+${summaryTables('events_errors', 'error', [ERROR_TOTALS])}
 events_stages_current
   ${STAGE_EVENT}
 events_stages_history
   ${STAGE_EVENT}
 events_stages_history_long
   ${STAGE_EVENT}
-events_stages_summary_by_account_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_stages_summary_by_host_by_event_name
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_stages_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_stages_summary_by_user_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_stages_summary_global_by_event_name
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
+${summaryTables('events_stages', 'event_name', [EVENT_NAME, WAIT_TIMER_COLUMNS])}
 events_statements_current
   ${STATEMENT_EVENT}
 events_statements_histogram_by_digest
   SCHEMA_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   DIGEST varchar(64) COLLATE utf8mb4_0900_ai_ci
-  BUCKET_NUMBER int unsigned NOT NULL
-  BUCKET_TIMER_LOW bigint unsigned NOT NULL
-  BUCKET_TIMER_HIGH bigint unsigned NOT NULL
-  COUNT_BUCKET bigint unsigned NOT NULL
-  COUNT_BUCKET_AND_LOWER bigint unsigned NOT NULL
-  BUCKET_QUANTILE double(7,6) NOT NULL
+  ${HISTOGRAM_BUCKET}
 events_statements_histogram_global
-  BUCKET_NUMBER int unsigned NOT NULL
-  BUCKET_TIMER_LOW bigint unsigned NOT NULL
-  BUCKET_TIMER_HIGH bigint unsigned NOT NULL
-  COUNT_BUCKET bigint unsigned NOT NULL
-  COUNT_BUCKET_AND_LOWER bigint unsigned NOT NULL
-  BUCKET_QUANTILE double(7,6) NOT NULL
+  ${HISTOGRAM_BUCKET}
 events_statements_history
   ${STATEMENT_EVENT}
 events_statements_history_long
   ${STATEMENT_EVENT}
-events_statements_summary_by_account_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_digest
   SCHEMA_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   DIGEST varchar(64) COLLATE utf8mb4_0900_ai_ci
@@ -95,11 +80,6 @@ events_statements_summary_by_digest
   QUERY_SAMPLE_TEXT longtext COLLATE utf8mb4_0900_ai_ci
   QUERY_SAMPLE_SEEN timestamp(6) NOT NULL
   QUERY_SAMPLE_TIMER_WAIT bigint unsigned NOT NULL
-events_statements_summary_by_host_by_event_name
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_program
   OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER') COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -111,100 +91,29 @@ events_statements_summary_by_program
   AVG_STATEMENTS_WAIT bigint unsigned NOT NULL
   MAX_STATEMENTS_WAIT bigint unsigned NOT NULL
   ${STATEMENT_TOTAL_COLUMNS}
-events_statements_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${STATEMENT_TOTAL_COLUMNS}
-events_statements_summary_by_user_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${STATEMENT_TOTAL_COLUMNS}
-events_statements_summary_global_by_event_name
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${STATEMENT_TOTAL_COLUMNS}
+${summaryTables('events_statements', 'event_name', [EVENT_NAME, WAIT_TIMER_COLUMNS, STATEMENT_TOTAL_COLUMNS])}
 events_transactions_current
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  STATE enum('ACTIVE','COMMITTED','ROLLED BACK') COLLATE utf8mb4_0900_ai_ci
-  TRX_ID bigint unsigned
+  ${TRANSACTION_EVENT}
   GTID varchar(90) COLLATE utf8mb4_0900_ai_ci
   ${TRANSACTION_DETAILS}
 events_transactions_history
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  STATE enum('ACTIVE','COMMITTED','ROLLED BACK') COLLATE utf8mb4_0900_ai_ci
-  TRX_ID bigint unsigned
+  ${TRANSACTION_EVENT}
   GTID varchar(64) COLLATE utf8mb4_0900_ai_ci
   ${TRANSACTION_DETAILS}
 events_transactions_history_long
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  STATE enum('ACTIVE','COMMITTED','ROLLED BACK') COLLATE utf8mb4_0900_ai_ci
-  TRX_ID bigint unsigned
+  ${TRANSACTION_EVENT}
   GTID varchar(64) COLLATE utf8mb4_0900_ai_ci
   ${TRANSACTION_DETAILS}
-events_transactions_summary_by_account_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${TRANSACTION_TIMERS}
-events_transactions_summary_by_host_by_event_name
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${TRANSACTION_TIMERS}
-events_transactions_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${TRANSACTION_TIMERS}
-events_transactions_summary_by_user_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${TRANSACTION_TIMERS}
-events_transactions_summary_global_by_event_name
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${TRANSACTION_TIMERS}
+${summaryTables('events_transactions', 'event_name', [EVENT_NAME, WAIT_TIMER_COLUMNS, TRANSACTION_TIMERS])}
 events_waits_current
   ${WAIT_EVENT}
 events_waits_history
   ${WAIT_EVENT}
 events_waits_history_long
   ${WAIT_EVENT}
-events_waits_summary_by_account_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_waits_summary_by_host_by_event_name
-  HOST char(255) COLLATE ascii_general_ci
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_by_instance
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   ${WAIT_TIMER_COLUMNS}
-events_waits_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned NOT NULL
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_waits_summary_by_user_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-events_waits_summary_global_by_event_name
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
+${summaryTables('events_waits', 'event_name', [EVENT_NAME, WAIT_TIMER_COLUMNS])}
 `;

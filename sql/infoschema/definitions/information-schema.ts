@@ -12,27 +12,72 @@ const PROCESSLIST_COLUMNS = `  ID bigint unsigned NOT NULL
   STATE varchar(64)
   INFO varchar(65535)`;
 
+const ROLE_GRANT_COLUMNS = `USER varchar(97)
+  HOST varchar(256)
+  GRANTEE varchar(97) COLLATE utf8mb4_0900_ai_ci
+  GRANTEE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
+  ROLE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  IS_GRANTABLE varchar(3) NOT NULL
+  IS_DEFAULT varchar(3)
+  IS_MANDATORY varchar(3) NOT NULL`;
+
+const BUFFER_PAGE_COLUMNS = `SPACE bigint unsigned NOT NULL
+  PAGE_NUMBER bigint unsigned NOT NULL
+  PAGE_TYPE varchar(64)
+  FLUSH_TYPE bigint unsigned NOT NULL
+  FIX_COUNT bigint unsigned NOT NULL
+  IS_HASHED varchar(3)
+  NEWEST_MODIFICATION bigint unsigned NOT NULL
+  OLDEST_MODIFICATION bigint unsigned NOT NULL
+  ACCESS_TIME bigint unsigned NOT NULL
+  TABLE_NAME varchar(1024)
+  INDEX_NAME varchar(1024)
+  NUMBER_RECORDS bigint unsigned NOT NULL
+  DATA_SIZE bigint unsigned NOT NULL
+  COMPRESSED_SIZE bigint unsigned NOT NULL`;
+
+const COMPRESSION_MEMORY_COLUMNS = `page_size int NOT NULL
+  buffer_pool_instance int NOT NULL
+  pages_used int NOT NULL
+  pages_free int NOT NULL
+  relocation_ops bigint NOT NULL
+  relocation_time int NOT NULL`;
+
+const COMPRESSION_COUNTER_COLUMNS = `compress_ops int NOT NULL
+  compress_ops_ok int NOT NULL
+  compress_time int NOT NULL
+  uncompress_ops int NOT NULL
+  uncompress_time int NOT NULL`;
+
+const FULLTEXT_WORD_COLUMNS = `WORD varchar(337) NOT NULL
+  FIRST_DOC_ID bigint unsigned NOT NULL
+  LAST_DOC_ID bigint unsigned NOT NULL
+  DOC_COUNT bigint unsigned NOT NULL
+  DOC_ID bigint unsigned NOT NULL
+  POSITION bigint unsigned NOT NULL`;
+
+const GRANTOR_AND_GRANTEE_COLUMNS = `GRANTOR varchar(97)
+  GRANTOR_HOST varchar(256)
+  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
+  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL`;
+
+const TABLE_NAME_COLUMNS = `TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL`;
+
+const TABLE_SIZE_COLUMNS = `TABLE_ROWS bigint unsigned
+  AVG_ROW_LENGTH bigint unsigned
+  DATA_LENGTH bigint unsigned
+  MAX_DATA_LENGTH bigint unsigned
+  INDEX_LENGTH bigint unsigned
+  DATA_FREE bigint unsigned`;
+
 export const INFORMATION_SCHEMA_TABLES = `
 ADMINISTRABLE_ROLE_AUTHORIZATIONS
-  USER varchar(97)
-  HOST varchar(256)
-  GRANTEE varchar(97) COLLATE utf8mb4_0900_ai_ci
-  GRANTEE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
-  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
-  ROLE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
-  IS_GRANTABLE varchar(3) NOT NULL
-  IS_DEFAULT varchar(3)
-  IS_MANDATORY varchar(3) NOT NULL
+  ${ROLE_GRANT_COLUMNS}
 APPLICABLE_ROLES
-  USER varchar(97)
-  HOST varchar(256)
-  GRANTEE varchar(97) COLLATE utf8mb4_0900_ai_ci
-  GRANTEE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
-  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
-  ROLE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
-  IS_GRANTABLE varchar(3) NOT NULL
-  IS_DEFAULT varchar(3)
-  IS_MANDATORY varchar(3) NOT NULL
+  ${ROLE_GRANT_COLUMNS}
 CHARACTER_SETS
   CHARACTER_SET_NAME varchar(64) NOT NULL
   DEFAULT_COLLATE_NAME varchar(64) NOT NULL
@@ -55,9 +100,7 @@ COLLATION_CHARACTER_SET_APPLICABILITY
   COLLATION_NAME varchar(64) NOT NULL
   CHARACTER_SET_NAME varchar(64) NOT NULL
 COLUMNS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   COLUMN_NAME varchar(64)
   ORDINAL_POSITION int unsigned NOT NULL
   COLUMN_DEFAULT text COLLATE utf8mb3_bin
@@ -78,9 +121,7 @@ COLUMNS
   GENERATION_EXPRESSION longtext COLLATE utf8mb3_bin NOT NULL
   SRS_ID int unsigned
 COLUMNS_EXTENSIONS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   COLUMN_NAME varchar(64)
   ENGINE_ATTRIBUTE json
   SECONDARY_ENGINE_ATTRIBUTE json
@@ -176,20 +217,7 @@ FILES
 INNODB_BUFFER_PAGE
   POOL_ID bigint unsigned NOT NULL
   BLOCK_ID bigint unsigned NOT NULL
-  SPACE bigint unsigned NOT NULL
-  PAGE_NUMBER bigint unsigned NOT NULL
-  PAGE_TYPE varchar(64)
-  FLUSH_TYPE bigint unsigned NOT NULL
-  FIX_COUNT bigint unsigned NOT NULL
-  IS_HASHED varchar(3)
-  NEWEST_MODIFICATION bigint unsigned NOT NULL
-  OLDEST_MODIFICATION bigint unsigned NOT NULL
-  ACCESS_TIME bigint unsigned NOT NULL
-  TABLE_NAME varchar(1024)
-  INDEX_NAME varchar(1024)
-  NUMBER_RECORDS bigint unsigned NOT NULL
-  DATA_SIZE bigint unsigned NOT NULL
-  COMPRESSED_SIZE bigint unsigned NOT NULL
+  ${BUFFER_PAGE_COLUMNS}
   PAGE_STATE varchar(64)
   IO_FIX varchar(64)
   IS_OLD varchar(3)
@@ -198,20 +226,7 @@ INNODB_BUFFER_PAGE
 INNODB_BUFFER_PAGE_LRU
   POOL_ID bigint unsigned NOT NULL
   LRU_POSITION bigint unsigned NOT NULL
-  SPACE bigint unsigned NOT NULL
-  PAGE_NUMBER bigint unsigned NOT NULL
-  PAGE_TYPE varchar(64)
-  FLUSH_TYPE bigint unsigned NOT NULL
-  FIX_COUNT bigint unsigned NOT NULL
-  IS_HASHED varchar(3)
-  NEWEST_MODIFICATION bigint unsigned NOT NULL
-  OLDEST_MODIFICATION bigint unsigned NOT NULL
-  ACCESS_TIME bigint unsigned NOT NULL
-  TABLE_NAME varchar(1024)
-  INDEX_NAME varchar(1024)
-  NUMBER_RECORDS bigint unsigned NOT NULL
-  DATA_SIZE bigint unsigned NOT NULL
-  COMPRESSED_SIZE bigint unsigned NOT NULL
+  ${BUFFER_PAGE_COLUMNS}
   COMPRESSED varchar(3)
   IO_FIX varchar(64)
   IS_OLD varchar(3)
@@ -255,50 +270,24 @@ INNODB_CACHED_INDEXES
   N_CACHED_PAGES bigint unsigned NOT NULL
 INNODB_CMP
   page_size int NOT NULL
-  compress_ops int NOT NULL
-  compress_ops_ok int NOT NULL
-  compress_time int NOT NULL
-  uncompress_ops int NOT NULL
-  uncompress_time int NOT NULL
+  ${COMPRESSION_COUNTER_COLUMNS}
 INNODB_CMPMEM
-  page_size int NOT NULL
-  buffer_pool_instance int NOT NULL
-  pages_used int NOT NULL
-  pages_free int NOT NULL
-  relocation_ops bigint NOT NULL
-  relocation_time int NOT NULL
+  ${COMPRESSION_MEMORY_COLUMNS}
 INNODB_CMPMEM_RESET
-  page_size int NOT NULL
-  buffer_pool_instance int NOT NULL
-  pages_used int NOT NULL
-  pages_free int NOT NULL
-  relocation_ops bigint NOT NULL
-  relocation_time int NOT NULL
+  ${COMPRESSION_MEMORY_COLUMNS}
 INNODB_CMP_PER_INDEX
   database_name varchar(192) NOT NULL
   table_name varchar(192) NOT NULL
   index_name varchar(192) NOT NULL
-  compress_ops int NOT NULL
-  compress_ops_ok int NOT NULL
-  compress_time int NOT NULL
-  uncompress_ops int NOT NULL
-  uncompress_time int NOT NULL
+  ${COMPRESSION_COUNTER_COLUMNS}
 INNODB_CMP_PER_INDEX_RESET
   database_name varchar(192) NOT NULL
   table_name varchar(192) NOT NULL
   index_name varchar(192) NOT NULL
-  compress_ops int NOT NULL
-  compress_ops_ok int NOT NULL
-  compress_time int NOT NULL
-  uncompress_ops int NOT NULL
-  uncompress_time int NOT NULL
+  ${COMPRESSION_COUNTER_COLUMNS}
 INNODB_CMP_RESET
   page_size int NOT NULL
-  compress_ops int NOT NULL
-  compress_ops_ok int NOT NULL
-  compress_time int NOT NULL
-  uncompress_ops int NOT NULL
-  uncompress_time int NOT NULL
+  ${COMPRESSION_COUNTER_COLUMNS}
 INNODB_COLUMNS
   TABLE_ID bigint unsigned NOT NULL
   NAME varchar(193) NOT NULL
@@ -336,19 +325,9 @@ INNODB_FT_DEFAULT_STOPWORD
 INNODB_FT_DELETED
   DOC_ID bigint unsigned NOT NULL
 INNODB_FT_INDEX_CACHE
-  WORD varchar(337) NOT NULL
-  FIRST_DOC_ID bigint unsigned NOT NULL
-  LAST_DOC_ID bigint unsigned NOT NULL
-  DOC_COUNT bigint unsigned NOT NULL
-  DOC_ID bigint unsigned NOT NULL
-  POSITION bigint unsigned NOT NULL
+  ${FULLTEXT_WORD_COLUMNS}
 INNODB_FT_INDEX_TABLE
-  WORD varchar(337) NOT NULL
-  FIRST_DOC_ID bigint unsigned NOT NULL
-  LAST_DOC_ID bigint unsigned NOT NULL
-  DOC_COUNT bigint unsigned NOT NULL
-  DOC_ID bigint unsigned NOT NULL
-  POSITION bigint unsigned NOT NULL
+  ${FULLTEXT_WORD_COLUMNS}
 INNODB_INDEXES
   INDEX_ID bigint unsigned NOT NULL
   NAME varchar(193) NOT NULL
@@ -468,9 +447,7 @@ KEY_COLUMN_USAGE
   CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
   CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   CONSTRAINT_NAME varchar(64)
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   COLUMN_NAME varchar(64)
   ORDINAL_POSITION int unsigned NOT NULL
   POSITION_IN_UNIQUE_CONSTRAINT int unsigned
@@ -500,9 +477,7 @@ PARAMETERS
   DTD_IDENTIFIER mediumtext COLLATE utf8mb3_bin NOT NULL
   ROUTINE_TYPE enum('FUNCTION','PROCEDURE','LIBRARY') COLLATE utf8mb3_bin NOT NULL
 PARTITIONS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   PARTITION_NAME varchar(64)
   SUBPARTITION_NAME varchar(64)
   PARTITION_ORDINAL_POSITION int unsigned
@@ -513,12 +488,7 @@ PARTITIONS
   PARTITION_EXPRESSION varchar(2048) COLLATE utf8mb3_bin
   SUBPARTITION_EXPRESSION varchar(2048) COLLATE utf8mb3_bin
   PARTITION_DESCRIPTION text COLLATE utf8mb3_bin
-  TABLE_ROWS bigint unsigned
-  AVG_ROW_LENGTH bigint unsigned
-  DATA_LENGTH bigint unsigned
-  MAX_DATA_LENGTH bigint unsigned
-  INDEX_LENGTH bigint unsigned
-  DATA_FREE bigint unsigned
+  ${TABLE_SIZE_COLUMNS}
   CREATE_TIME timestamp NOT NULL
   UPDATE_TIME datetime
   CHECK_TIME datetime
@@ -593,10 +563,7 @@ RESOURCE_GROUPS
   QUERY_LIMIT varchar(256) COLLATE utf8mb4_bin
   BACKGROUND varchar(256) COLLATE utf8mb4_bin
 ROLE_COLUMN_GRANTS
-  GRANTOR varchar(97)
-  GRANTOR_HOST varchar(256)
-  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
-  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  ${GRANTOR_AND_GRANTEE_COLUMNS}
   TABLE_CATALOG varchar(3) NOT NULL
   TABLE_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
   TABLE_NAME char(64) COLLATE utf8mb3_bin NOT NULL
@@ -604,10 +571,7 @@ ROLE_COLUMN_GRANTS
   PRIVILEGE_TYPE set('Select','Insert','Update','References') NOT NULL
   IS_GRANTABLE varchar(3) NOT NULL
 ROLE_ROUTINE_GRANTS
-  GRANTOR varchar(97)
-  GRANTOR_HOST varchar(256)
-  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
-  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  ${GRANTOR_AND_GRANTEE_COLUMNS}
   SPECIFIC_CATALOG varchar(3) NOT NULL
   SPECIFIC_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
   SPECIFIC_NAME char(64) NOT NULL
@@ -617,10 +581,7 @@ ROLE_ROUTINE_GRANTS
   PRIVILEGE_TYPE set('Execute','Alter Routine','Grant') NOT NULL
   IS_GRANTABLE varchar(3) NOT NULL
 ROLE_TABLE_GRANTS
-  GRANTOR varchar(97)
-  GRANTOR_HOST varchar(256)
-  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
-  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  ${GRANTOR_AND_GRANTEE_COLUMNS}
   TABLE_CATALOG varchar(3) NOT NULL
   TABLE_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
   TABLE_NAME char(64) COLLATE utf8mb3_bin NOT NULL
@@ -677,9 +638,7 @@ SCHEMA_PRIVILEGES
   PRIVILEGE_TYPE varchar(64) NOT NULL
   IS_GRANTABLE varchar(3) NOT NULL
 STATISTICS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   NON_UNIQUE int NOT NULL
   INDEX_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   INDEX_NAME varchar(64)
@@ -696,9 +655,7 @@ STATISTICS
   IS_VISIBLE varchar(3) NOT NULL
   EXPRESSION longtext COLLATE utf8mb3_bin
 ST_GEOMETRY_COLUMNS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   COLUMN_NAME varchar(64)
   SRS_NAME varchar(80)
   SRS_ID int unsigned
@@ -716,19 +673,12 @@ ST_UNITS_OF_MEASURE
   CONVERSION_FACTOR double
   DESCRIPTION varchar(255) COLLATE utf8mb4_0900_ai_ci
 TABLES
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   TABLE_TYPE enum('BASE TABLE','VIEW','SYSTEM VIEW') COLLATE utf8mb3_bin NOT NULL
   ENGINE varchar(64)
   VERSION int
   ROW_FORMAT enum('Fixed','Dynamic','Compressed','Redundant','Compact','Paged') COLLATE utf8mb3_bin
-  TABLE_ROWS bigint unsigned
-  AVG_ROW_LENGTH bigint unsigned
-  DATA_LENGTH bigint unsigned
-  MAX_DATA_LENGTH bigint unsigned
-  INDEX_LENGTH bigint unsigned
-  DATA_FREE bigint unsigned
+  ${TABLE_SIZE_COLUMNS}
   AUTO_INCREMENT bigint unsigned
   CREATE_TIME timestamp NOT NULL
   UPDATE_TIME datetime
@@ -743,9 +693,7 @@ TABLESPACES_EXTENSIONS
   TABLESPACE_NAME varchar(268) COLLATE utf8mb3_bin NOT NULL
   ENGINE_ATTRIBUTE json
 TABLES_EXTENSIONS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   ENGINE_ATTRIBUTE json
   SECONDARY_ENGINE_ATTRIBUTE json
 TABLE_CONSTRAINTS
@@ -803,9 +751,7 @@ USER_PRIVILEGES
   PRIVILEGE_TYPE varchar(64) NOT NULL
   IS_GRANTABLE varchar(3) NOT NULL
 VIEWS
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   VIEW_DEFINITION longtext COLLATE utf8mb3_bin
   CHECK_OPTION enum('NONE','LOCAL','CASCADED') COLLATE utf8mb3_bin
   IS_UPDATABLE enum('NO','YES') COLLATE utf8mb3_bin
@@ -814,9 +760,7 @@ VIEWS
   CHARACTER_SET_CLIENT varchar(64) NOT NULL
   COLLATION_CONNECTION varchar(64) NOT NULL
 VIEW_ROUTINE_USAGE
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
   SPECIFIC_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
   SPECIFIC_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   SPECIFIC_NAME varchar(64) NOT NULL
@@ -988,7 +932,5 @@ VIEW_TABLE_USAGE
   VIEW_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
   VIEW_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   VIEW_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
-  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ${TABLE_NAME_COLUMNS}
 `;

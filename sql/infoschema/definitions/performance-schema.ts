@@ -13,14 +13,27 @@ import {
   WRITE_TIMERS,
 } from './shared-columns.ts';
 
+const FILE_IO_TOTALS = `${WAIT_TIMER_COLUMNS}
+  ${READ_TIMERS}
+  SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
+  ${WRITE_TIMERS}
+  SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
+  ${MISC_IO_TIMER_COLUMNS}`;
+
+const CONNECTION_TOTALS = `CURRENT_CONNECTIONS bigint NOT NULL
+  TOTAL_CONNECTIONS bigint NOT NULL
+  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL`;
+
+const OBJECT_NAME_COLUMNS = `OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci`;
+
 export const PERFORMANCE_SCHEMA_TABLES = `
 accounts
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
-  CURRENT_CONNECTIONS bigint NOT NULL
-  TOTAL_CONNECTIONS bigint NOT NULL
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
+  ${CONNECTION_TOTALS}
 binary_log_transaction_compression_stats
   LOG_TYPE enum('BINARY','RELAY') COLLATE utf8mb4_0900_ai_ci NOT NULL
   COMPRESSION_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -80,22 +93,12 @@ file_instances
   OPEN_COUNT int unsigned NOT NULL
 file_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
-  SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
-  ${WRITE_TIMERS}
-  SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  ${MISC_IO_TIMER_COLUMNS}
+  ${FILE_IO_TOTALS}
 file_summary_by_instance
   FILE_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
-  SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
-  ${WRITE_TIMERS}
-  SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  ${MISC_IO_TIMER_COLUMNS}
+  ${FILE_IO_TOTALS}
 global_status
   VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
@@ -134,10 +137,7 @@ host_cache
   LAST_ERROR_SEEN timestamp
 hosts
   HOST char(255) COLLATE ascii_general_ci
-  CURRENT_CONNECTIONS bigint NOT NULL
-  TOTAL_CONNECTIONS bigint NOT NULL
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
+  ${CONNECTION_TOTALS}
 innodb_redo_log_files
   FILE_ID bigint NOT NULL
   FILE_NAME varchar(2000) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -190,9 +190,7 @@ mutex_instances
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   LOCKED_BY_THREAD_ID bigint unsigned
 objects_summary_global_by_type
-  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  ${OBJECT_NAME_COLUMNS}
   ${WAIT_TIMER_COLUMNS}
 performance_timers
   TIMER_NAME enum('CYCLE','NANOSECOND','MICROSECOND','MILLISECOND','THREAD_CPU') COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -484,22 +482,16 @@ table_handles
   INTERNAL_LOCK varchar(64) COLLATE utf8mb4_0900_ai_ci
   EXTERNAL_LOCK varchar(64) COLLATE utf8mb4_0900_ai_ci
 table_io_waits_summary_by_index_usage
-  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  ${OBJECT_NAME_COLUMNS}
   INDEX_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   ${WAIT_TIMER_COLUMNS}
   ${TABLE_IO_TIMERS}
 table_io_waits_summary_by_table
-  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  ${OBJECT_NAME_COLUMNS}
   ${WAIT_TIMER_COLUMNS}
   ${TABLE_IO_TIMERS}
 table_lock_waits_summary_by_table
-  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
-  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  ${OBJECT_NAME_COLUMNS}
   ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   ${WRITE_TIMERS}
@@ -594,10 +586,7 @@ user_variables_by_thread
   VARIABLE_VALUE longblob
 users
   USER char(32) COLLATE utf8mb4_bin
-  CURRENT_CONNECTIONS bigint NOT NULL
-  TOTAL_CONNECTIONS bigint NOT NULL
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
+  ${CONNECTION_TOTALS}
 variables_by_thread
   THREAD_ID bigint unsigned NOT NULL
   VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL

@@ -1,5 +1,13 @@
 /** Groups of columns that several system tables have. See `parse-tables.ts` for the format. */
 
+const TIMED_EVENT = `EVENT_ID bigint unsigned NOT NULL
+  END_EVENT_ID bigint unsigned
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SOURCE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  TIMER_START bigint unsigned
+  TIMER_END bigint unsigned
+  TIMER_WAIT bigint unsigned`;
+
 export const STATEMENT_TOTAL_COLUMNS = `SUM_LOCK_TIME bigint unsigned NOT NULL
   SUM_ERRORS bigint unsigned NOT NULL
   SUM_WARNINGS bigint unsigned NOT NULL
@@ -31,13 +39,7 @@ export const WAIT_TIMER_COLUMNS = `COUNT_STAR bigint unsigned NOT NULL
   MAX_TIMER_WAIT bigint unsigned NOT NULL`;
 
 export const STATEMENT_EVENT = `THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  SOURCE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  TIMER_START bigint unsigned
-  TIMER_END bigint unsigned
-  TIMER_WAIT bigint unsigned
+  ${TIMED_EVENT}
   LOCK_TIME bigint unsigned NOT NULL
   SQL_TEXT longtext COLLATE utf8mb4_0900_ai_ci
   DIGEST varchar(64) COLLATE utf8mb4_0900_ai_ci
@@ -90,13 +92,7 @@ export const MEMORY_TOTALS = `EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci
   HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL`;
 
 export const WAIT_EVENT = `THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  SOURCE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  TIMER_START bigint unsigned
-  TIMER_END bigint unsigned
-  TIMER_WAIT bigint unsigned
+  ${TIMED_EVENT}
   SPINS int unsigned
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci
@@ -178,13 +174,7 @@ export const ERROR_TOTALS = `ERROR_NUMBER int
   LAST_SEEN timestamp`;
 
 export const STAGE_EVENT = `THREAD_ID bigint unsigned NOT NULL
-  EVENT_ID bigint unsigned NOT NULL
-  END_EVENT_ID bigint unsigned
-  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  SOURCE varchar(64) COLLATE utf8mb4_0900_ai_ci
-  TIMER_START bigint unsigned
-  TIMER_END bigint unsigned
-  TIMER_WAIT bigint unsigned
+  ${TIMED_EVENT}
   WORK_COMPLETED bigint unsigned
   WORK_ESTIMATED bigint unsigned
   NESTING_EVENT_ID bigint unsigned

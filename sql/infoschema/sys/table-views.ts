@@ -1,3 +1,20 @@
+const ROW_AND_IO_COLUMNS = `rows_fetched bigint unsigned NOT NULL = t.count_fetch
+  fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
+  rows_inserted bigint unsigned NOT NULL = t.count_insert
+  insert_latency bigint unsigned NOT NULL as time = t.sum_timer_insert
+  rows_updated bigint unsigned NOT NULL = t.count_update
+  update_latency bigint unsigned NOT NULL as time = t.sum_timer_update
+  rows_deleted bigint unsigned NOT NULL = t.count_delete
+  delete_latency bigint unsigned NOT NULL as time = t.sum_timer_delete
+  io_read_requests decimal(42,0) = f.count_read
+  io_read decimal(41,0) as bytes = f.sum_number_of_bytes_read
+  io_read_latency decimal(42,0) as time = f.sum_timer_read
+  io_write_requests decimal(42,0) = f.count_write
+  io_write decimal(41,0) as bytes = f.sum_number_of_bytes_write
+  io_write_latency decimal(42,0) as time = f.sum_timer_write
+  io_misc_requests decimal(42,0) = f.count_misc
+  io_misc_latency decimal(42,0) as time = f.sum_timer_misc`;
+
 /** The sys views about tables, indexes and AUTO_INCREMENT usage. See `parse-views.ts` for the format. */
 export const TABLE_VIEWS = `
 schema_object_overview
@@ -118,22 +135,7 @@ schema_table_statistics x$
   table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_schema
   table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_name
   total_latency bigint unsigned NOT NULL as time = t.sum_timer_wait
-  rows_fetched bigint unsigned NOT NULL = t.count_fetch
-  fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
-  rows_inserted bigint unsigned NOT NULL = t.count_insert
-  insert_latency bigint unsigned NOT NULL as time = t.sum_timer_insert
-  rows_updated bigint unsigned NOT NULL = t.count_update
-  update_latency bigint unsigned NOT NULL as time = t.sum_timer_update
-  rows_deleted bigint unsigned NOT NULL = t.count_delete
-  delete_latency bigint unsigned NOT NULL as time = t.sum_timer_delete
-  io_read_requests decimal(42,0) = f.count_read
-  io_read decimal(41,0) as bytes = f.sum_number_of_bytes_read
-  io_read_latency decimal(42,0) as time = f.sum_timer_read
-  io_write_requests decimal(42,0) = f.count_write
-  io_write decimal(41,0) as bytes = f.sum_number_of_bytes_write
-  io_write_latency decimal(42,0) as time = f.sum_timer_write
-  io_misc_requests decimal(42,0) = f.count_misc
-  io_misc_latency decimal(42,0) as time = f.sum_timer_misc
+  ${ROW_AND_IO_COLUMNS}
 FROM performance_schema.table_io_waits_summary_by_table AS t
 LEFT JOIN x$ps_schema_table_statistics_io AS f ON f.table_schema = t.object_schema AND f.table_name = t.object_name
 ORDER BY t.sum_timer_wait DESC
@@ -141,22 +143,7 @@ ORDER BY t.sum_timer_wait DESC
 schema_table_statistics_with_buffer x$
   table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_schema
   table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_name
-  rows_fetched bigint unsigned NOT NULL = t.count_fetch
-  fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
-  rows_inserted bigint unsigned NOT NULL = t.count_insert
-  insert_latency bigint unsigned NOT NULL as time = t.sum_timer_insert
-  rows_updated bigint unsigned NOT NULL = t.count_update
-  update_latency bigint unsigned NOT NULL as time = t.sum_timer_update
-  rows_deleted bigint unsigned NOT NULL = t.count_delete
-  delete_latency bigint unsigned NOT NULL as time = t.sum_timer_delete
-  io_read_requests decimal(42,0) = f.count_read
-  io_read decimal(41,0) as bytes = f.sum_number_of_bytes_read
-  io_read_latency decimal(42,0) as time = f.sum_timer_read
-  io_write_requests decimal(42,0) = f.count_write
-  io_write decimal(41,0) as bytes = f.sum_number_of_bytes_write
-  io_write_latency decimal(42,0) as time = f.sum_timer_write
-  io_misc_requests decimal(42,0) = f.count_misc
-  io_misc_latency decimal(42,0) as time = f.sum_timer_misc
+  ${ROW_AND_IO_COLUMNS}
   innodb_buffer_allocated decimal(44,0) as bytes = b.allocated
   innodb_buffer_data decimal(44,0) as bytes = b.data
   innodb_buffer_free decimal(45,0) as bytes = b.allocated - b.data

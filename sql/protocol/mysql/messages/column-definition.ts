@@ -49,7 +49,7 @@ const INTEGER_WIDTHS: Partial<Record<TypeName, readonly [signed: number, unsigne
   year: [4, 4],
 };
 
-const BLOB_BYTES: Partial<Record<TypeName, number>> = {
+export const BLOB_BYTES: Partial<Record<TypeName, number>> = {
   tinytext: 255,
   tinyblob: 255,
   text: 65535,

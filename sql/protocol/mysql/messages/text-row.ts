@@ -10,13 +10,14 @@ import {
   isBitString,
   isTextVector,
   replaceUnmappedCodes,
+  textFunction,
   timeText,
   vectorText,
 } from '../../../../engine/index.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
 import { isCharacterString } from './column-definition.ts';
 import { encoderOf, type ResultCharset, type TextEncoder } from './result-charset.ts';
-import { bitBytes, dateTimeText, decimalText, enumText, realText, setText } from './value-text.ts';
+import { bitBytes, dateTimeText, decimalText, realText } from './value-text.ts';
 
 /** Appends one value that is not NULL. */
 export type ValueWriter = (out: PacketBuffer, value: NonNullable<Datum>) => void;
@@ -83,11 +84,9 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
     case 'time':
       return (out, value) => out.lenencAscii(timeText(value as number, Math.max(type.scale, 0)));
     case 'enum':
-      return formattedStringWriter(encoder, (value) => enumText(value as number, type));
     case 'set':
-      return formattedStringWriter(encoder, (value) => setText(value as number | bigint, type));
     case 'json':
-      return formattedStringWriter(encoder, String);
+      return formattedStringWriter(encoder, textFunction(type));
     case 'null':
       return (out) => out.u8(0xfb);
     default:

@@ -30,16 +30,6 @@ export function dateTimeText(value: NonNullable<Datum>, type: FieldType): string
   return type.name === 'date' ? dateTime.toDateString() : dateTime.toString(Math.max(type.scale, 0));
 }
 
-/** A member by its 1-based number; the error value is the empty string. */
-export function enumText(member: number, type: FieldType): string {
-  return type.elements[member - 1] ?? '';
-}
-
-export function setText(mask: number | bigint, type: FieldType): string {
-  const bits = BigInt(mask);
-  return type.elements.filter((_, i) => (bits & (1n << BigInt(i))) !== 0n).join(',');
-}
-
 /** The bytes of a BIT(length) value, most significant first. */
 export function bitBytes(value: NonNullable<Datum>, length: number): Uint8Array {
   const bytes = new Uint8Array(Math.max(1, (length + 7) >> 3));
