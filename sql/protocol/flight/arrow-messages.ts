@@ -6,9 +6,9 @@
  */
 
 import type { Field, RecordBatch, Schema } from 'apache-arrow';
-import type { Batch, Datum, FieldType } from '../../../engine/index.ts';
+import type { Batch, Datum } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
-import { type Arrow, type ArrowColumn, type ArrowData, arrowColumn } from './arrow-columns.ts';
+import { type Arrow, type ArrowData, arrowColumn } from './arrow-columns.ts';
 import { BATCH_ROWS, BATCH_TEXT_BYTES } from './limits.ts';
 
 export interface ArrowMessage {
@@ -90,46 +90,41 @@ export function ipcStreamBytes({ dataHeader, dataBody }: ArrowMessage): Uint8Arr
   return Buffer.concat([new Uint8Array(prefix.buffer), dataHeader, new Uint8Array(padding), dataBody]);
 }
 
-/** Buffers result rows until they fill a record batch. */
-export class BatchWriter {
-  readonly schema: Schema;
-  readonly #arrow: Arrow;
-  readonly #types: readonly FieldType[];
-  readonly #columns: readonly ArrowColumn[];
-  #values: Datum[][];
-  #rows = 0;
-  #textBytes = 0;
-
-  constructor(arrow: Arrow, columns: readonly ColumnDescription[]) {
-    this.#arrow = arrow;
-    this.#types = columns.map(({ type }) => type);
-    this.#columns = this.#types.map((type) => arrowColumn(arrow, type));
-    this.schema = schemaOf(arrow, columns);
-    this.#values = this.#types.map(() => []);
+/** Yields the schema, and then the rows, which are buffered until they fill a record batch. */
+export async function* resultMessages(
+  arrow: Arrow,
+  descriptions: readonly ColumnDescription[],
+  batches: AsyncIterable<Batch>,
+): AsyncGenerator<ArrowMessage> {
+  const schema = schemaOf(arrow, descriptions);
+  const columns = descriptions.map(({ type }) => arrowColumn(arrow, type));
+  const emptyBuffer = () => ({ values: columns.map((): Datum[] => []), rows: 0, textBytes: 0 });
+  let buffer = emptyBuffer();
+  const flush = (): ArrowMessage => {
+    const { values, rows } = buffer;
+    buffer = emptyBuffer();
+    const data = columns.map((column, i) => column.data(values[i] ?? []));
+    return batchMessage(arrow, schema, data, rows);
+  };
+  yield initialSchemaMessage(arrow, schema);
+  for await (const batch of batches) {
+    buffer.textBytes += appendRows(buffer.values, batch);
+    buffer.rows += batch.length;
+    if (buffer.rows >= BATCH_ROWS || buffer.textBytes >= BATCH_TEXT_BYTES) yield flush();
   }
+  if (buffer.rows > 0) yield flush();
+}
 
-  /** Adds rows, and returns a message if the record batch is full. */
-  add(batch: Batch): ArrowMessage | undefined {
-    for (const [i, values] of this.#values.entries()) {
-      const source = batch.columns[i]?.values ?? [];
-      for (let row = 0; row < batch.length; row++) {
-        const value = source[row] ?? null;
-        values.push(value);
-        if (typeof value === 'string' || value instanceof Uint8Array) this.#textBytes += value.length;
-      }
+/** Returns the size of the string and binary values that were appended. */
+function appendRows(columns: readonly Datum[][], batch: Batch): number {
+  let textBytes = 0;
+  for (const [i, values] of columns.entries()) {
+    const source = batch.columns[i]?.values ?? [];
+    for (let row = 0; row < batch.length; row++) {
+      const value = source[row] ?? null;
+      values.push(value);
+      if (typeof value === 'string' || value instanceof Uint8Array) textBytes += value.length;
     }
-    this.#rows += batch.length;
-    return this.#rows >= BATCH_ROWS || this.#textBytes >= BATCH_TEXT_BYTES ? this.finish() : undefined;
   }
-
-  /** Returns a message with the buffered rows, if there are any. */
-  finish(): ArrowMessage | undefined {
-    if (this.#rows === 0) return undefined;
-    const data = this.#columns.map((column, i) => column.data(this.#values[i] ?? []));
-    const message = batchMessage(this.#arrow, this.schema, data, this.#rows);
-    this.#values = this.#types.map(() => []);
-    this.#rows = 0;
-    this.#textBytes = 0;
-    return message;
-  }
+  return textBytes;
 }

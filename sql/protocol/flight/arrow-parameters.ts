@@ -113,11 +113,8 @@ function parameterConverter(arrow: Arrow, type: DataType): (vector: Vector, row:
 }
 
 function dictionaryValue(arrow: Arrow, type: DataType): (vector: Vector, row: number) => BoundParameter {
-  if (isText(arrow, type)) {
-    return (vector, row) => boundText(String(vector.get(row)));
-  }
-  if (arrow.DataType.isInt(type)) return (vector, row) => integerParameter(vector.get(row) as number | bigint);
-  if (arrow.DataType.isFloat(type)) return (vector, row) => doubleParameter(vector.get(row) as number);
+  const { DataType } = arrow;
+  if (isText(arrow, type) || DataType.isInt(type) || DataType.isFloat(type)) return parameterConverter(arrow, type);
   throw new RpcError('invalid-argument', `a dictionary of ${String(type)} is not supported`);
 }
 

@@ -24,6 +24,10 @@ const column = (name: string, type: FieldType): ColumnDescription => ({ name, ty
 const textColumn = (name: string): ColumnDescription => column(name, TEXT);
 const textNotNull = (name: string): ColumnDescription => column(name, notNull(TEXT));
 
+function tableNameColumns(side = ''): readonly ColumnDescription[] {
+  return [textColumn(`${side}catalog_name`), textColumn(`${side}db_schema_name`), textNotNull(`${side}table_name`)];
+}
+
 /** A part of a query, with the values of its placeholders. */
 interface Clause {
   readonly sql: string;
@@ -56,12 +60,7 @@ function tablesQuery(command: flightSql.CommandGetTables): CatalogQuery {
     likeClause('TABLE_NAME', command.tableNameFilterPattern),
     types === '' ? undefined : { sql: `${TABLE_TYPE} IN (${types})`, values: command.tableTypes },
   );
-  const columns = [
-    textColumn('catalog_name'),
-    textColumn('db_schema_name'),
-    textNotNull('table_name'),
-    textNotNull('table_type'),
-  ];
+  const columns = [...tableNameColumns(), textNotNull('table_type')];
   const schema = column('table_schema', notNull(fieldTypes.longblob()));
   return {
     columns: command.includeSchema ? [...columns, schema] : columns,
@@ -71,18 +70,11 @@ function tablesQuery(command: flightSql.CommandGetTables): CatalogQuery {
   };
 }
 
-function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKeys): CatalogQuery {
-  const conditions = where(
-    nameEqualsClause('CONSTRAINT_NAME', 'PRIMARY'),
-    catalogClause(catalog),
-    nameEqualsClause('TABLE_SCHEMA', dbSchema),
-    nameEqualsClause('TABLE_NAME', table),
-  );
+function primaryKeys(command: flightSql.CommandGetPrimaryKeys): CatalogQuery {
+  const conditions = where(nameEqualsClause('CONSTRAINT_NAME', 'PRIMARY'), ...tableClauses('TABLE', command));
   return {
     columns: [
-      textColumn('catalog_name'),
-      textColumn('db_schema_name'),
-      textNotNull('table_name'),
+      ...tableNameColumns(),
       textNotNull('column_name'),
       textColumn('key_name'),
       column('key_sequence', notNull(INT)),
@@ -94,13 +86,9 @@ function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKe
 }
 
 const FOREIGN_KEY_RESULT_COLUMNS = [
-  textColumn('pk_catalog_name'),
-  textColumn('pk_db_schema_name'),
-  textNotNull('pk_table_name'),
+  ...tableNameColumns('pk_'),
   textNotNull('pk_column_name'),
-  textColumn('fk_catalog_name'),
-  textColumn('fk_db_schema_name'),
-  textNotNull('fk_table_name'),
+  ...tableNameColumns('fk_'),
   textNotNull('fk_column_name'),
   column('key_sequence', notNull(INT)),
   textColumn('fk_key_name'),
@@ -127,24 +115,17 @@ function foreignKeys(conditions: Clause, order: string): CatalogQuery {
   };
 }
 
-const parentTableClause = (
-  catalog: string | undefined,
-  schema: string | undefined,
-  table: string,
-): (Clause | undefined)[] => [
-  catalogClause(catalog),
-  nameEqualsClause('k.REFERENCED_TABLE_SCHEMA', schema),
-  nameEqualsClause('k.REFERENCED_TABLE_NAME', table),
-];
-const childTableClause = (
-  catalog: string | undefined,
-  schema: string | undefined,
-  table: string,
-): (Clause | undefined)[] => [
-  catalogClause(catalog),
-  nameEqualsClause('k.TABLE_SCHEMA', schema),
-  nameEqualsClause('k.TABLE_NAME', table),
-];
+/** Selects one table. `prefix` starts the names of the columns that hold its schema and its name. */
+function tableClauses(prefix: string, name: flightSql.CommandGetPrimaryKeys): (Clause | undefined)[] {
+  return [
+    catalogClause(name.catalog),
+    nameEqualsClause(`${prefix}_SCHEMA`, name.dbSchema),
+    nameEqualsClause(`${prefix}_NAME`, name.table),
+  ];
+}
+
+const PARENT = 'k.REFERENCED_TABLE';
+const CHILD = 'k.TABLE';
 const ORDER_BY_CHILD_TABLE = '6, 7, 10';
 const ORDER_BY_PARENT_TABLE = '2, 3, 11';
 
@@ -166,18 +147,14 @@ export const catalogQueries: Readonly<Record<string, (command: Uint8Array) => Ca
     sql: "SELECT 'SYSTEM TABLE' UNION ALL SELECT 'TABLE' UNION ALL SELECT 'VIEW'",
   }),
   CommandGetPrimaryKeys: (bytes) => primaryKeys(flightSql.CommandGetPrimaryKeys.decode(bytes)),
-  CommandGetExportedKeys: (bytes) => {
-    const { catalog, dbSchema, table } = flightSql.CommandGetExportedKeys.decode(bytes);
-    return foreignKeys(where(...parentTableClause(catalog, dbSchema, table)), ORDER_BY_CHILD_TABLE);
-  },
-  CommandGetImportedKeys: (bytes) => {
-    const { catalog, dbSchema, table } = flightSql.CommandGetImportedKeys.decode(bytes);
-    return foreignKeys(where(...childTableClause(catalog, dbSchema, table)), ORDER_BY_PARENT_TABLE);
-  },
+  CommandGetExportedKeys: (bytes) =>
+    foreignKeys(where(...tableClauses(PARENT, flightSql.CommandGetExportedKeys.decode(bytes))), ORDER_BY_CHILD_TABLE),
+  CommandGetImportedKeys: (bytes) =>
+    foreignKeys(where(...tableClauses(CHILD, flightSql.CommandGetImportedKeys.decode(bytes))), ORDER_BY_PARENT_TABLE),
   CommandGetCrossReference: (bytes) => {
-    const command = flightSql.CommandGetCrossReference.decode(bytes);
-    const parent = parentTableClause(command.pkCatalog, command.pkDbSchema, command.pkTable);
-    const child = childTableClause(command.fkCatalog, command.fkDbSchema, command.fkTable);
+    const keys = flightSql.CommandGetCrossReference.decode(bytes);
+    const parent = tableClauses(PARENT, { catalog: keys.pkCatalog, dbSchema: keys.pkDbSchema, table: keys.pkTable });
+    const child = tableClauses(CHILD, { catalog: keys.fkCatalog, dbSchema: keys.fkDbSchema, table: keys.fkTable });
     return foreignKeys(where(...parent, ...child), ORDER_BY_PARENT_TABLE);
   },
 };

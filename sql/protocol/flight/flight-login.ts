@@ -7,7 +7,12 @@ import type { Clock, Random } from '../../../base/index.ts';
 import { RpcError } from '../../../base/rpc/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
-import type { BoundParameter, ConnectionIdentity, SessionFactory } from '../mysql/session-port.ts';
+import type {
+  BoundParameter,
+  ConnectionIdentity,
+  PreparedStatementInfo,
+  SessionFactory,
+} from '../mysql/session-port.ts';
 import { FlightSession } from './flight-session.ts';
 import { MAX_HANDLES_PER_LOGIN, MAX_SESSIONS_PER_LOGIN, SESSION_IDLE_MS } from './limits.ts';
 import type { QueryResult } from './query-result.ts';
@@ -46,14 +51,10 @@ export class FlightLogin {
   #database: string | undefined;
   usedMs: number;
 
-  constructor(context: LoginContext, identity: FlightLogin['identity']) {
+  constructor(context: LoginContext, identity: Omit<ConnectionIdentity, 'connectionId' | 'database'>) {
     this.#context = context;
     this.#identity = identity;
     this.usedMs = context.clock.monotonicMs();
-  }
-
-  get identity(): Omit<ConnectionIdentity, 'connectionId' | 'database'> {
-    return this.#identity;
   }
 
   // ---- sessions -------------------------------------------------------------------------------------------------------
@@ -197,10 +198,7 @@ export class FlightLogin {
   async prepare(
     sql: string,
     transaction: Uint8Array | undefined,
-  ): Promise<{
-    readonly handle: Uint8Array;
-    readonly info: Awaited<ReturnType<FlightSession['prepare']>>;
-  }> {
+  ): Promise<{ readonly handle: Uint8Array; readonly info: PreparedStatementInfo }> {
     const session = await this.sessionOf(transaction);
     const info = await session.prepare(sql);
     const { statementId, parameterTypes } = info;

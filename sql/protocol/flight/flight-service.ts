@@ -12,12 +12,13 @@ import {
   messagesOf,
   RpcError,
 } from '../../../base/rpc/index.ts';
+import type { Batch } from '../../../engine/index.ts';
 import { actionOf, actions } from './actions.ts';
 import type { Arrow } from './arrow-columns.ts';
-import { type ArrowMessage, BatchWriter, initialSchemaMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { type ArrowMessage, resultMessages, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { parameterRows, prependItem, readArrow } from './arrow-parameters.ts';
 import { type Command, decodeCommand, encodeCommand } from './commands.ts';
-import type { FlightLogin, HandleKinds } from './flight-login.ts';
+import type { FlightLogin, HandleKinds, PreparedStatement } from './flight-login.ts';
 import { ingest } from './ingest.ts';
 import { MAX_PARAMETER_ROWS } from './limits.ts';
 import type { Caller, Logins } from './logins.ts';
@@ -139,23 +140,10 @@ export class FlightService {
       if (error !== undefined && !fetched.result.isSettled) fetched.session.interrupt();
     });
     try {
-      await sendAll(stream, this.#messagesOf(login, fetched));
+      await sendAll(stream, resultMessages(arrow, await fetched.result.described(), batchesOf(login, fetched)));
     } finally {
       await fetched.result.close();
     }
-  }
-
-  async *#messagesOf(login: FlightLogin, { session, result }: HandleKinds['result']): AsyncGenerator<ArrowMessage> {
-    const { arrow } = this.#context;
-    const writer = new BatchWriter(arrow, await result.described());
-    yield initialSchemaMessage(arrow, writer.schema);
-    for (let batch = await result.next(); batch !== null; batch = await result.next()) {
-      login.touch(session);
-      const message = writer.add(batch);
-      if (message !== undefined) yield message;
-    }
-    const last = writer.finish();
-    if (last !== undefined) yield last;
   }
 
   async #doPut(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
@@ -201,10 +189,7 @@ export class FlightService {
     }
   }
 
-  async #bindParameters(
-    statement: HandleKinds['statement'],
-    messages: AsyncIterable<flight.FlightData>,
-  ): Promise<void> {
+  async #bindParameters(statement: PreparedStatement, messages: AsyncIterable<flight.FlightData>): Promise<void> {
     const { arrow } = this.#context;
     const { parameterCount } = statement;
     const sent = await readArrow(arrow, messages);
@@ -224,6 +209,13 @@ export class FlightService {
       rows.push(...parameterRows(arrow, batch));
     }
     statement.rows = rows;
+  }
+}
+
+async function* batchesOf(login: FlightLogin, { session, result }: HandleKinds['result']): AsyncGenerator<Batch> {
+  for (let batch = await result.next(); batch !== null; batch = await result.next()) {
+    login.touch(session);
+    yield batch;
   }
 }
 

@@ -6,7 +6,7 @@ import { flightSql } from '../../../base/rpc/index.ts';
 import type { Batch, Datum } from '../../../engine/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { Arrow } from './arrow-columns.ts';
-import { type ArrowMessage, BatchWriter, initialSchemaMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { type ArrowMessage, initialSchemaMessage, resultMessages, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { type CatalogQuery, catalogQueries } from './catalog-queries.ts';
 import type { Command } from './commands.ts';
 import type { FlightLogin } from './flight-login.ts';
@@ -34,19 +34,11 @@ export async function* metadataMessages(
     return;
   }
   const query = catalogQueries[name]?.(value);
-  if (query === undefined) return;
-  const writer = new BatchWriter(arrow, query.columns);
-  yield initialSchemaMessage(arrow, writer.schema);
-  const session = await login.session();
-  for await (const batch of batchesOf(arrow, session, query)) {
-    const message = writer.add(batch);
-    if (message !== undefined) yield message;
-  }
-  const last = writer.finish();
-  if (last !== undefined) yield last;
+  if (query !== undefined) yield* resultMessages(arrow, query.columns, batchesOf(arrow, login, query));
 }
 
-async function* batchesOf(arrow: Arrow, session: FlightSession, query: CatalogQuery): AsyncGenerator<Batch> {
+async function* batchesOf(arrow: Arrow, login: FlightLogin, query: CatalogQuery): AsyncGenerator<Batch> {
+  const session = await login.session();
   const result = session.queryWith(query.sql, query.values ?? []);
   for (let batch = await result.next(); batch !== null; batch = await result.next()) {
     yield query.describesTables === true ? await withSchemas(arrow, session, batch) : batch;

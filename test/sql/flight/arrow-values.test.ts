@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as arrow from 'apache-arrow';
 import {
+  type Batch,
   DateTime,
   type Datum,
   Decimal,
@@ -12,17 +13,16 @@ import {
   parseVector,
   vectorType,
 } from '../../../engine/index.ts';
-import { type ArrowMessage, BatchWriter, initialSchemaMessage } from '../../../sql/protocol/flight/arrow-messages.ts';
+import { resultMessages } from '../../../sql/protocol/flight/arrow-messages.ts';
 import { parameterRows, readArrow } from '../../../sql/protocol/flight/arrow-parameters.ts';
 
-async function* sent(messages: readonly (ArrowMessage | undefined)[]): AsyncGenerator<ArrowMessage> {
-  for (const message of messages) if (message !== undefined) yield message;
+async function* sent<T>(items: readonly T[]): AsyncGenerator<T> {
+  yield* items;
 }
 
 async function thereAndBack(type: FieldType, values: Datum[]): Promise<Datum[]> {
-  const writer = new BatchWriter(arrow, [{ name: 'value', type }]);
-  const full = writer.add({ length: values.length, columns: [{ kind: 'plain', type, values }] });
-  const rows = await readArrow(arrow, sent([initialSchemaMessage(arrow, writer.schema), full, writer.finish()]));
+  const batch: Batch = { length: values.length, columns: [{ kind: 'plain', type, values }] };
+  const rows = await readArrow(arrow, resultMessages(arrow, [{ name: 'value', type }], sent([batch])));
   const back: Datum[] = [];
   for await (const batch of rows!.batches) back.push(...parameterRows(arrow, batch).map(([value]) => value!.value));
   return back;
