@@ -83,7 +83,7 @@ export class Connection extends Statements implements Session {
     return this.#enqueue(async () => {
       const writer = new RowsWriter(this.#zone, rowMode);
       try {
-        if (parameters.length === 0) await this.#session.query(Buffer.from(sql), writer, { multiStatements: false });
+        if (parameters.length === 0) await this.#session.query(Buffer.from(sql), writer);
         else await this.#execute(sql, parameters, writer);
       } catch (error) {
         throw await publicError(error);
@@ -98,7 +98,7 @@ export class Connection extends Statements implements Session {
       for (const { sql, line } of splitScript(script, { keepsLineEnds: true, noBackslashEscapes })) {
         const text = Buffer.from(sql.buffer, sql.byteOffset, sql.byteLength);
         try {
-          await this.#session.query(text, new RowsWriter(this.#zone, 'array'), { multiStatements: false });
+          await this.#session.query(text, new RowsWriter(this.#zone, 'array'));
         } catch (error) {
           throw await publicError(error, line);
         }

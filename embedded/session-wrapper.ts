@@ -55,7 +55,7 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
 
   const runFaulty = async (text: string, statement: () => ValueOrPromise<void>): Promise<void> => {
     const fault = faults.take(text);
-    if (fault === 'deadlock') await query(Buffer.from('ROLLBACK'), DISCARDING_WRITER, { multiStatements: false });
+    if (fault === 'deadlock') await query(Buffer.from('ROLLBACK'), DISCARDING_WRITER);
     if (fault === 'deadlock' || fault === 'lock-wait-timeout') throw errorOf(fault);
     if (fault !== 'connection-lost') await statement();
     if (fault === undefined) return;
@@ -63,10 +63,10 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
     throw new ConnectionLost();
   };
 
-  session.query = (sql, writer, options) =>
+  session.query = (sql, writer) =>
     run(
       () => sql.toString(),
-      () => query(sql, writer, options),
+      () => query(sql, writer),
     );
   session.prepare = (sql, options) => {
     const text = sql.toString();

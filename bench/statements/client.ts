@@ -28,7 +28,7 @@ export class Client {
 
   async query(sql: string): Promise<void> {
     this.#writer.begin('text');
-    await this.#session.query(Buffer.from(sql), this.#writer, { multiStatements: false });
+    await this.#session.query(Buffer.from(sql), this.#writer);
     this.#out.release();
   }
 

@@ -54,7 +54,6 @@ export class WorkerTaskExecution {
       checkKilled: () => {
         if (isInterrupted()) throw sqlErrors.queryInterrupted();
       },
-      outliveKill: () => undefined,
       server: { memory, statementMemoryBytes: memoryBytes, globals },
     };
     this.run = new FixedTimeStatementRun(session, task);

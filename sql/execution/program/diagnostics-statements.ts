@@ -35,7 +35,7 @@ export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement)
   });
   const after = compiler.nextStep;
   const step: Instruction = async (run) => {
-    const active = run.handlers.at(-1)?.condition ?? run.host.handled;
+    const active = run.handlers.at(-1)?.condition;
     if (node.kind === 'resignal' && active === undefined) throw sqlErrors.resignalWithoutActiveHandler();
     const from = sqlState === undefined ? active : { ...defaultSignalCondition(sqlState), sqlState };
     if (from === undefined) throw sqlErrors.resignalWithoutActiveHandler();

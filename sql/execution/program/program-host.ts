@@ -7,7 +7,6 @@ import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
-import type { Condition } from './conditions.ts';
 
 /** A SQL statement in a program. Its cached plans live as long as this object. */
 export interface BodySql {
@@ -68,8 +67,6 @@ export interface ProgramHost {
    * Runs a SET of anything but a program variable. `value` is undefined for DEFAULT and for assignments without one.
    */
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void>;
-  /** The condition of the innermost active handler in the calling programs. */
-  readonly handled: Condition | undefined;
   /** ROW_COUNT(). */
   rowCount: number;
 }

@@ -36,7 +36,7 @@ export class FlightSession {
   /** Starts a query. The caller must fetch or close the result. */
   query(sql: string): QueryResult {
     const text = Buffer.from(sql, 'utf8');
-    return this.run((writer) => this.#session.query(text, writer, { multiStatements: false }));
+    return this.run((writer) => this.#session.query(text, writer));
   }
 
   /** Like `query`, with a string for each placeholder. */

@@ -39,7 +39,6 @@ export class CommandDispatcher {
   readonly #writer: PacketResultWriter;
   readonly #statements: StatementCommands;
   readonly #statistics: () => string;
-  readonly #queryOptions = { multiStatements: true };
 
   constructor(connection: CommandConnection, writer: PacketResultWriter, statistics: () => string) {
     this.#connection = connection;
@@ -56,7 +55,7 @@ export class CommandDispatcher {
     switch (payload[0]) {
       case Command.QUERY:
         this.#writer.begin('text');
-        return session.query(payload.subarray(1), this.#writer, this.#queryOptions);
+        return session.query(payload.subarray(1), this.#writer);
       case Command.STMT_EXECUTE:
         return this.#statements.execute(payload, session);
       case Command.STMT_PREPARE:

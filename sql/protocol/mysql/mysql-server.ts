@@ -40,7 +40,6 @@ export class MySqlServer {
   readonly #timeoutCheckTask: PeriodicTask;
   #nextConnectionId = 1;
   #acceptedConnectionCount = 0;
-  #closing = false;
   #closed: Promise<unknown> | undefined;
   /** The connections that a draining server is waiting for. */
   readonly #closingConnections = new Set<Connection>();
@@ -175,7 +174,6 @@ export class MySqlServer {
 
   /** Resolves when the last connection is closed. */
   #stopListening(): Promise<unknown> {
-    this.#closing = true;
     this.#closed ??= Promise.all(this.#listeners.map((server) => new Promise((resolve) => server.close(resolve))));
     return this.#closed;
   }
@@ -185,7 +183,7 @@ export class MySqlServer {
     const connection = new Connection(this.newConnectionId(), this.#host);
     const transport = new Transport(socket, connection, isUnixSocket);
     this.#acceptedConnectionCount++;
-    if (this.#closing) {
+    if (this.#closed !== undefined) {
       socket.destroy();
       return;
     }

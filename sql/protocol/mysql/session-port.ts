@@ -92,7 +92,7 @@ export interface SqlSession {
   /** SERVER_STATUS_* flags that the session knows: IN_TRANS, AUTOCOMMIT, NO_BACKSLASH_ESCAPES, IN_TRANS_READONLY. */
   statusFlags(): number;
   /** COM_QUERY. `sql` is a view of the packet in the client's character set, valid until the call settles. Throws SqlError. */
-  query(sql: Buffer, writer: ResultWriter, options: { readonly multiStatements: boolean }): ValueOrPromise<void>;
+  query(sql: Buffer, writer: ResultWriter): ValueOrPromise<void>;
   prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo>;
   /** Throws SqlError 1243 for an unknown id. */
   execute(statementId: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void>;

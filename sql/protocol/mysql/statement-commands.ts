@@ -3,12 +3,12 @@
  * long data.
  */
 
-import { chain, defined, type ValueOrPromise } from '../../../base/index.ts';
+import { appendTo, chain, defined, type ValueOrPromise } from '../../../base/index.ts';
 import { forEachSequentially, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { CommandConnection } from './command-dispatcher.ts';
 import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
 import { type ParameterTypes, readParameters } from './messages/bound-parameters.ts';
-import { type Cursor, CursorWriter } from './messages/cursor.ts';
+import { Cursor, CursorWriter } from './messages/cursor.ts';
 import { parameterColumns } from './messages/parameter-columns.ts';
 import { EMPTY_OK, type PacketResultWriter } from './messages/result-writer.ts';
 import type { BoundParameter, PreparedStatementInfo, SqlSession } from './session-port.ts';
@@ -109,23 +109,18 @@ export class StatementCommands {
     values: readonly BoundParameter[],
     session: SqlSession,
   ): Promise<void> {
-    const cursorWriter = new CursorWriter(this.#connection.resultCharset(), session);
+    const cursorWriter = new CursorWriter(session);
     try {
       await session.execute(id, values, cursorWriter);
     } catch (error) {
-      await cursorWriter.abandon();
+      await cursorWriter.rowBuffer?.close();
       throw error;
     }
-    this.#openCursor(statement, cursorWriter);
-  }
-
-  #openCursor(statement: Statement, cursorWriter: CursorWriter): void {
-    if (cursorWriter.resultColumns === undefined) {
-      this.#writer.ok(defined(cursorWriter.okResult, 'the execution returned neither rows nor OK'), false);
-      return;
-    }
-    statement.cursor = cursorWriter.finish();
-    this.#writer.writeDefinitions(cursorWriter.resultColumns, Status.CURSOR_EXISTS);
+    const { okResult, resultColumns, rowBuffer } = cursorWriter;
+    if (resultColumns === undefined || rowBuffer === undefined)
+      return this.#writer.ok(defined(okResult, 'the execution returned neither rows nor OK'), false);
+    const { binaryWriters } = this.#writer.writeDefinitions(resultColumns, Status.CURSOR_EXISTS);
+    statement.cursor = new Cursor(rowBuffer, binaryWriters);
     if ((this.#connection.capabilities & Capability.DEPRECATE_EOF) !== 0) {
       this.#writer.endWith(cursorWriter.warnings, Status.CURSOR_EXISTS);
     }
@@ -176,9 +171,7 @@ export class StatementCommands {
     }
     if (statement.longDataError !== undefined) return;
     statement.longData ??= new Map();
-    const parts = statement.longData.get(parameter);
-    if (parts === undefined) statement.longData.set(parameter, [data]);
-    else parts.push(data);
+    appendTo(statement.longData, parameter, data);
   }
 }
 

@@ -62,7 +62,6 @@ export class Transport {
       readDirectly(socket, (chunk) => listener.onData(chunk));
     }
     this.#attach(socket);
-    socket.on('close', () => this.#onClose());
   }
 
   get tls(): boolean {
@@ -156,7 +155,6 @@ export class Transport {
     this.#plainSocket = undefined;
     this.#tls = true;
     this.#attach(secure);
-    secure.on('close', () => this.#onClose());
   }
 
   pause(): void {
@@ -185,6 +183,7 @@ export class Transport {
     // The error concerns only this client. A 'close' event follows.
     socket.on('error', () => socket.destroy());
     socket.on('end', () => this.end());
+    socket.on('close', () => this.#onClose());
   }
 
   #onClose(): void {

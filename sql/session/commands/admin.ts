@@ -3,9 +3,10 @@
 import { fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { AdminStatement } from '../../../parser/index.ts';
 import { cancelJob, runningJobsOf } from '../../schema/catalog/job-list.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
 import { explainSchedule } from './placement.ts';
-import { resultColumn, sendRows, textColumn } from './rows.ts';
+import { resultColumn, textColumn } from './rows.ts';
 import { adminCheck, adminChecksum } from './table-checks.ts';
 
 const DEFAULT_SHOWN_DDL_JOBS = 10;
@@ -40,30 +41,30 @@ const OVERVIEW_COLUMNS = [
 export async function runAdmin(
   session: Session,
   { action }: AdminStatement,
-  answer: ResultDestination,
   source: Buffer,
-): Promise<void> {
+): Promise<CommandResult | undefined> {
   switch (action.kind) {
     case 'show-ddl-jobs': {
       const { where, limit = DEFAULT_SHOWN_DDL_JOBS } = action;
       const condition = where === undefined ? '' : ` WHERE ${source.toString('utf8', where.start, where.end)}`;
       const running = "STATE IN ('synced', 'cancelled', 'rollback done')";
       const text = `SELECT ${JOB_COLUMNS} FROM information_schema.DDL_JOBS${condition} ORDER BY ${running}, JOB_ID DESC LIMIT ${limit}`;
-      return session.statements.runText(text, answer);
+      return { query: text };
     }
     case 'show-ddl':
-      return showOverview(session, answer);
+      return showOverview(session);
     case 'cancel-ddl-jobs': {
       const rows: string[][] = [];
       for (const id of action.jobIds) rows.push([String(id), await cancelJob(session.server.storage, id)]);
-      return sendRows(session, CANCEL_COLUMNS, rows, answer);
+      return { columns: CANCEL_COLUMNS, rows };
     }
     case 'check-table':
-      return adminCheck(session, action.tables, answer);
+      await adminCheck(session, action.tables);
+      return undefined;
     case 'checksum-table':
-      return adminChecksum(session, action.tables, answer);
+      return adminChecksum(session, action.tables);
     case 'why':
-      return explainSchedule(session, action, answer);
+      return explainSchedule(session, action);
     default:
       throw sqlErrors.notSupportedYet(`ADMIN ${action.kind.replaceAll('-', ' ').toUpperCase()}`);
   }
@@ -73,7 +74,7 @@ export async function runAdmin(
  * ADMIN SHOW DDL. There is no single DDL owner, because each gateway runs its own clients' statements. The owner shown
  * is that of the oldest job, or this gateway.
  */
-async function showOverview(session: Session, answer: ResultDestination): Promise<void> {
+async function showOverview(session: Session): Promise<CommandResult> {
   const { storage, address, gateways } = session.server;
   const jobs = await runningJobsOf(storage);
   const self = gateways?.gatewayId ?? jobs[0]?.owner ?? address;
@@ -84,5 +85,5 @@ async function showOverview(session: Session, answer: ResultDestination): Promis
   );
   const queries = jobs.map(({ query }) => query);
   const row = [session.planner.schema().version, owner, ownerAddress, described.join('; '), self, queries.join('\n')];
-  sendRows(session, OVERVIEW_COLUMNS, [row], answer);
+  return { columns: OVERVIEW_COLUMNS, rows: [row] };
 }

@@ -1,40 +1,35 @@
 /** ANALYZE TABLE, which collects statistics immediately or updates and drops histograms. */
 
-import { type ColumnInfo, type Datum, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type ColumnInfo, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { AnalyzeTable, TableName } from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { supportsValueKeys } from '../../schema/statistics/value-keys.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
 import {
   MAINTENANCE_COLUMNS,
   type MaintenanceMessage,
+  maintenanceRows,
   qualifiedName,
   storedTable,
   TABLE_ERRORS,
   unknownPartitionMessages,
 } from './maintenance-rows.ts';
-import { sendRows } from './rows.ts';
 
-export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: ResultDestination): Promise<void> {
+export async function runAnalyze(session: Session, statement: AnalyzeTable): Promise<CommandResult> {
   const { histogram, tables, partitions } = statement;
   rejectDuplicateTables(session, tables);
-  if (histogram !== undefined) checkHistogram(histogram);
-  const rows: Datum[][] = [];
-  if (histogram !== undefined && tables.length > 1) {
-    rows.push(['', 'histogram', 'Error', 'Only one table can be specified while modifying histogram statistics.']);
-  } else {
-    for (const table of tables) {
-      const name = qualifiedName(session, table);
-      const operation = histogram === undefined ? 'analyze' : 'histogram';
-      const messages =
-        histogram === undefined
-          ? ((partitions.length > 0 ? unknownPartitionMessages(session, table, partitions) : undefined) ??
-            (await analyzeTable(session, table)))
-          : await changeHistograms(session, table, histogram);
-      for (const [type, text] of messages) rows.push([name, operation, type, text]);
-    }
+  if (histogram === undefined) {
+    return maintenanceRows(session, tables, 'analyze', async (table) => {
+      const refusal = partitions.length > 0 ? unknownPartitionMessages(session, table, partitions) : undefined;
+      return refusal ?? analyzeTable(session, table);
+    });
   }
-  sendRows(session, MAINTENANCE_COLUMNS, rows, answer);
+  checkHistogram(histogram);
+  if (tables.length === 1)
+    return maintenanceRows(session, tables, 'histogram', (table) => changeHistograms(session, table, histogram));
+  const refusal = 'Only one table can be specified while modifying histogram statistics.';
+  return { columns: MAINTENANCE_COLUMNS, rows: [['', 'histogram', 'Error', refusal]] };
 }
 
 /** Throws 1066 for a table that is named twice. */

@@ -6,8 +6,9 @@ import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts'
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
 import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
+import type { CommandResult } from './command.ts';
 
 const KEY_FILE = 'encryption_keyfile';
 const MEGABYTE = 1 << 20;
@@ -52,11 +53,7 @@ function positiveNumberOption(options: Options, name: string, max: number): numb
   return value;
 }
 
-export async function runBackup(
-  session: Session,
-  statement: BackupStatement,
-  answer: ResultDestination,
-): Promise<void> {
+export async function runBackup(session: Session, statement: BackupStatement): Promise<CommandResult | undefined> {
   const { action, target } = statement;
   const items = namedDatabasesAndTables(session, statement);
   const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
@@ -77,10 +74,10 @@ export async function runBackup(
     case 'ship-log':
       optionsOf(statement);
       await withSqlError(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
-      return session.ok(answer);
+      return undefined;
     case 'stop-log':
       await withSqlError(() => backups.stopLog(), sqlErrors.backupFailed);
-      return session.ok(answer);
+      return undefined;
     case 'backup': {
       const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
       const rate = positiveNumberOption(options, 'rate_limit', MEGABYTE);
@@ -92,7 +89,7 @@ export async function runBackup(
         () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
         sqlErrors.backupFailed,
       );
-      return session.statements.runText(`SELECT ${backupResultSelectList(made)}`, answer);
+      return { query: `SELECT ${backupResultSelectList(made)}` };
     }
     case 'restore': {
       const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
@@ -107,7 +104,7 @@ export async function runBackup(
         () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
         sqlErrors.restoreFailed,
       );
-      return session.statements.runText(`SELECT ${backupResultSelectList(done)}`, answer);
+      return { query: `SELECT ${backupResultSelectList(done)}` };
     }
   }
 }
@@ -280,8 +277,7 @@ export async function showBackups(
   session: Session,
   kind: 'backups' | 'restores' | 'backup logs status',
   where: string,
-  answer: ResultDestination,
-): Promise<void> {
+): Promise<CommandResult> {
   const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
   let rows: readonly string[];
   if (kind === 'backup logs status') {
@@ -294,5 +290,5 @@ export async function showBackups(
   // An empty result still needs its columns.
   const none = `${kind === 'backup logs status' ? logStatusSelectList(EMPTY_LOG_BACKUP_STATUS, 0) : showBackupsSelectList(EMPTY_BACKUP_RECORD)} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
-  await session.statements.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
+  return { query: `SELECT * FROM (${text}) AS shown${where}` };
 }

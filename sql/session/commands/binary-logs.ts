@@ -22,7 +22,7 @@ import {
   type BinaryLog,
   type LogStatus,
 } from '../../statement/binary-log.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { forgetAppliedGtids } from './replica.ts';
 import { addWarning } from './rows.ts';
 
@@ -34,11 +34,10 @@ const RESTART_POLL_MS = 200;
 export async function purgeBinaryLogs(
   session: Session,
   { to, before }: PurgeBinaryLogs,
-  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   const { binlog } = session.server;
-  if (binlog === undefined || (await binlog.status()).file === '') return session.ok(answer);
+  if (binlog === undefined || (await binlog.status()).file === '') return;
   if (to !== undefined) await binlog.purge({ file: to });
   if (before !== undefined) {
     const time = source.toString('utf8', before.start, before.end);
@@ -49,7 +48,6 @@ export async function purgeBinaryLogs(
       addWarning(session, sqlErrors.warnPurgeLogIsActive(`./${active.name}`));
     }
   }
-  session.ok(answer);
 }
 
 /** FLUSH BINARY LOGS. A new file starts after all transactions committed so far. */

@@ -1,6 +1,5 @@
 /** CREATE BINDING, DROP BINDING, SET BINDING and SHOW BINDINGS. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
   type BindingStatement,
@@ -16,22 +15,19 @@ import { hintableNodes, isBindable } from '../plan-bindings/bound-statement.ts';
 import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
 import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { countParameters } from '../plan-cache/prepared-texts.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
 import { addWarning } from './rows.ts';
-import { sendShowRows } from './show/shown-rows.ts';
+import { showRowsQuery } from './show/shown-rows.ts';
 
 type Scope = BindingStatement['scope'];
 
-export async function runBinding(
-  session: Session,
-  statement: BindingStatement,
-  answer: ResultDestination,
-): Promise<void> {
+export async function runBinding(session: Session, statement: BindingStatement): Promise<void> {
   const { action, scope } = statement;
   if (statement.action === 'create') {
     const binding = await newBinding(session, statement.original, statement.hinted);
     await applyBindingEdit(session, scope, binding.digest, () => binding);
-    return session.ok(answer);
+    return;
   }
   const { target } = statement;
   const { state, env } = session;
@@ -47,7 +43,6 @@ export async function runBinding(
     return binding.isEnabled === isEnabled ? binding : { ...binding, isEnabled, updatedMs: env.clock.nowMs() };
   });
   if (!isFound) addWarning(session, sqlErrors.noSuchBinding(scope));
-  session.ok(answer);
 }
 
 async function applyBindingEdit(
@@ -127,12 +122,7 @@ const SHOW_BINDINGS_COLUMNS = [
 ];
 
 /** Lists the bindings with TiDB's columns, the most recently changed first. */
-export function showBindings(
-  session: Session,
-  scope: Scope,
-  where: string,
-  answer: ResultDestination,
-): ValueOrPromise<void> {
+export function showBindings(session: Session, scope: Scope, where: string): CommandResult {
   const { server, state } = session;
   const timeText = (ms: number): string => {
     const local = new Date(ms + 1000 * state.timeZone.offsetSecondsAt(ms * 1000));
@@ -154,5 +144,5 @@ export function showBindings(
       binding.digest,
       '',
     ]);
-  return sendShowRows(session, SHOW_BINDINGS_COLUMNS, rows, where, answer);
+  return showRowsQuery(session, SHOW_BINDINGS_COLUMNS, rows, where);
 }

@@ -3,40 +3,32 @@
 import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type PlacementPolicyStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { notePlacementIgnored } from '../../execution/ddl/placement-options.ts';
-import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
+import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { type PlacementSettings, settingsText } from '../../schema/catalog/placement-policy.ts';
 import {
   dropPolicy,
   newestPolicies,
   newPolicyId,
-  type Policies,
   policyNamed,
   putPolicy,
   readPolicies,
 } from '../../schema/catalog/policy-store.ts';
 import { policiesOf } from '../../schema/placement/placed-table.ts';
 import { compilePolicy } from '../../schema/placement/policy-rules.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
-import { addNote, sendRows, textColumn } from './rows.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
+import { addNote, textColumn } from './rows.ts';
 
 const MAX_POLICY_NAME_LENGTH = 64;
 const MEDIUMTEXT_LENGTH = 16_777_215;
 
-export async function runPlacementPolicy(
-  session: Session,
-  statement: PlacementPolicyStatement,
-  answer: ResultDestination,
-): Promise<void> {
-  if (String(session.functions.systemVariable('session', 'tidb_placement_mode').value) === 'IGNORE') {
-    notePlacementIgnored(session.state);
-    return session.ok(answer);
-  }
+export async function runPlacementPolicy(session: Session, statement: PlacementPolicyStatement): Promise<void> {
+  if (session.state.variables.getByName('tidb_placement_mode') === 'IGNORE') return notePlacementIgnored(session.state);
   const { catalog } = session.planner;
   const settings = settingsOf(statement);
   if (statement.action !== 'drop') compilePolicy(settings);
-  const followed = await catalog.change((schema) => applyPolicyChange(session, catalog, schema, statement, settings));
+  const followed = await catalog.change((schema) => applyPolicyChange(session, schema, statement, settings));
   await followed?.();
-  session.ok(answer);
 }
 
 function settingsOf({ options }: PlacementPolicyStatement): PlacementSettings {
@@ -47,7 +39,6 @@ type AfterCommit = (() => Promise<void>) | undefined;
 
 async function applyPolicyChange(
   session: Session,
-  catalog: Catalog,
   schema: SchemaEdit,
   { action, orReplace, isConditional, policy: { name } }: PlacementPolicyStatement,
   settings: PlacementSettings,
@@ -72,7 +63,9 @@ async function applyPolicyChange(
   }
   const changed = { ...policy, settings };
   putPolicy(schema, changed);
-  return await updateRules(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
+  const tables = tablesUsingPolicy(schema, name);
+  const updated = new Map(policies).set(name.toLowerCase(), changed);
+  return session.planner.catalog.placement?.followPolicies(new Set(tables.map(stableTableId)), tables, updated);
 }
 
 function tablesUsingPolicy(schema: SchemaEdit, policy: string): readonly TableInfo[] {
@@ -89,21 +82,11 @@ function isUsed(schema: SchemaEdit, policy: string): boolean {
   return isDefault || tablesUsingPolicy(schema, policy).length > 0;
 }
 
-function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<AfterCommit> {
-  const tables = tablesUsingPolicy(schema, name);
-  return (
-    catalog.placement?.followPolicies(new Set(tables.map(stableTableId)), tables, policies) ??
-    Promise.resolve(undefined)
-  );
-}
-
-export async function showCreatePolicy(session: Session, name: string, answer: ResultDestination): Promise<void> {
+export async function showCreatePolicy(session: Session, name: string): Promise<CommandResult> {
   const policy = policyNamed(await newestPolicies(session.server.storage), name);
   const text = `CREATE PLACEMENT POLICY ${quoteIdentifier(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
-  sendRows(
-    session,
-    [textColumn('Policy', MAX_POLICY_NAME_LENGTH), textColumn('Create Policy', MEDIUMTEXT_LENGTH)],
-    [[policy.name, text]],
-    answer,
-  );
+  return {
+    columns: [textColumn('Policy', MAX_POLICY_NAME_LENGTH), textColumn('Create Policy', MEDIUMTEXT_LENGTH)],
+    rows: [[policy.name, text]],
+  };
 }

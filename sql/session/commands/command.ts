@@ -4,9 +4,11 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
+import { chain } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import type { SchemaChange, StatementOf } from '../../statement/traits.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
+import { type ResultRows, sendRows } from './rows.ts';
 
 /** Sends its result to `answer`, or throws a SqlError. `source` is the text that the statement's spans refer to. */
 export type Handler<S> = (
@@ -22,3 +24,26 @@ export type CommandKind = Exclude<
 >;
 
 export type Commands = { readonly [K in CommandKind]?: Handler<StatementOf<K>> };
+
+/** The rows of a command, a query that selects them, or a function that sends them. */
+export type CommandResult =
+  | ResultRows
+  | { readonly query: string }
+  | ((answer: ResultDestination) => ValueOrPromise<void>);
+
+/** A command that returns its result instead of sending it. If it returns nothing, the client gets an OK packet. */
+export type Command<S> = (
+  session: Session,
+  statement: S,
+  source: Buffer,
+) => ValueOrPromise<void> | ValueOrPromise<CommandResult | undefined>;
+
+/** Returns the handler that runs a command and sends its result. */
+export function handlerOf<S>(command: Command<S>): Handler<S> {
+  return (session, statement, answer, source) =>
+    chain(command(session, statement, source) as ValueOrPromise<CommandResult | undefined>, (result) => {
+      if (result === undefined) return session.ok(answer);
+      if (typeof result === 'function') return result(answer);
+      return 'query' in result ? session.statements.runText(result.query, answer) : sendRows(session, result, answer);
+    });
+}

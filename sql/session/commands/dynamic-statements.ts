@@ -7,22 +7,16 @@ import { traitsOf } from '../../statement/traits.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
+import { handlerOf } from './command.ts';
 import { describePrepared } from './describe-prepared.ts';
 
 export const SESSION_COMMANDS = {
-  use: (session, { database }, answer) => {
-    session.useDatabase(database.name);
-    session.ok(answer);
-  },
-  do: runDo,
+  use: handlerOf((session, { database }) => session.useDatabase(database.name)),
+  do: handlerOf(runDo),
   prepare: runPrepare,
   execute: runExecute,
-  deallocate: (session, { name }, answer) => {
-    session.prepared.deleteNamed(name.name);
-    session.ok(answer);
-  },
-  help: (session, _, answer) =>
-    session.statements.runText("SELECT '' AS name, '' AS description, '' AS example LIMIT 0", answer),
+  deallocate: handlerOf((session, { name }) => session.prepared.deleteNamed(name.name)),
+  help: handlerOf(() => ({ query: "SELECT '' AS name, '' AS description, '' AS example LIMIT 0" })),
   comment: (session, _, answer) => session.ok(answer),
 } satisfies Commands;
 
@@ -65,19 +59,13 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Resul
 }
 
 /** DO evaluates its expressions and discards the results. */
-async function runDo(
-  session: Session,
-  statement: DoStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+async function runDo(session: Session, statement: DoStatement, source: Buffer): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
   await session.statements.runText(`SELECT ${texts.join(', ')}`, {
     writer: new CapturingWriter(),
     more: false,
     isExpression: true,
   });
-  session.ok(answer);
 }
 
 /** Converts a value to an integer for statements such as KILL. Returns undefined if it is not a number. */

@@ -22,7 +22,7 @@ import {
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader } from '../../execution/files/delimited-rows.ts';
-import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
+import { asBytes, fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
 import { FileFieldDecoder } from '../../execution/files/file-text.ts';
 import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
@@ -172,13 +172,6 @@ async function openFile(session: Session, statement: LoadData): Promise<SourceFi
   return { next: async () => waits.until(file.next(), () => session.checkKilled()), close: () => file.close() };
 }
 
-/** Throws 1083. */
-function delimitedFormat(fields: FileFormat, charset: string): DelimitedFormat {
-  const { enclosure, escape: escapeCharacter } = fields;
-  if (enclosure.length > 1 || escapeCharacter.length > 1) throw sqlErrors.wrongFieldTerminators();
-  return { ...fields, isWide: multibyteTestFor(charset) };
-}
-
 /** The destination of a field. */
 type Target = { readonly column: ColumnInfo } | { readonly variable: string };
 
@@ -271,7 +264,8 @@ class Loader {
   /** Throws 1083. */
   textFormat(): DelimitedFormat {
     const fields = fileFormat(this.#statement.fields, this.#session.state.sqlMode);
-    const format = delimitedFormat(fields, this.#text.charset.name);
+    if (fields.enclosure.length > 1 || fields.escape.length > 1) throw sqlErrors.wrongFieldTerminators();
+    const format = { ...fields, isWide: multibyteTestFor(this.#text.charset.name) };
     if (hasNonAsciiSeparator(format)) addWarning(this.#session, sqlErrors.nonAsciiSeparators());
     return format;
   }

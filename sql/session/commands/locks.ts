@@ -1,39 +1,28 @@
 /** LOCK TABLES, UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, and the forms of FLUSH TABLES that take locks. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { FlushStatement, LockControl, LockTables } from '../../../parser/index.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { FlushStatement } from '../../../parser/index.ts';
+import type { Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
+import { handlerOf } from './command.ts';
 
 export const LOCK_COMMANDS = {
-  'lock-tables': runLockTables,
-  'unlock-tables': (session, _, answer) => (session.locks.isEmpty ? session.ok(answer) : unlockTables(session, answer)),
-  'lock-instance': runLockInstance,
-  'unlock-instance': runLockInstance,
+  'lock-tables': handlerOf(({ locks }, { tables }) => locks.lockTables(tables)),
+  'unlock-tables': handlerOf((session) => (session.locks.isEmpty ? undefined : unlockTables(session))),
+  'lock-instance': handlerOf(({ locks }) => locks.lockServer('backup')),
+  'unlock-instance': handlerOf(({ locks }) => locks.unlockServer('backup')),
 } satisfies Commands;
-
-async function runLockTables(session: Session, { tables }: LockTables, answer: ResultDestination): Promise<void> {
-  await session.locks.lockTables(tables);
-  session.ok(answer);
-}
 
 /**
  * UNLOCK TABLES commits only if LOCK TABLES is in effect, because dump tools send it inside their snapshot transaction.
  */
-async function unlockTables(session: Session, answer: ResultDestination): Promise<void> {
+async function unlockTables(session: Session): Promise<void> {
   const { locks, transaction } = session;
   if (locks.hasTables) {
     await transaction.commit();
     await locks.unlockTables();
   }
   await locks.unlockServer('read');
-  session.ok(answer);
-}
-
-async function runLockInstance(session: Session, { kind }: LockControl, answer: ResultDestination): Promise<void> {
-  if (kind === 'lock-instance') await session.locks.lockServer('backup');
-  else await session.locks.unlockServer('backup');
-  session.ok(answer);
 }
 
 /**

@@ -10,6 +10,7 @@ import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { Session } from '../state/session.ts';
 import type { Handler } from './command.ts';
+import { type Command, handlerOf } from './command.ts';
 
 /**
  * Returns a function that logs the text in the transaction that carries out the statement, or undefined if the session
@@ -27,22 +28,13 @@ export function statementTextLogger(
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
   const variables = ddlSessionSettings(variable, state.database, micros);
-  return statementLogger(
-    state.changeNotes,
-    {
-      kind: 'query',
-      text,
-      database: state.database ?? undefined,
-      variables,
-      connectionId,
-      ...more,
-    },
-    session.replicatedStep,
-  );
+  const note: TextNote = { kind: 'query', text, database: state.database ?? undefined, variables, connectionId };
+  return statementLogger(state.changeNotes, { ...note, ...more }, session.replicatedStep);
 }
 
-/** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits require that. */
-export function withStatementBinlogging<S extends Statement>(handler: Handler<S>): Handler<S> {
+/** Like `handlerOf`, but the statement's text goes to the binlog after it has run, if its traits require that. */
+export function withStatementBinlogging<S extends Statement>(command: Command<S>): Handler<S> {
+  const handler = handlerOf(command);
   return async (session, statement, answer, source) => {
     await handler(session, statement, answer, source);
     if (traitsOf(statement).logged === 'text') await logStatement(session, statement, source);

@@ -5,7 +5,7 @@ import type { PartitionNames, TableName } from '../../../parser/index.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Session } from '../state/session.ts';
-import { textColumn } from './rows.ts';
+import { type ResultRows, textColumn } from './rows.ts';
 
 export const MAINTENANCE_COLUMNS: readonly ResultColumn[] = ['Table', 'Op', 'Msg_type', 'Msg_text'].map((name) =>
   textColumn(name, 128),
@@ -43,4 +43,19 @@ export const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 /** Throws 1049, 1146, 1347. */
 export function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
   return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
+}
+
+/** Runs an operation on each table, and returns a row for each of its messages. */
+export async function maintenanceRows(
+  session: Session,
+  tables: readonly TableName[],
+  operation: string,
+  run: (table: TableName) => Promise<readonly MaintenanceMessage[]>,
+): Promise<ResultRows> {
+  const rows: string[][] = [];
+  for (const table of tables) {
+    const name = qualifiedName(session, table);
+    for (const [type, text] of await run(table)) rows.push([name, operation, type, text]);
+  }
+  return { columns: MAINTENANCE_COLUMNS, rows };
 }

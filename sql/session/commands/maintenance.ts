@@ -4,7 +4,7 @@
  */
 
 import { reportIfBug } from '../../../base/index.ts';
-import { type Datum, sqlErrors } from '../../../engine/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
 import type {
   FlushStatement,
   KillStatement,
@@ -16,43 +16,41 @@ import { accountName } from '../../schema/privilege/account-store.ts';
 import { reloadsTls } from '../../schema/privilege/other-statements.ts';
 import { isSystemRole } from '../../schema/privilege/roles.ts';
 import type { Process } from '../monitoring/process-list.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
 import type { Commands } from './command.ts';
+import { type CommandResult, handlerOf } from './command.ts';
 import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 import { flushTables } from './locks.ts';
 import { withStatementBinlogging } from './logged-statements.ts';
 import {
-  MAINTENANCE_COLUMNS,
   type MaintenanceMessage,
+  maintenanceRows,
   OPERATION_FAILED,
   qualifiedName,
   unknownPartitionMessages,
 } from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
-import { addWarning, sendRows } from './rows.ts';
+import { addWarning } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
 export const MAINTENANCE_COMMANDS = {
   flush: withStatementBinlogging(runFlush),
   'analyze-table': withStatementBinlogging(runAnalyze),
   'table-maintenance': withStatementBinlogging(runMaintenance),
-  reset: runReset,
-  kill: runKill,
-  other: (session, statement, answer) => {
+  reset: handlerOf(runReset),
+  kill: handlerOf(runKill),
+  // ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
+  // startup.
+  other: handlerOf((session, statement) => {
     if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
-    runReloadTls(session, answer);
-  },
+    addWarning(session, sqlErrors.notSupportedYet('reloading certificates without a restart'));
+  }),
 } satisfies Commands;
 
-async function runKill(
-  session: Session,
-  statement: KillStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+async function runKill(session: Session, statement: KillStatement, source: Buffer): Promise<void> {
   const { id } = statement;
   const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
   const connectionId = integerOf(value) ?? 0;
@@ -63,7 +61,6 @@ async function runKill(
   else if (gateways !== undefined) await gateways.kill(connectionId, statement.target);
   else throw sqlErrors.noSuchThread(connectionId);
   if (target === session.process && statement.target === 'query') session.checkKilled();
-  session.ok(answer);
 }
 
 /**
@@ -84,7 +81,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
 }
 
-async function runFlush(session: Session, statement: FlushStatement, answer: ResultDestination): Promise<void> {
+async function runFlush(session: Session, statement: FlushStatement): Promise<void> {
   if (statement.targets.includes('tables')) {
     session.handlers.rewind();
     await flushTables(session, statement);
@@ -96,28 +93,13 @@ async function runFlush(session: Session, statement: FlushStatement, answer: Res
   if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
-  session.ok(answer);
 }
 
-/**
- * ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
- * startup.
- */
-function runReloadTls(session: Session, answer: ResultDestination): void {
-  addWarning(session, sqlErrors.notSupportedYet('reloading certificates without a restart'));
-  session.ok(answer);
-}
-
-async function runReset(session: Session, statement: ResetStatement, answer: ResultDestination): Promise<void> {
+async function runReset(session: Session, statement: ResetStatement): Promise<void> {
   const [what, name] = statement.target.split(/\s+/);
-  if (what === 'master' || what === 'binary') {
-    await resetBinaryLogs(session, statement.target);
-    session.ok(answer);
-    return;
-  }
+  if (what === 'master' || what === 'binary') return resetBinaryLogs(session, statement.target);
   if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
   await session.server.persisted.reset(name === '' ? undefined : name);
-  session.ok(answer);
 }
 
 function maintenanceText(operation: string, ofPartitions: boolean): readonly MaintenanceMessage[] {
@@ -127,17 +109,11 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly Mai
   return [['status', 'OK']];
 }
 
-async function runMaintenance(session: Session, statement: TableMaintenance, answer: ResultDestination): Promise<void> {
+async function runMaintenance(session: Session, statement: TableMaintenance): Promise<CommandResult> {
   const { operation, tables, options, keyCache } = statement;
-  if (operation === 'checksum') return checksumTables(session, tables, options, answer);
+  if (operation === 'checksum') return checksumTables(session, tables, options);
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
-  const rows: Datum[][] = [];
-  for (const table of tables) {
-    const name = qualifiedName(session, table);
-    for (const [type, text] of await runTableMaintenanceOperation(session, statement, table))
-      rows.push([name, operation, type, text]);
-  }
-  sendRows(session, MAINTENANCE_COLUMNS, rows, answer);
+  return maintenanceRows(session, tables, operation, (table) => maintainTable(session, statement, table));
 }
 
 /** Returns false for views and system tables, which have no stored data to check. */
@@ -156,7 +132,7 @@ function exists(session: Session, table: TableName): boolean {
   }
 }
 
-async function runTableMaintenanceOperation(
+async function maintainTable(
   session: Session,
   { operation, options, partitions }: TableMaintenance,
   table: TableName,

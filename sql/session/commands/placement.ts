@@ -4,8 +4,9 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { AdminRequest, AdminResponse } from '../../../pd/index.ts';
 import type { ClusterView } from '../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
-import { sendRows, textColumn } from './rows.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
+import { textColumn } from './rows.ts';
 
 const TEXT_COLUMN_LENGTH = 1024;
 const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_COLUMN_LENGTH)];
@@ -31,12 +32,11 @@ export function requestFromPd<Question extends AdminRequest>(
 export async function explainSchedule(
   session: Session,
   { subject, id }: { readonly subject: 'region' | 'store'; readonly id: number },
-  answer: ResultDestination,
-): Promise<void> {
+): Promise<CommandResult> {
   const reasons =
     subject === 'region'
       ? await requestFromPd(session, { kind: 'why-region', regionId: id })
       : await requestFromPd(session, { kind: 'why-store', storeId: id });
   const rows = reasons.map(({ about, verdict, text }) => [about, verdict, text]);
-  sendRows(session, REASON_COLUMNS, rows, answer);
+  return { columns: REASON_COLUMNS, rows };
 }

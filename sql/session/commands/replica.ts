@@ -27,8 +27,7 @@ import { gtidsOf } from '../replication/channels/channel-status.ts';
 import { type FilterRules, SELECTION_RULE, withRules } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
-import { requireVariable } from '../variables/variable-definition.ts';
+import type { Session } from '../state/session.ts';
 import { addNote } from './rows.ts';
 import { defaultAssignment } from './set-variable.ts';
 
@@ -39,11 +38,7 @@ const NO_POSITION = { file: '', position: FIRST_BINLOG_POSITION };
 const JOB_POLL_MS = 100;
 const SKIP_COUNTERS = ['sql_replica_skip_counter', 'sql_slave_skip_counter'];
 
-export async function controlReplica(
-  session: Session,
-  statement: ReplicationStatement,
-  answer: ResultDestination,
-): Promise<void> {
+export async function controlReplica(session: Session, statement: ReplicationStatement): Promise<void> {
   const { command } = statement;
   const { storage, channels } = session.server;
   if (command.action === 'group-replication') throw sqlErrors.notSupportedYet('group replication');
@@ -57,7 +52,6 @@ export async function controlReplica(
   else if (command.action === 'stop') await stop(session, command, selected);
   else await reset(session, command, selected);
   await channels?.refresh();
-  session.ok(answer);
 }
 
 function optionValue(options: readonly ReplicationOption[], name: string): ReplicationOption['value'] | undefined {
@@ -204,7 +198,7 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
 /** Without a binlog, nothing but the channel remembers gtid_purged and the transactions committed under GTID_NEXT. */
 function executedGtidsWithoutBinlog({ server: { binlog, globals, recentGtids } }: Session): GtidSet {
   if (binlog !== undefined && binlog.written.file !== '') return GtidSet.empty;
-  const purged = String(globals.get(requireVariable('gtid_purged')) ?? '').replace(/^\s*\+/, '');
+  const purged = globals.text('gtid_purged').replace(/^\s*\+/, '');
   return gtidsOf([purged, ...recentGtids.entries.keys()].join());
 }
 

@@ -19,20 +19,20 @@ import {
   SYSTEM_GROUP,
   withOptions,
 } from '../resource-groups/resource-group.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
-import { addNote, resultColumn, sendRows, textColumn } from './rows.ts';
+import { type CommandResult, handlerOf } from './command.ts';
+import { addNote, resultColumn, textColumn } from './rows.ts';
 
 export const RESOURCE_GROUP_COMMANDS = {
-  'resource-group': runResourceGroup,
-  'set-resource-group': setResourceGroup,
-  'query-watch': runQueryWatch,
+  'resource-group': handlerOf(runResourceGroup),
+  'set-resource-group': handlerOf(setResourceGroup),
+  'query-watch': handlerOf(runQueryWatch),
 } satisfies Commands;
 
 async function runResourceGroup(
   session: Session,
   { action, name, conditional, options }: ResourceGroupStatement,
-  answer: ResultDestination,
 ): Promise<void> {
   const { resources, env } = session.server;
   const isPermanent = groupKey(name) === DEFAULT_GROUP || groupKey(name) === SYSTEM_GROUP;
@@ -49,7 +49,6 @@ async function runResourceGroup(
     return group;
   });
   resources.groupsChanged();
-  session.ok(answer);
 }
 
 /** Throws 3651 and 3657. */
@@ -61,22 +60,20 @@ export function requireGroup(session: Session, name: string): ResourceGroup {
 }
 
 /** SHOW CREATE RESOURCE GROUP. */
-export function showCreateGroup(session: Session, name: string, answer: ResultDestination): void {
+export function showCreateGroup(session: Session, name: string): CommandResult {
   const group = session.server.resources.groups.find(name);
   if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
   const columns = [textColumn('Resource_Group', 64), textColumn('Create Resource Group', 1024)];
-  sendRows(session, columns, [[group.name, createGroupText(group)]], answer);
+  return { columns, rows: [[group.name, createGroupText(group)]] };
 }
 
-function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: ResultDestination): void {
+function setResourceGroup(session: Session, { name, threads }: SetResourceGroup): void {
   requireGroup(session, name.name);
   const { processes } = session.server;
   const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
-  targets.forEach((target, i) => {
-    if (target === undefined) throw sqlErrors.noSuchThread(threads[i] ?? 0);
-  });
+  const missing = threads.find((id) => processes.find(id) === undefined);
+  if (missing !== undefined) throw sqlErrors.noSuchThread(missing);
   for (const target of targets) if (target !== undefined) target.resourceGroup = name.name;
-  session.ok(answer);
 }
 
 const WATCH_COLUMNS = [resultColumn('id', fieldTypes.bigint())];
@@ -89,16 +86,12 @@ const WATCH_KINDS_BY_NAME: ReadonlyMap<string, RunawayWatch['watch']> = new Map(
   ['PLAN DIGEST', 'PLAN'],
 ]);
 
-async function runQueryWatch(
-  session: Session,
-  statement: QueryWatchStatement,
-  answer: ResultDestination,
-): Promise<void> {
+async function runQueryWatch(session: Session, statement: QueryWatchStatement): Promise<CommandResult | undefined> {
   const { resources, env } = session.server;
   if (statement.action === 'remove') {
     if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');
     resources.groupsChanged();
-    return session.ok(answer);
+    return undefined;
   }
   const options = new Map(statement.options.map(({ name, value }) => [name, value]));
   const watched = [...options].find(([name]) => WATCH_KINDS_BY_NAME.has(name));
@@ -118,7 +111,7 @@ async function runQueryWatch(
     source: 'manual',
   });
   resources.groupsChanged();
-  sendRows(session, WATCH_COLUMNS, [[id]], answer);
+  return { columns: WATCH_COLUMNS, rows: [[id]] };
 }
 
 function digestOf({ state }: Session, text: string): string {

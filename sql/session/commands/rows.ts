@@ -37,14 +37,16 @@ export function batchOf(columns: readonly ResultColumn[], rows: readonly (readon
   };
 }
 
-/** Sends a complete small result set. `warnings` is the warning count that is reported with it. */
-export function sendRows(
-  session: Session,
-  columns: readonly ResultColumn[],
-  rows: readonly (readonly Datum[])[],
-  { writer, more }: ResultDestination,
-  warnings = session.state.warningCount,
-): void {
+/** A complete small result set. */
+export interface ResultRows {
+  readonly columns: readonly ResultColumn[];
+  readonly rows: readonly (readonly Datum[])[];
+  /** The warning count that is reported with the rows, if it is not the session's. */
+  readonly warnings?: number;
+}
+
+export function sendRows(session: Session, result: ResultRows, { writer, more }: ResultDestination): void {
+  const { columns, rows, warnings = session.state.warningCount } = result;
   writer.columns(columns, more);
   if (rows.length > 0) void writer.rows(batchOf(columns, rows));
   session.state.rowCount = -1;

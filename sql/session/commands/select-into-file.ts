@@ -108,9 +108,7 @@ class FileWriter implements ResultWriter {
     this.#makeOutput = makeOutput;
   }
 
-  ok(): void {
-    return;
-  }
+  ok(): void {}
 
   columns(columns: readonly ResultColumn[]): void {
     this.#output = this.#makeOutput(columns);
@@ -122,9 +120,7 @@ class FileWriter implements ResultWriter {
     for (const piece of this.#output?.piecesOf(batch) ?? []) await file.append(piece);
   }
 
-  end(): void {
-    return;
-  }
+  end(): void {}
 
   async finish(): Promise<void> {
     const file = await this.create();

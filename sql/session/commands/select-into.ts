@@ -8,6 +8,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { QueryExpression, Statement } from '../../../parser/index.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
+import { addWarning } from './rows.ts';
 import { selectIntoFile } from './select-into-file.ts';
 
 type QueryInto = QueryExpression & { readonly into: NonNullable<QueryExpression['into']> };
@@ -34,13 +35,8 @@ export async function selectInto(
   if (resultColumns.length !== into.targets.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
   if (resultRows.length > 1) throw sqlErrors.tooManyRows();
   const [row] = resultRows;
-  if (row === undefined) {
-    session.state.warn({
-      level: 'Warning',
-      errno: 1329,
-      message: 'No data - zero rows fetched, selected, or processed',
-    });
-  }
+  if (row === undefined)
+    addWarning(session, { errno: 1329, message: 'No data - zero rows fetched, selected, or processed' });
   for (const [i, target] of into.targets.entries()) {
     const type = resultColumns[i]?.type;
     if (row === undefined || type === undefined) continue;

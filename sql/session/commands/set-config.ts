@@ -3,14 +3,13 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SetConfig } from '../../../parser/index.ts';
 import { settingNamed } from '../cluster/scheduling-names.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { requestFromPd } from './placement.ts';
 
 /** Throws error 1105 for a setting that cannot be changed at run time, or one that PD rejects. */
 export async function runSetConfig(
   session: Session,
   { target, name, value: given }: SetConfig,
-  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   if (target.toLowerCase() !== 'pd') {
@@ -23,5 +22,4 @@ export async function runSetConfig(
     ? given.name.name
     : (await session.statements.evaluate(source.subarray(given.start, given.end))).value;
   await requestFromPd(session, { kind: 'set', name: settingNamed(name), value: String(value ?? '') });
-  session.ok(answer);
 }

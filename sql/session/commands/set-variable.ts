@@ -1,18 +1,12 @@
-/**
- * Assigns a system variable: scope rules, type conversion, validation of individual variables, and the side effects of
- * the change.
- */
-
-import { isPromise } from '../../../base/index.ts';
 import {
   type Datum,
   findCharset,
   findCollation,
-  findTimeZone,
   type SqlError,
   sqlErrors,
   type TypedValue,
   textFunction,
+  UTC,
 } from '../../../engine/index.ts';
 import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
@@ -28,9 +22,10 @@ import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
 import { changedSwitches, SWITCH_LIST_VARIABLES } from '../variables/switches.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
 import { isTtlVariable, TTL_WINDOW_END, TTL_WINDOW_START, windowBoundValue } from '../variables/ttl-settings.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
-import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { requireVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { convertForVariable } from '../variables/variable-values.ts';
 import { addWarning } from './rows.ts';
 import { checkSecuritySetting } from './security-settings.ts';
@@ -51,7 +46,13 @@ export async function assignSystemVariable(
   name: string,
   value: Datum,
 ): Promise<void> {
-  await expressionAssignment(session, scope, name, typedVariable(requireSettable(scope, name), value))();
+  await expressionAssignment(session, scope, name, typedVariable(requireVariable(name), value))();
+}
+
+/** A variable that can be set in this scope. */
+interface SetTarget {
+  readonly scope: VariableScope;
+  readonly definition: VariableDefinition;
 }
 
 /** Performs an assignment whose value has been computed and validated. */
@@ -64,34 +65,30 @@ export function expressionAssignment(
   name: string,
   value: TypedValue,
 ): Assignment {
-  const definition = requireSettable(scope, name);
-  const converted = convertAssignedValue(session, scope, definition, value);
-  return prepareAssignment(session, scope, definition, converted);
+  const target = requireSettable(scope ?? 'session', name);
+  return prepareAssignment(session, target, convertAssignedValue(session, target, value));
 }
 
 /** SET x = DEFAULT. A session variable gets the global value, and a global variable the built-in default. */
 export function defaultAssignment(session: Session, scope: VariableScope | undefined, name: string): Assignment {
-  const definition = requireSettable(scope, name);
+  const target = requireSettable(scope ?? 'session', name);
+  const { definition } = target;
   const { globals } = session.server;
-  const isSession = scope === undefined || scope === 'session';
+  const isSession = target.scope === 'session';
   const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
-  if (value === definition.default) return () => storeVariableValue(session, scope, definition, value);
-  return prepareAssignment(session, scope, definition, value);
+  if (value === definition.default) return () => storeVariableValue(session, target, value);
+  return prepareAssignment(session, target, value);
 }
 
 /** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
-function prepareAssignment(
-  session: Session,
-  scope: VariableScope | undefined,
-  definition: VariableDefinition,
-  value: Datum,
-): Assignment {
+function prepareAssignment(session: Session, target: SetTarget, value: Datum): Assignment {
+  const { definition } = target;
   if (conflictsWithFixedSetting(session.server.binlog, definition.name, value)) {
     reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
     return async () => undefined;
   }
   reportIgnoredSetting(session, definition, value);
-  return () => storeVariableValue(session, scope, definition, value);
+  return () => storeVariableValue(session, target, value);
 }
 
 export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
@@ -99,28 +96,23 @@ export function reportIgnoredSetting({ state }: Session, definition: VariableDef
   if (ignored !== undefined) reportIgnored(state, ignored);
 }
 
-function requireSettable(scope: VariableScope | undefined, name: string): VariableDefinition {
-  const definition = findVariable(name);
-  if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
-  const isSession = scope === undefined || scope === 'session';
+function requireSettable(scope: VariableScope, name: string): SetTarget {
+  const definition = requireVariable(name);
+  const isSession = scope === 'session';
   if (definition.readOnly) throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'read only');
   if (isSession && !definition.hasSession) throw sqlErrors.globalVariable(definition.name);
   if (!isSession && !definition.hasGlobal) throw sqlErrors.localVariable(definition.name);
   if (isSession && SESSION_READ_ONLY.has(definition.name)) {
     throw sqlErrors.variableIsReadonly('SESSION', definition.name, 'GLOBAL');
   }
-  return definition;
+  return { scope, definition };
 }
 
-function convertAssignedValue(
-  session: Session,
-  scope: VariableScope | undefined,
-  definition: VariableDefinition,
-  given: TypedValue,
-): Datum {
+function convertAssignedValue(session: Session, target: SetTarget, given: TypedValue): Datum {
+  const { definition } = target;
   const { name } = definition;
   if (SWITCH_LIST_VARIABLES.has(name) && typeof given.value === 'string')
-    return mergeSwitches(session, scope, definition, given.value);
+    return mergeSwitches(session, target, given.value);
   if (name === 'sql_mode') {
     const mode = sqlModeValue(given.value);
     for (const warning of sqlModeWarnings(mode)) addWarning(session, warning);
@@ -140,13 +132,8 @@ function convertAssignedValue(
   return validateVariableValue(definition, value);
 }
 
-function mergeSwitches(
-  session: Session,
-  scope: VariableScope | undefined,
-  definition: VariableDefinition,
-  given: string,
-) {
-  const values = scope === undefined || scope === 'session' ? session.state.variables : session.server.globals;
+function mergeSwitches(session: Session, { scope, definition }: SetTarget, given: string) {
+  const values = scope === 'session' ? session.state.variables : session.server.globals;
   const list = { name: definition.name, current: String(values.get(definition)), defaults: String(definition.default) };
   return changedSwitches(list, given);
 }
@@ -196,10 +183,7 @@ function validateVariableValue(definition: VariableDefinition, value: Datum): Da
   switch (definition.name) {
     case 'time_zone': {
       const name = String(value ?? 'NULL');
-      if (value === null || (name.toUpperCase() !== 'SYSTEM' && findTimeZone(name) === undefined)) {
-        throw sqlErrors.unknownTimeZone(name);
-      }
-      return name.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : (findTimeZone(name)?.name ?? name);
+      return name.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : timeZoneOf(name, UTC).name;
     }
     case 'default_storage_engine':
     case 'default_tmp_storage_engine':
@@ -213,16 +197,8 @@ function validateVariableValue(definition: VariableDefinition, value: Datum): Da
   }
 }
 
-async function storeVariableValue(
-  session: Session,
-  scope: VariableScope | undefined,
-  definition: VariableDefinition,
-  value: Datum,
-): Promise<void> {
-  if (scope === undefined || scope === 'session') {
-    await storeInSession(session, definition, value);
-    return;
-  }
+async function storeVariableValue(session: Session, { scope, definition }: SetTarget, value: Datum): Promise<void> {
+  if (scope === 'session') return storeInSession(session, definition, value);
   checkLogSetting(session, definition.name, value);
   checkSecuritySetting(session, definition.name, value);
   if (scope === 'persist' || scope === 'persist_only' || isTtlVariable(definition.name))
@@ -232,7 +208,7 @@ async function storeVariableValue(
   const { globals, logSettings } = session.server;
   if ((await logSettings?.set(definition.name, value)) === true) return;
   globals.set(definition, value);
-  session.server.logs.settingsChanged(session.process.log.names);
+  session.server.logs.settingsChanged(session.process.logFields);
   if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
   if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
   setLinkedGlobals(globals, definition.name, value);
@@ -267,10 +243,7 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
   const { name } = definition;
   const refusal = UNSETTABLE_IN_TRANSACTION.get(name);
   if (refusal !== undefined && session.transaction.inTransaction) throw refusal();
-  if (name === 'autocommit' && value === 1 && !state.autocommit) {
-    const committed = session.transaction.commit();
-    if (isPromise(committed)) await committed;
-  }
+  if (name === 'autocommit' && value === 1 && !state.autocommit) await session.transaction.commit();
   if (name === 'last_insert_id' || name === 'identity') state.lastInsertId = value as number | bigint;
   if (name === 'character_set_results') state.resultCollationId = undefined;
   if (name === 'tidb_snapshot') {

@@ -2,22 +2,16 @@
 
 import { type Charset, findCharset, findCollation, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { Expression, SetAssignment, SetStatement } from '../../../parser/index.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
 import { literalValue } from './literal-value.ts';
 import { type Assignment, assignSystemVariable, defaultAssignment, expressionAssignment } from './set-variable.ts';
 
 /** All values are computed and checked before the first is assigned: an error leaves everything as it was. */
-export async function runSet(
-  session: Session,
-  statement: SetStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+export async function runSet(session: Session, statement: SetStatement, source: Buffer): Promise<void> {
   const assignments: Assignment[] = [];
   for (const each of statement.assignments) assignments.push(await assignmentOf(session, each, source));
   for (const assign of assignments) await assign();
-  session.ok(answer);
 }
 
 async function assignmentOf(session: Session, assignment: SetAssignment, source: Buffer): Promise<Assignment> {

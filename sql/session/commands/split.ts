@@ -16,10 +16,11 @@ import {
 } from '../../../engine/index.ts';
 import type { Expression, SplitStatement } from '../../../parser/index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { StatementEvaluation } from '../state/statement-evaluation.ts';
+import type { CommandResult } from './command.ts';
 import { withClusterView } from './placement.ts';
-import { resultColumn, sendRows } from './rows.ts';
+import { resultColumn } from './rows.ts';
 import { indexOf, tableOf } from './show/show-regions.ts';
 
 const MAX_REGIONS = 1000;
@@ -31,12 +32,7 @@ const SPLIT_RESULT_COLUMNS = [
 ];
 
 /** Throws error 8212 for an invalid range, and any error from evaluating the values. */
-export async function runSplit(
-  session: Session,
-  statement: SplitStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+export async function runSplit(session: Session, statement: SplitStatement, source: Buffer): Promise<CommandResult> {
   if (statement.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, statement.table);
   if (table.partitioning !== undefined) throw sqlErrors.notSupportedYet('SPLIT of a table with partitions');
@@ -46,12 +42,10 @@ export async function runSplit(
   const unique = [...new Set(keys)].sort();
   const { newRegions, regionIds } = await withClusterView(session, (cluster) => cluster.split(unique));
   await withClusterView(session, (cluster) => cluster.scatter(regionIds));
-  sendRows(
-    session,
-    SPLIT_RESULT_COLUMNS,
-    [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]],
-    answer,
-  );
+  return {
+    columns: SPLIT_RESULT_COLUMNS,
+    rows: [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]],
+  };
 }
 
 /** The table or index to split, with the encoding of values to its keys. */
@@ -172,11 +166,7 @@ function integerKeys(target: SplitTarget, low: Datum, high: Datum, count: number
 function keysBetween(low: Key, high: Key, count: number): Key[] {
   let common = 0;
   while (common < low.length && low[common] === high[common]) common++;
-  const bytesAt = (key: Key): bigint => {
-    let value = 0n;
-    for (let i = common; i < common + 8; i++) value = (value << 8n) | BigInt(i < key.length ? key.charCodeAt(i) : 0);
-    return value;
-  };
+  const bytesAt = (key: Key): bigint => Buffer.from(key.slice(common).padEnd(8, '\0'), 'latin1').readBigUInt64BE();
   const first = bytesAt(low);
   const step = (bytesAt(high) - first) / BigInt(count);
   const prefix = low.slice(0, common);

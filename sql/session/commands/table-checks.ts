@@ -24,9 +24,10 @@ import {
   type TableCheck,
 } from '../../schema/table/check-indexes.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
+import type { CommandResult } from './command.ts';
 import { type MaintenanceMessage, qualifiedName, storedTable, TABLE_ERRORS } from './maintenance-rows.ts';
-import { resultColumn, sendRows, textColumn } from './rows.ts';
+import { resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
 function createIndexCheckContext(session: Session, reader: Reader): IndexCheckContext {
@@ -76,11 +77,7 @@ function indexInconsistencyMessage({ rows }: TableCheck, { index, entries, fault
 }
 
 /** ADMIN CHECK TABLE. It returns no rows on success, and throws error 8223 for the first inconsistency. */
-export async function adminCheck(
-  session: Session,
-  names: readonly TableName[],
-  answer: ResultDestination,
-): Promise<void> {
+export async function adminCheck(session: Session, names: readonly TableName[]): Promise<void> {
   const tables = names.map((name) => storedTable(session, name));
   for (const table of tables) {
     const { indexes } = await withSnapshot(session, (host) => checkIndexes(host, table));
@@ -89,7 +86,6 @@ export async function adminCheck(
       if (fault !== undefined) throw sqlErrors.dataInconsistent(table.name, index, fault);
     }
   }
-  session.ok(answer);
 }
 
 /* ------------------------------------------------------------------ checksums */
@@ -104,11 +100,10 @@ export async function checksumTables(
   session: Session,
   names: readonly TableName[],
   options: readonly string[],
-  answer: ResultDestination,
-): Promise<void> {
+): Promise<CommandResult> {
   const rows: Datum[][] = [];
   for (const name of names) rows.push([qualifiedName(session, name), await checksumOf(session, name, options)]);
-  sendRows(session, CHECKSUM_COLUMNS, rows, answer);
+  return { columns: CHECKSUM_COLUMNS, rows };
 }
 
 /** QUICK asks for a stored checksum. As in InnoDB, there is none, so the result is NULL. */
@@ -144,11 +139,7 @@ const ADMIN_CHECKSUM_COLUMNS = [
 ];
 
 /** ADMIN CHECKSUM TABLE, which checksums the stored keys and values of rows and indexes. */
-export async function adminChecksum(
-  session: Session,
-  names: readonly TableName[],
-  answer: ResultDestination,
-): Promise<void> {
+export async function adminChecksum(session: Session, names: readonly TableName[]): Promise<CommandResult> {
   const rows: Datum[][] = [];
   for (const name of names) {
     const table = storedTable(session, name);
@@ -165,5 +156,5 @@ export async function adminChecksum(
     });
     rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
   }
-  sendRows(session, ADMIN_CHECKSUM_COLUMNS, rows, answer);
+  return { columns: ADMIN_CHECKSUM_COLUMNS, rows };
 }

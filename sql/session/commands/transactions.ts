@@ -15,10 +15,11 @@ import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
-import type { IsolationLevel, TransactionCharacteristics } from '../state/transaction-mode.ts';
+import type { IsolationLevel } from '../state/transaction-mode.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { Commands } from './command.ts';
+import { handlerOf } from './command.ts';
 import { addWarning } from './rows.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 
@@ -29,7 +30,7 @@ export const TRANSACTION_COMMANDS = {
   savepoint: runSavepoint,
   'rollback-to-savepoint': runSavepoint,
   'release-savepoint': runSavepoint,
-  'set-transaction': setTransaction,
+  'set-transaction': handlerOf(setTransaction),
 } satisfies Commands;
 
 /** MySQL's storage engine error code for an unsupported operation. */
@@ -56,8 +57,7 @@ function startTransaction(
 
 function warnOfIgnoredSnapshot(session: Session): void {
   if (session.transaction.mode.characteristics.isolation === 'REPEATABLE-READ') return;
-  session.state.warn({
-    level: 'Warning',
+  addWarning(session, {
     errno: HA_ERR_UNSUPPORTED,
     message:
       'InnoDB: WITH CONSISTENT SNAPSHOT was ignored because this phrase can only be used with REPEATABLE READ isolation level.',
@@ -71,7 +71,7 @@ async function startStaleRead(
   source: Buffer,
   answer: ResultDestination,
 ): Promise<void> {
-  const ts = await timestampOf(session, time, source);
+  const ts = await timestampOf(session, time, { source, parameters: [] });
   await commitAndUnlock(session);
   await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });
   session.ok(answer);
@@ -113,23 +113,16 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Res
   if (statement.kind !== 'commit') warnOfIncompleteRollback(session);
   const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
   transaction.mode.forgetNext();
-  const finish = (): void => applyChainOrRelease(session, previous, release && !isChained, answer);
+  const finish = (): void => {
+    if (previous !== undefined) transaction.startLike(previous);
+    session.ok(answer);
+    if (release && !isChained) session.control.disconnect();
+  };
   return isPromise(done) ? done.then(finish) : finish();
 }
 
 function warnOfIncompleteRollback(session: Session): void {
   for (const warning of session.transaction.rollbackWarnings()) addWarning(session, warning);
-}
-
-function applyChainOrRelease(
-  session: Session,
-  previous: TransactionCharacteristics | undefined,
-  release: boolean,
-  answer: ResultDestination,
-): void {
-  if (previous !== undefined) session.transaction.startLike(previous);
-  session.ok(answer);
-  if (release) session.control.disconnect();
 }
 
 function runSavepoint(
@@ -163,15 +156,11 @@ function runSavepoint(
 }
 
 /** Without a scope, SET TRANSACTION applies to the next transaction only. With one, it sets the system variables. */
-async function setTransaction(
-  session: Session,
-  statement: SetTransaction,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+async function setTransaction(session: Session, statement: SetTransaction, source: Buffer): Promise<void> {
   if (statement.asOf !== undefined && statement.scope !== undefined)
     throw sqlErrors.invalidAsOf('it applies only to the next transaction; set tidb_snapshot for the whole session');
-  const ts = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
+  const ts =
+    statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, { source, parameters: [] });
   const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
   const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
   if (statement.scope === undefined) {
@@ -182,7 +171,6 @@ async function setTransaction(
       ...(ts === undefined ? {} : { past: { origin: 'transaction', ts } as const }),
     };
     session.transaction.setNext(characteristics);
-    session.ok(answer);
     return;
   }
   if (isolation !== undefined) {
@@ -191,5 +179,4 @@ async function setTransaction(
   if (readOnly !== undefined) {
     await assignSystemVariable(session, statement.scope, 'transaction_read_only', readOnly ? 1 : 0);
   }
-  session.ok(answer);
 }

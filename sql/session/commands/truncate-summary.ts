@@ -1,7 +1,7 @@
 /** TRUNCATE TABLE on performance_schema summary tables, `mysql.slow_log` and `mysql.general_log`. */
 
 import type { Statement } from '../../../parser/index.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 
 const SCHEMA = 'performance_schema';
 const DIGESTS = 'events_statements_summary_by_digest';
@@ -10,33 +10,17 @@ const STATEMENT_SUMMARY_TABLES = /^events_statements_summary_\w+_by_event_name$/
 const SUMMARY_TABLES = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
 
 /** Returns false if the statement is not a TRUNCATE of one of these tables. */
-export function truncatesSummary(
-  session: Session,
-  statement: Statement,
-  answer: ResultDestination,
-): boolean | Promise<void> {
+export function truncatesSummary(session: Session, statement: Statement): boolean | Promise<void> {
   if (statement.kind !== 'truncate-table') return false;
   const { schema, name } = statement.table;
-  const [database, table] = [schema?.name ?? session.state.database, name.name.toLowerCase()];
-  if (database?.toLowerCase() === 'mysql' && (table === 'slow_log' || table === 'general_log')) {
-    return truncateLog(session, table, answer);
-  }
-  if (database?.toLowerCase() !== SCHEMA || !SUMMARY_TABLES.test(table)) return false;
-  if (session.planner.schema().virtualTable(SCHEMA, table) === undefined) return false;
-  session.access.check([{ kind: 'table', database: SCHEMA, table, privileges: ['DROP'] }]);
-  if (table === DIGESTS) session.server.summaries.clear();
-  if (STATEMENT_SUMMARY_TABLES.test(table)) session.server.activities.clearStatements();
-  session.ok(answer);
+  const [database, table] = [(schema?.name ?? session.state.database)?.toLowerCase(), name.name.toLowerCase()];
+  const isLog = database === 'mysql' && (table === 'slow_log' || table === 'general_log');
+  const isSummary = database === SCHEMA && SUMMARY_TABLES.test(table);
+  if (!(isLog || isSummary) || session.planner.schema().virtualTable(database, table) === undefined) return false;
+  session.access.check([{ kind: 'table', database, table, privileges: ['DROP'] }]);
+  const { activities, logs, summaries } = session.server;
+  if (isLog) return (table === 'slow_log' ? logs.slow : logs.general).clearTable();
+  if (table === DIGESTS) summaries.clear();
+  if (STATEMENT_SUMMARY_TABLES.test(table)) activities.clearStatements();
   return true;
-}
-
-async function truncateLog(
-  session: Session,
-  table: 'slow_log' | 'general_log',
-  answer: ResultDestination,
-): Promise<void> {
-  session.access.check([{ kind: 'table', database: 'mysql', table, privileges: ['DROP'] }]);
-  const { slow, general } = session.server.logs;
-  await (table === 'slow_log' ? slow : general).clearTable();
-  session.ok(answer);
 }

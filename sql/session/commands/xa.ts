@@ -10,10 +10,11 @@ import type { Transaction } from '../../../tikv-lite/index.ts';
 import { MIN_MYSQL_IDENTICAL_FORMAT, putBinlogMetadata, type XaNote } from '../../schema/catalog/binlog-records.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
 import type { Branch, XaDecision } from '../state/xa-transactions.ts';
-import { resultColumn, sendRows, textColumn } from './rows.ts';
+import type { CommandResult } from './command.ts';
+import { resultColumn, textColumn } from './rows.ts';
 
 /** Returns whether the statement commits or rolls back a prepared XA transaction. */
 export function endsPreparedTransaction(session: Session, { action, xid }: XaStatement): boolean {
@@ -29,27 +30,19 @@ const RECOVER_COLUMNS = [
 /** The length of two XID parts in hexadecimal, with `0x`. */
 const DATA_LENGTH = 258;
 
-export async function runXa(session: Session, statement: XaStatement, answer: ResultDestination): Promise<void> {
+export async function runXa(session: Session, statement: XaStatement): Promise<CommandResult | undefined> {
   const { xid, action, option } = statement;
-  if (action === 'recover') {
-    recover(session, await session.server.branches.recover(), option === 'convert xid', answer);
-    return;
-  }
+  if (action === 'recover') return recover(await session.server.branches.recover(), option === 'convert xid');
   if (xid === undefined) throw sqlErrors.xaerInval();
-  const branch = session.xa.branch;
-  if (action === 'start') await runXaStart(session, xid, option, branch);
-  else if (action === 'end') runXaEnd(session, xid, option, branch);
-  else if (action === 'prepare') await prepare(session, xid, branch);
-  else await commitOrRollbackXa(session, statement, xid, branch);
-  session.ok(answer);
+  if (action === 'start') await runXaStart(session, xid, option);
+  else if (action === 'end') runXaEnd(session, xid, option);
+  else if (action === 'prepare') await prepare(session, xid);
+  else await commitOrRollbackXa(session, statement, xid);
+  return undefined;
 }
 
-async function runXaStart(
-  session: Session,
-  xid: Xid,
-  option: XaStatement['option'],
-  branch: Branch | undefined,
-): Promise<void> {
+async function runXaStart(session: Session, xid: Xid, option: XaStatement['option']): Promise<void> {
+  const { branch } = session.xa;
   if (option === 'resume' && branch?.phase === 'idle') {
     if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
     branch.phase = 'active';
@@ -69,7 +62,8 @@ async function runXaStart(
   await session.transaction.start({ snapshot: false });
 }
 
-function runXaEnd(session: Session, xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
+function runXaEnd(session: Session, xid: Xid, option: XaStatement['option']): void {
+  const { branch } = session.xa;
   if (option !== undefined) throw sqlErrors.xaerInval();
   if (branch?.phase !== 'active') throw session.xa.wrongState();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
@@ -78,8 +72,9 @@ function runXaEnd(session: Session, xid: Xid, option: XaStatement['option'], bra
   if (isRolledBack) throw sqlErrors.xaRbdeadlock();
 }
 
-async function prepare(session: Session, xid: Xid, branch: Branch | undefined): Promise<void> {
+async function prepare(session: Session, xid: Xid): Promise<void> {
   const { server, transaction, xa } = session;
+  const { branch } = xa;
   if (branch?.phase !== 'idle') throw xa.wrongState();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
   await server.branches.checkLimit();
@@ -123,13 +118,9 @@ function prepareInMemory({ state }: Session, branch: Branch): void {
 }
 
 /** XA COMMIT and XA ROLLBACK. */
-async function commitOrRollbackXa(
-  session: Session,
-  { action, option }: XaStatement,
-  xid: Xid,
-  own: Branch | undefined,
-): Promise<void> {
+async function commitOrRollbackXa(session: Session, { action, option }: XaStatement, xid: Xid): Promise<void> {
   const { server, transaction, xa } = session;
+  const own = xa.branch;
   const isCommit = action === 'commit';
   if (
     own === undefined
@@ -240,7 +231,7 @@ function binlogMetadataOf(
   return { kind: 'xa', ...xid, ...how, endedAs, settings, recordsCascades: true };
 }
 
-function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer: ResultDestination): void {
+function recover(xids: readonly Xid[], isHex: boolean): CommandResult {
   // Transaction managers use arbitrary bytes, which a text column would convert.
   const isBinary = !isHex && xids.some(({ gtrid, bqual }) => /[\x80-\xff]/.test(gtrid + bqual));
   const rows = xids.map(({ formatId, gtrid, bqual }): Datum[] => {
@@ -249,5 +240,5 @@ function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer:
     return [formatId, gtrid.length, bqual.length, data];
   });
   const column = isBinary ? resultColumn('data', fieldTypes.varbinary(DATA_LENGTH)) : textColumn('data', DATA_LENGTH);
-  sendRows(session, [...RECOVER_COLUMNS, column], rows, answer);
+  return { columns: [...RECOVER_COLUMNS, column], rows };
 }

@@ -12,6 +12,7 @@ import { runBinding } from '../commands/bindings.ts';
 import { runBinlog } from '../commands/binlog.ts';
 import { runPlacementPolicy } from '../commands/change-policies.ts';
 import type { CommandKind, Commands, Handler } from '../commands/command.ts';
+import { handlerOf } from '../commands/command.ts';
 import { SESSION_COMMANDS } from '../commands/dynamic-statements.ts';
 import { explainConnection } from '../commands/explain-connection.ts';
 import { runHandler } from '../commands/handler.ts';
@@ -41,27 +42,27 @@ const HANDLERS: Required<Commands> = {
   ...ACCOUNT_COMMANDS,
   ...MAINTENANCE_COMMANDS,
   ...RESOURCE_GROUP_COMMANDS,
-  xa: runXa,
-  set: runSet,
-  show: runShow,
-  'describe-table': runDescribe,
+  xa: handlerOf(runXa),
+  set: handlerOf(runSet),
+  show: handlerOf(runShow),
+  'describe-table': handlerOf(runDescribe),
   explain: explainConnection,
   call: runCall,
-  signal: runOutsideProgram,
-  resignal: runOutsideProgram,
-  'get-diagnostics': runOutsideProgram,
+  signal: handlerOf(runOutsideProgram),
+  resignal: handlerOf(runOutsideProgram),
+  'get-diagnostics': handlerOf(runOutsideProgram),
   'load-data': runLoadData,
-  binlog: runBinlog,
+  binlog: handlerOf(runBinlog),
   handler: runHandler,
-  replication: controlReplica,
-  'purge-binary-logs': purgeBinaryLogs,
-  backup: runBackup,
-  admin: runAdmin,
-  split: runSplit,
-  'set-config': runSetConfig,
-  'placement-policy': runPlacementPolicy,
-  binding: runBinding,
-  batch: runBatch,
+  replication: handlerOf(controlReplica),
+  'purge-binary-logs': handlerOf(purgeBinaryLogs),
+  backup: handlerOf(runBackup),
+  admin: handlerOf(runAdmin),
+  split: handlerOf(runSplit),
+  'set-config': handlerOf(runSetConfig),
+  'placement-policy': handlerOf(runPlacementPolicy),
+  binding: handlerOf(runBinding),
+  batch: handlerOf(runBatch),
   sequence: notSupported,
 };
 

@@ -27,7 +27,7 @@ export type ResultRow = Readonly<Record<string, Datum>>;
  */
 export async function resultOf(session: Pick<SqlSession, 'query'>, sql: string): Promise<ResultRow[]> {
   const writer = new CapturingWriter();
-  await session.query(Buffer.from(sql, 'utf8'), writer, { multiStatements: false });
+  await session.query(Buffer.from(sql, 'utf8'), writer);
   const names = writer.resultColumns.map(({ name }) => name);
   return writer.resultRows.map((row) => Object.fromEntries(names.map((name, at) => [name, row[at] ?? null])));
 }

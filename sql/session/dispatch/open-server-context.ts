@@ -1,28 +1,15 @@
 /** Builds the `ServerContext`: the state that all sessions of a server share. */
 
-import {
-  type Env,
-  type Logger,
-  LruCache,
-  type MemoryBudget,
-  memoryShares,
-  type OutsideFiles,
-  TemporaryFiles,
-} from '../../../base/index.ts';
+import { type Env, LruCache, memoryShares, type OutsideFiles, TemporaryFiles } from '../../../base/index.ts';
 import { type Datum, findTimeZone, UTC } from '../../../engine/index.ts';
 import { Normalizer } from '../../../parser/index.ts';
-import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
 import { ServerFiles } from '../../execution/files/server-files.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { AccountStore } from '../../schema/privilege/account-store.ts';
 import { AccountUsage } from '../../schema/privilege/account-usage.ts';
-import type { Backups } from '../../statement/backups.ts';
-import type { BinaryLog } from '../../statement/binary-log.ts';
-import type { EventDecoder } from '../../statement/event-decoder.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
 import { ClockHistory } from '../cluster/clock-history.ts';
 import { ClusterLocks } from '../cluster/cluster-locks.ts';
-import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import { GatewayGroup } from '../cluster/gateway-group.ts';
 import { UserLocks } from '../cluster/user-locks.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
@@ -43,7 +30,7 @@ import { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { ColumnarStatus } from '../state/columnar-status.ts';
 import { MAX_RECENT_GTIDS, MAX_TRANSACTION_BYTES } from '../state/limits.ts';
 import type { PlanOffload } from '../state/plan-offload.ts';
-import type { ServerContext } from '../state/server-context.ts';
+import type { ServerContext, ServerServices } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
 import { XaTransactions } from '../state/xa-transactions.ts';
 import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
@@ -52,11 +39,7 @@ import { PersistedVariables, variableOfText } from '../variables/persisted-varia
 import { findVariable } from '../variables/variable-definition.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
 
-export interface SessionLayerOptions {
-  readonly env: Env;
-  readonly storage: Storage;
-  /** Receives the warnings of background work. */
-  readonly logger?: Logger | undefined;
+export interface SessionLayerOptions extends ServerServices {
   /** The clock of storage timestamps, if a test gives the SQL layer a different clock. */
   readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
@@ -71,16 +54,6 @@ export interface SessionLayerOptions {
   readonly systemTimeZone: string;
   /** Server-specific variable values, such as port, server_uuid, hostname, datadir, server_id and max_connections. */
   readonly variables: Readonly<Record<string, Datum>>;
-  /** Serves SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions. */
-  readonly cluster?: ClusterView | undefined;
-  /** Serves information_schema.cluster_info and related tables. */
-  readonly members?: ClusterMembers | undefined;
-  /** Serves SHOW BINARY LOGS and COM_BINLOG_DUMP. If absent, log_bin is OFF. */
-  readonly binlog?: BinaryLog | undefined;
-  /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
-  readonly backups?: Backups | undefined;
-  /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
-  readonly openDecoder?: (() => EventDecoder) | undefined;
   /** If absent, there are no columnar replicas. */
   readonly columnarStatus?: ColumnarStatus | undefined;
   /**
@@ -107,8 +80,6 @@ export interface SessionLayerOptions {
         readonly transactionBytes?: number;
       }
     | undefined;
-  /** The layer adds its parts to this budget, and shows all parts in performance_schema. */
-  readonly memoryBudget?: MemoryBudget | undefined;
 }
 
 /** Returns the host:port on which clients connect. */

@@ -16,7 +16,7 @@ import { type ExecutablePlan, SchemaChangedError } from '../../statement/stateme
 import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
-import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
+import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../state/capture.ts';
@@ -149,7 +149,7 @@ export class PlannedStatements {
   }
 
   runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
-    if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead(statement, source, [], answer);
+    if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead({ statement, source }, [], answer);
     const behind = this.#session.transaction.behindSchema;
     const { plans } = this.#session;
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
@@ -169,8 +169,7 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
     if (this.#isStaleRead() || (prepared.plan === undefined && hasAsOfClause(prepared.statement))) {
-      const settings = this.#session.state.planning.settingsFor(prepared.settings);
-      return this.#runStaleRead(prepared.statement, prepared.source, parameters, answer, settings);
+      return this.#runStaleRead(prepared, parameters, answer);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
     return isPromise(done)
@@ -262,31 +261,29 @@ export class PlannedStatements {
 
   /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
   async #runStaleRead(
-    statement: Statement,
-    source: Buffer,
+    prepared: Pick<PreparedStatement, 'statement' | 'source' | 'settings'>,
     parameters: readonly BoundParameter[],
     answer: ResultDestination,
-    settings?: PlanSettings,
   ): Promise<void> {
-    const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
-    if (sourceTs !== undefined)
-      return this.#writeFromStaleRead(statement, source, parameters, answer, sourceTs, settings);
-    const past = await historicalReadOf(this.#session, statement, source, parameters);
-    const { planner, plans, statements, transaction } = this.#session;
-    const request = plans.request(
-      parameters.map(({ type }) => type),
-      settings,
-    );
+    const { statement, source } = prepared;
+    const { planner, plans, state, statements, transaction } = this.#session;
+    const settings = state.planning.settingsFor(prepared.settings);
+    const types = parameters.map(({ type }) => type);
     const values = parameters.map(({ value }) => value);
     const run = (plan: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(plan, values, statement, answer);
+    const sourceTs = await sourceTimestamp(this.#session, statement, { source, parameters });
+    if (sourceTs !== undefined) {
+      return this.#writeFromStaleRead(sourceTs, async (past) => {
+        const request = { ...plans.request(types, settings), past };
+        await run(await plans.made(request, () => plans.planner.plan(statement, source, request)));
+      });
+    }
+    const past = await historicalReadOf(this.#session, statement, { source, parameters });
+    const request = plans.request(types, settings);
     if (past === undefined) {
-      const done = Promise.resolve(
-        chain(
-          plans.made(request, () => planner.plan(statement, source, request)),
-          run,
-        ),
-      );
-      return this.#retryOnSchemaChange(done, () => this.#runStaleRead(statement, source, parameters, answer, settings));
+      const plan = plans.made(request, () => planner.plan(statement, source, request));
+      const done = Promise.resolve(chain(plan, run));
+      return this.#retryOnSchemaChange(done, () => this.#runStaleRead(prepared, parameters, answer));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
     const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
@@ -297,33 +294,14 @@ export class PlannedStatements {
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
-  async #writeFromStaleRead(
-    statement: Statement,
-    source: Buffer,
-    parameters: readonly BoundParameter[],
-    answer: ResultDestination,
-    ts: Ts,
-    settings: PlanSettings | undefined,
-  ): Promise<void> {
+  async #writeFromStaleRead(ts: Ts, run: (past: HistoricalSchema) => Promise<void>): Promise<void> {
     const session = this.#session;
     const { catalog } = session.planner;
     const reader = catalog.storage.snapshot(ts, { checkInterrupted: () => session.checkKilled() });
     const release = reader.hold();
-    const values = parameters.map(({ value }) => value);
     try {
       const past = new HistoricalSchema(await catalog.snapshotAt(ts), reader);
-      const run = async (): Promise<void> => {
-        const request = {
-          ...session.plans.request(
-            parameters.map(({ type }) => type),
-            settings,
-          ),
-          past,
-        };
-        const plan = await session.plans.made(request, () => session.planner.plan(statement, source, request));
-        await this.#runStatementPlan(plan, values, statement, answer);
-      };
-      const runUntilPlanHolds = (): Promise<void> => this.#retryOnSchemaChange(run(), runUntilPlanHolds);
+      const runUntilPlanHolds = (): Promise<void> => this.#retryOnSchemaChange(run(past), runUntilPlanHolds);
       await runUntilPlanHolds();
     } finally {
       release();

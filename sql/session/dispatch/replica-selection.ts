@@ -6,7 +6,6 @@ import { filterStatementText } from '../replication/selection/selected-statement
 import { parseReplicaSelections } from '../replication/selection/selection.ts';
 import { clientCharsets, toUtf8 } from '../state/client-text.ts';
 import { parseSqlMode, sqlModeFromNumber } from '../variables/sql-mode.ts';
-import { requireVariable } from '../variables/variable-definition.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
 
 /** A replica is known by its server UUID, or by its server id if it sends none. */
@@ -14,7 +13,7 @@ export function statementFilterOf(
   globals: GlobalVariables,
   replica: { readonly uuid: string; readonly serverId: number },
 ): DumpRequest['filterStatement'] {
-  const selections = parseReplicaSelections(String(globals.get(requireVariable('binlog_replica_selections')) ?? ''));
+  const selections = parseReplicaSelections(globals.text('binlog_replica_selections'));
   const selection = selections?.get(replica.uuid || String(replica.serverId));
   if (selection === undefined) return undefined;
   return ({ text, database, invoker, clientCollation, sqlMode }) => {

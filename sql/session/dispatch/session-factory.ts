@@ -19,7 +19,6 @@ import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountLimits, checkConnections } from '../state/account-limits.ts';
 import type { ServerContext } from '../state/server-context.ts';
 import { roleSettings } from '../variables/role-settings.ts';
-import { requireVariable } from '../variables/variable-definition.ts';
 import { ClientSession } from './client-session.ts';
 import { LoadedAccounts } from './loaded-accounts.ts';
 
@@ -53,7 +52,7 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   get tlsVersions(): readonly TlsVersion[] {
-    return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
+    return tlsVersionsOf(this.#server.globals.text('tls_version'));
   }
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
@@ -101,7 +100,7 @@ export class SqlSessionFactory implements SessionFactory {
     const session = new ClientSession(this.#server, { identity, control, login });
     const { process } = session.session;
     processes.add(process);
-    this.#server.logs.connected(process.log.names, { tls: identity.tls, errno: 0, attributes: identity.attributes });
+    this.#server.logs.connected(process.logFields, { tls: identity.tls, errno: 0, attributes: identity.attributes });
     activities.of(identity.user, identity.host).connections++;
     status.connections++;
     status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
@@ -125,7 +124,7 @@ export class SqlSessionFactory implements SessionFactory {
     const { process } = session.session;
     this.#server.processes.add(process);
     if (connectionId !== OWN_CONNECTION) {
-      this.#server.logs.connected(process.log.names, { tls: false, errno: 0, attributes: identity.attributes });
+      this.#server.logs.connected(process.logFields, { tls: false, errno: 0, attributes: identity.attributes });
       this.#server.activities.of(identity.user, identity.host).connections++;
     }
     return session;

@@ -109,7 +109,7 @@ export class StatementDispatcher implements StatementRunner {
     if (statement === undefined) throw sqlErrors.emptyQuery();
     const { process } = this.#session;
     const part = text.subarray(from, next);
-    process.log.piece = part;
+    process.currentPart = part;
     process.currentText = () => trimmedText(part);
     const answer = { writer, more: next < text.length };
     const run = (): ValueOrPromise<void> => this.#runParsed({ statement, memoryBytes }, text, answer);
@@ -156,9 +156,10 @@ export class StatementDispatcher implements StatementRunner {
     const traits = traitsOf(statement);
     return this.#checkAndRun(statement, traits, answer, () => {
       if (startsTransaction(statement)) return createInTransaction(session, statement, source, answer);
-      if (loadsSystemTable(session, statement)) return loadSystemTable(session, statement, source, answer);
-      const truncated = truncatesSummary(session, statement, answer);
-      if (truncated !== false) return truncated === true ? undefined : truncated;
+      if (loadsSystemTable(session, statement))
+        return loadSystemTable(session, statement, source).then(() => session.ok(answer));
+      const truncated = truncatesSummary(session, statement);
+      if (truncated !== false) return chain<unknown, void>(truncated, () => session.ok(answer));
       if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);
       const run = (): ValueOrPromise<void> => {
         this.authorize(statement);
@@ -295,7 +296,7 @@ export class StatementDispatcher implements StatementRunner {
     const { statement, source } = prepared;
     const { process, server } = this.#session;
     process.currentText = () => textWithValues(source, statement, parameters);
-    if (server.logs.logsCommands) process.log.heard('Execute', process.currentText());
+    if (server.logs.logsCommands) process.logCommand('Execute', process.currentText());
     const traits = traitsOf(statement);
     if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
       this.unbound = parameters;

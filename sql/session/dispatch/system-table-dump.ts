@@ -20,7 +20,7 @@ import { addGrant, levelOf } from '../../schema/privilege/grants.ts';
 import { DEFAULT_ROLE, type DumpedStatement, GRANT_TABLES } from '../commands/accounts/dumped-accounts.ts';
 import { addWarning } from '../commands/rows.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { ResultDestination, Session } from '../state/session.ts';
+import type { Session } from '../state/session.ts';
 import { runCommand } from './command-handlers.ts';
 
 /** Tables whose rows describe the old server itself, and that Shoal has its own contents for. */
@@ -217,12 +217,7 @@ async function loadRows(
 }
 
 /** Runs a statement for which `loadsSystemTable` is true. */
-export async function loadSystemTable(
-  session: Session,
-  statement: Statement,
-  source: Buffer,
-  answer: ResultDestination,
-): Promise<void> {
+export async function loadSystemTable(session: Session, statement: Statement, source: Buffer): Promise<void> {
   session.access.check([{ kind: 'table', database: 'mysql', table: 'user', privileges: ['INSERT'] }]);
   const dump = dumps.get(session) ?? new SystemTableDumpLoader(session);
   dumps.set(session, dump);
@@ -234,5 +229,4 @@ export async function loadSystemTable(
     await session.transaction.commit();
     await loadRows(session, dump, statement, source);
   }
-  session.ok(answer);
 }

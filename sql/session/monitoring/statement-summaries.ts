@@ -60,19 +60,11 @@ export class StatementSummary extends StatementTotals {
     this.mayLock = text === null || LOCKING_STATEMENT.test(text);
   }
 
-  /** Counts one execution here and in `own`, the account's totals. `endedMs` is on the monotonic clock. */
-  addWith(
-    own: StatementTotals,
-    endedMs: number,
-    tookMs: number,
-    rowsAffected: number,
-    rowsSent: number,
-    warnings: number,
-  ): void {
+  /** Counts one execution and its latency. `endedMs` is on the monotonic clock. */
+  addExecution(endedMs: number, tookMs: number, rowsAffected: number, rowsSent: number, warnings: number): void {
     if (this.count === 0) this.firstMs = endedMs;
     this.lastMs = endedMs;
     this.add(tookMs, rowsAffected, rowsSent, warnings);
-    own.add(tookMs, rowsAffected, rowsSent, warnings);
     this.#latencyHistogram[latencyBucketOf(tookMs)]!++;
   }
 

@@ -8,15 +8,7 @@
  */
 
 import { LruCache } from '../../../base/index.ts';
-import type {
-  Collation,
-  Datum,
-  FieldType,
-  ResolveOptions,
-  SessionFunctions,
-  SqlMode,
-  TypedValue,
-} from '../../../engine/index.ts';
+import type { Collation, Datum, FieldType, ResolveOptions, SqlMode, TypedValue } from '../../../engine/index.ts';
 import type { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
@@ -86,31 +78,15 @@ export class PlanSettingsPool {
   #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
-    const { database, countFoundRows, sqlMode, collationConnection, sessionBindings, globalBindings } = source;
-    const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, source.variable(name)]));
+    const { variable, ...fields } = source;
+    const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, variable(name)]));
     const values = [...variables.values()].map(({ value }) => String(value));
-    const key = JSON.stringify([
-      database,
-      countFoundRows,
-      collationConnection.name,
-      values,
-      source.prepared,
-      sessionBindings,
-      globalBindings,
-    ]);
+    const { database, countFoundRows, collationConnection, prepared, sessionBindings, globalBindings } = fields;
+    const bindings = [sessionBindings, globalBindings];
+    const key = JSON.stringify([database, countFoundRows, collationConnection.name, values, prepared, bindings]);
     let settings = this.#internedSettings.get(key);
     if (settings === undefined) {
-      settings = {
-        id: ++this.#lastId,
-        database,
-        countFoundRows,
-        sqlMode,
-        collationConnection,
-        sessionBindings,
-        globalBindings,
-        variables,
-        prepared: source.prepared,
-      };
+      settings = { ...fields, id: ++this.#lastId, variables };
       this.#internedSettings.set(key, settings);
     }
     return settings;
@@ -133,7 +109,7 @@ export class PlanSettingsPool {
   }
 }
 
-/** The session as the planner sees it; made by `requestPlan` for one plan. */
+/** The session as the planner sees it; made by `SessionPlans.request` for one plan. */
 export interface PlanRequest {
   readonly currentDatabase: string | null;
   readonly sqlMode: SqlMode;
@@ -159,41 +135,4 @@ export interface PlanRequest {
   fitsKey(): boolean;
   /** Returns the session's temporary tables. The first call creates their storage. */
   temporaryTables(): Promise<TemporaryTables>;
-}
-
-/** Returns the view of the session that the planner and binder use for one plan. */
-export function requestPlan(
-  settings: PlanSettings,
-  functions: Pick<SessionFunctions, 'systemVariable' | 'userVariable'>,
-  parameterTypes: readonly (FieldType | undefined)[],
-  {
-    temporaryTables,
-    findBinding,
-    fixedNowMicros,
-  }: Pick<PlanRequest, 'temporaryTables' | 'findBinding' | 'fixedNowMicros'>,
-): PlanRequest {
-  let readsBeyondKey = false;
-  return {
-    currentDatabase: settings.database,
-    sqlMode: settings.sqlMode,
-    collationConnection: settings.collationConnection,
-    prepared: settings.prepared,
-    countFoundRows: settings.countFoundRows,
-    parameterTypes,
-    fixedNowMicros,
-    needs: [],
-    variable: (scope, name) => {
-      const known = scope === 'global' ? undefined : settings.variables.get(name.toLowerCase());
-      if (known !== undefined) return known;
-      readsBeyondKey = true;
-      return functions.systemVariable(scope, name);
-    },
-    userVariable: (name) => {
-      readsBeyondKey = true;
-      return functions.userVariable(name);
-    },
-    temporaryTables,
-    findBinding: settings.sessionBindings === 0 && settings.globalBindings === 0 ? undefined : findBinding,
-    fitsKey: () => !readsBeyondKey,
-  };
 }

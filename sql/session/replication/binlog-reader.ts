@@ -60,6 +60,10 @@ export class LogReader implements DumpClient {
   stop(reason: 'killed' | 'taken over'): void {
     this.#endReason ??= reason;
     this.#abortClientWait?.();
+    this.#notifyGone();
+  }
+
+  #notifyGone(): void {
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();
@@ -98,11 +102,7 @@ export class LogReader implements DumpClient {
       return;
     }
     this.#wake = wake;
-    this.#client.onGone(() => {
-      const own = this.#wake;
-      this.#wake = undefined;
-      own?.();
-    });
+    this.#client.onGone(() => this.#notifyGone());
   }
 
   /** Sends an event. `stop` ends any wait for the client. */

@@ -5,7 +5,7 @@
 
 import type { Ts, ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, GtidSet, sqlErrors } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import {
   type BinlogSettings,
   binlogSettingsKey,
@@ -73,16 +73,13 @@ export function conflictsWithFixedSetting(binlog: BinaryLog | undefined, name: s
   return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
 }
 
+interface FieldMapping {
+  readonly of: (settings: BinlogSettings) => Datum;
+  readonly as: (value: Datum) => Partial<BinlogSettings>;
+}
+
 /** Maps system variables to and from the fields of the settings record. */
-const VARIABLE_FIELD_MAPPINGS: Readonly<
-  Record<
-    string,
-    {
-      readonly of: (settings: BinlogSettings) => Datum;
-      readonly as: (value: Datum) => Partial<BinlogSettings>;
-    }
-  >
-> = {
+const VARIABLE_FIELD_MAPPINGS: Readonly<Record<string, FieldMapping>> = {
   server_id: { of: ({ serverId }) => serverId, as: (value) => ({ serverId: Number(value) }) },
   max_binlog_size: { of: ({ maxFileBytes }) => maxFileBytes, as: (value) => ({ maxFileBytes: Number(value) }) },
   binlog_row_metadata: {
@@ -118,16 +115,6 @@ const VARIABLE_FIELD_MAPPINGS: Readonly<
     as: (value) => ({ slotMaxBytes: Number(value) }),
   },
 };
-
-function changeReplicationSlots(
-  transaction: Transaction,
-  before: readonly string[],
-  after: readonly string[],
-  end: LogPosition,
-): void {
-  for (const name of before) if (!after.includes(name)) transaction.delete(slotKey(name));
-  for (const name of after) if (!before.includes(name)) transaction.put(slotKey(name), encodeRecord(newSlot(end)));
-}
 
 function requireSlots(value: Datum | undefined): readonly string[] {
   const names = slotNames(String(value ?? ''));
@@ -240,8 +227,11 @@ export class LogSettings {
       const before = decodeBinlogSettings(record);
       const settings = await change(before, transaction.startTs);
       transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
-      if (end !== undefined)
-        changeReplicationSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
+      if (end !== undefined) {
+        const [old, wanted] = [requireSlots(before.slots), requireSlots(settings.slots)];
+        for (const name of old) if (!wanted.includes(name)) transaction.delete(slotKey(name));
+        for (const name of wanted) if (!old.includes(name)) transaction.put(slotKey(name), encodeRecord(newSlot(end)));
+      }
       this.#apply(settings);
       return true;
     });

@@ -23,7 +23,5 @@ export class CapturingWriter implements ResultWriter {
     }
   }
 
-  end(): void {
-    return;
-  }
+  end(): void {}
 }

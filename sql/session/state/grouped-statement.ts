@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { isKilled, type TaskEnv, type ValueOrPromise } from '../../../base/index.ts';
+import { isKilled, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { digestText } from '../../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
@@ -14,23 +14,14 @@ import type { QueryLimitedProcess, ResourceControl } from '../resource-groups/re
 import { mayChooseGroup } from '../resource-groups/resource-group.ts';
 import type { ResourceGroupRuntime } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
-import type { SessionState } from './session-state.ts';
+import type { Session } from './session.ts';
 
 /** The RESOURCE_GROUP hint is searched for only in this many leading bytes. */
 const HINT_SEARCH_BYTES = 1024;
 const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 
-export interface ResourceGroupSession {
-  readonly process: { readonly groupName: string; kill(target: 'query'): void };
-  readonly state: SessionState;
-  readonly env: TaskEnv;
-  readonly transaction: { readonly inTransaction: boolean; readonly committer: { readonly writtenBytes: number } };
-  readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
-  checkKilled(): void;
-}
-
 export class StatementInResourceGroup implements QueryLimitedProcess {
-  readonly #session: ResourceGroupSession;
+  readonly #session: Session;
   readonly #resources: ResourceControl;
   readonly #text: Buffer;
   readonly groupName: string;
@@ -42,7 +33,7 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
   readonly #writtenBytesAtStart: number;
   #leaveAdmissionQueue: (() => void) | undefined;
 
-  constructor(session: ResourceGroupSession, resources: ResourceControl, text: Buffer) {
+  constructor(session: Session, resources: ResourceControl, text: Buffer) {
     this.#session = session;
     this.#resources = resources;
     this.#text = text;

@@ -6,27 +6,13 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { LockTables, Statement } from '../../../parser/index.ts';
-import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { LockRequest, SessionLock } from '../../schema/catalog/explicit-locks.ts';
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
-import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import { checkLocked, type LockedTable, lockRequestFor, refreshLockedTables, tablesToLock } from './locked-tables.ts';
-
-export interface LockingSession {
-  readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
-  schema(): CatalogSnapshot;
-  needsOf(statement: Statement): readonly PrivilegeRequirement[];
-  isTemporary(database: string, table: string): boolean;
-  currentDatabase(): string | null;
-  lockWaitTimeoutMs(): number;
-  checkInterrupted(): void;
-  warn(message: string): void;
-  /** Kills the session, because its locks were lost without being released. */
-  cut(): void;
-}
+import type { Session } from './session.ts';
 
 type ServerLock = 'read' | 'backup';
 
@@ -38,7 +24,7 @@ export class HeldLocks implements ExplicitSessionLocks {
    * checks.
    */
   innerDepth = 0;
-  readonly #session: LockingSession;
+  readonly #session: Session;
   readonly #serverWideLocks: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
     read: undefined,
     backup: undefined,
@@ -47,7 +33,7 @@ export class HeldLocks implements ExplicitSessionLocks {
   #tableLock: SessionLock | undefined;
   #isClosed = false;
 
-  constructor(session: LockingSession) {
+  constructor(session: Session) {
     this.#session = session;
   }
 
@@ -82,17 +68,18 @@ export class HeldLocks implements ExplicitSessionLocks {
     const writes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction && traits.refusedOnReadOnlyServer;
     if (this.keepsOthersFromWriting && writes) throw sqlErrors.cantUpdateWithReadLock();
     if (!this.hasTables || this.innerDepth > 0) return;
-    checkLocked(this.#tables, statement, this.#session.needsOf(statement), {
-      database: this.#session.currentDatabase(),
-      isTemporary: (database, name) => this.#session.isTemporary(database, name),
+    const { planner, plans, state } = this.#session;
+    checkLocked(this.#tables, statement, planner.needsOf(statement, state.database), {
+      database: state.database,
+      isTemporary: (database, name) => plans.temporary?.has(database, name) === true,
     });
   }
 
   /** The options for a wait under lock_wait_timeout. */
   get patience(): LockWaitOptions {
     return {
-      timeoutMs: this.#session.lockWaitTimeoutMs(),
-      checkInterrupted: () => this.#session.checkInterrupted(),
+      timeoutMs: this.#session.state.number('lock_wait_timeout') * 1000,
+      checkInterrupted: () => this.#session.planRunner.checkInterrupted(),
       waitsFor: (stage) => {
         this.stage = stage;
       },
@@ -102,7 +89,7 @@ export class HeldLocks implements ExplicitSessionLocks {
 
   /** Waits while another session's LOCK TABLES … WRITE blocks the query. Returns undefined if there is no wait. */
   untilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
-    const { metadataLocks } = this.#session.locks;
+    const { metadataLocks } = this.#session.planner.catalog;
     if (!metadataLocks.keepsReadersAway || tableIds === undefined) return undefined;
     if (metadataLocks.isReadable(tableIds, this.name)) return undefined;
     return metadataLocks.untilReadable(tableIds, this.name, this.patience);
@@ -113,9 +100,7 @@ export class HeldLocks implements ExplicitSessionLocks {
   /** Replaces the session's table locks. Throws error 1205, and errors for invalid names. */
   async lockTables(named: LockTables['tables']): Promise<void> {
     await this.unlockTables();
-    const { schema, currentDatabase } = this.#session;
-    const tables = tablesToLock(named, schema(), currentDatabase());
-    await this.#acquireTableLocks(tables, () => tablesToLock(named, schema(), currentDatabase()));
+    await this.#acquireTableLocks((schema) => tablesToLock(named, schema, this.#session.state.database));
   }
 
   /** FLUSH TABLES under LOCK TABLES requires write locks on all locked tables. Throws error 1099. */
@@ -128,28 +113,27 @@ export class HeldLocks implements ExplicitSessionLocks {
   async follow(): Promise<void> {
     if (!this.hasTables) return;
     const before = this.#tableLock;
-    const tables = refreshLockedTables(this.#tables, this.#session.schema());
+    const tables = refreshLockedTables(this.#tables, this.#session.planner.schema());
     if (tables.length === 0) return this.unlockTables();
     this.#tables = tables;
     const isSame = tables.every(({ table }) => table.view !== undefined || this.covers(table.id));
     if (isSame) return;
-    await this.#acquireTableLocks(tables, () => refreshLockedTables(tables, this.#session.schema()));
+    await this.#acquireTableLocks((schema) => refreshLockedTables(tables, schema));
     await before?.release();
   }
 
   /** Acquires the table locks, and retries if the schema changed during the wait. */
-  async #acquireTableLocks(tables: readonly LockedTable[], again: () => readonly LockedTable[]): Promise<void> {
-    const { schema } = this.#session;
-    for (let wanted = tables; ; ) {
-      const { version } = schema();
-      const lock = await this.#acquireLock(lockRequestFor(wanted, schema()), 'Waiting for table metadata lock');
-      if (schema().version === version) {
+  async #acquireTableLocks(resolve: (schema: CatalogSnapshot) => readonly LockedTable[]): Promise<void> {
+    for (;;) {
+      const schema = this.#session.planner.schema();
+      const wanted = resolve(schema);
+      const lock = await this.#acquireLock(lockRequestFor(wanted, schema), 'Waiting for table metadata lock');
+      if (this.#session.planner.schema().version === schema.version) {
         this.#tables = wanted;
         this.#tableLock = lock;
         return;
       }
       await lock.release();
-      wanted = again();
     }
   }
 
@@ -162,13 +146,17 @@ export class HeldLocks implements ExplicitSessionLocks {
   async #acquireLock(wish: LockRequest, stage: string): Promise<SessionLock> {
     this.stage = stage;
     try {
-      const lock = await this.#session.locks.lockKeeper.take(wish, this.patience, () => this.#session.cut());
+      const { planner, process, state } = this.#session;
+      // The session is killed if its locks are lost without being released.
+      const lock = await planner.catalog.lockKeeper.take(wish, this.patience, () => process.kill('connection'));
       if (this.#isClosed) {
         await lock.release();
         throw sqlErrors.queryInterrupted();
       }
-      for (const address of lock.outdatedGateways)
-        this.#session.warn(`Gateway ${address} runs an earlier version and ignores this lock`);
+      for (const address of lock.outdatedGateways) {
+        const message = `Gateway ${address} runs an earlier version and ignores this lock`;
+        state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message });
+      }
       return lock;
     } finally {
       this.stage = undefined;

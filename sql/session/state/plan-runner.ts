@@ -21,14 +21,11 @@ import {
   type StatementKind,
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
-import type { HeldLocks } from './held-locks.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
 import { drain } from './result-delivery.ts';
-import type { ResultDestination } from './session.ts';
-import type { StatementPlanner } from './statement-planner.ts';
-import { type RunningSession, StatementRun } from './statement-run.ts';
-import type { StatementWaits } from './statement-waits.ts';
-import type { TransactionControl } from './transaction-control.ts';
+import type { ResultDestination, Session } from './session.ts';
+import { StatementRun } from './statement-run.ts';
+import { StatementWaits } from './statement-waits.ts';
 import { transactionFailure } from './transaction-errors.ts';
 
 /** A sql_select_limit of at least this means no limit. The default, 2^64 − 1, is not exact as a double. */
@@ -40,15 +37,10 @@ const PROCESS_STATE_BY_KIND: Readonly<Partial<Record<StatementKind, string>>> = 
   delete: 'updating',
 };
 
-interface PlanningSession extends RunningSession {
-  readonly transaction: TransactionControl;
-  readonly process: { declareEffect(mayCommit: boolean): void };
-  readonly locks: Pick<HeldLocks, 'untilReadable'>;
-  readonly planner: Pick<StatementPlanner, 'schema' | 'catalog'>;
-}
+type RowsOutcome = StatementOutcome & { readonly kind: 'rows' };
 
 export class PlanRunner {
-  readonly #session: PlanningSession;
+  readonly #session: Session;
   /** The waits of the current statement. */
   waits: StatementWaits;
   #keepsWaitResults = false;
@@ -61,9 +53,9 @@ export class PlanRunner {
   /** The current execution. */
   #running: StatementRun | undefined;
 
-  constructor(session: PlanningSession, waits: StatementWaits) {
+  constructor(session: Session) {
     this.#session = session;
-    this.waits = waits;
+    this.waits = new StatementWaits(session);
   }
 
   /** The innermost statement's state for the process list, in MySQL's wording. */
@@ -124,7 +116,7 @@ export class PlanRunner {
     run.namedTables = plan.namedTables;
     run.lockedTables = plan.lockedTables;
     const { selectLimit } = state;
-    const isInProgram = (this.#session.programs?.running.length ?? 0) > 0;
+    const isInProgram = this.#session.programs.running.length > 0;
     const isForClient = !isInProgram && answer.isExpression !== true && answer.isInternal !== true;
     if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;
@@ -155,7 +147,7 @@ export class PlanRunner {
     const { transaction, state } = this.#session;
     const { waits } = this;
     const variables = state.userVariables.enterInner();
-    this.waits = waits.inner();
+    this.waits = new StatementWaits(this.#session);
     transaction.enterStatement();
     return withFinally(
       () => {
@@ -249,20 +241,13 @@ export class PlanRunner {
       if (isPromise(finished)) return finished.then(() => this.#deliverOk(outcome, answer));
       return this.#deliverOk(outcome, answer);
     }
-    if (run.selectLimit !== undefined) {
-      const source = new Limit(outcome.source, { count: run.selectLimit, offset: 0 }, run);
-      return this.#deliverRows(plan, run, { ...outcome, source }, answer);
-    }
-    return this.#deliverRows(plan, run, outcome, answer);
+    const count = run.selectLimit;
+    const rows =
+      count === undefined ? outcome : { ...outcome, source: new Limit(outcome.source, { count, offset: 0 }, run) };
+    return plan.isWrite ? this.#deliverLockedRows(run, rows, answer) : this.#deliverRows(run, rows, answer);
   }
 
-  #deliverRows(
-    plan: ExecutablePlan,
-    run: StatementRun,
-    outcome: StatementOutcome & { readonly kind: 'rows' },
-    answer: ResultDestination,
-  ): ValueOrPromise<void> {
-    if (plan.isWrite) return this.#deliverLockedRows(run, outcome, answer);
+  #deliverRows(run: StatementRun, outcome: RowsOutcome, answer: ResultDestination): ValueOrPromise<void> {
     const { writer } = answer;
     const sent = run.sentRows;
     let seen = 0;
@@ -298,11 +283,7 @@ export class PlanRunner {
   }
 
   /** A locking read may be retried, so its rows are sent only after all locks have been acquired. */
-  async #deliverLockedRows(
-    run: StatementRun,
-    outcome: StatementOutcome & { readonly kind: 'rows' },
-    answer: ResultDestination,
-  ): Promise<void> {
+  async #deliverLockedRows(run: StatementRun, outcome: RowsOutcome, answer: ResultDestination): Promise<void> {
     const held = new SpillableRowBuffer(outcome.source.output, run);
     const pause = () => run.yieldIfDue();
     try {
@@ -341,17 +322,15 @@ export class PlanRunner {
       failure?.endsTransaction === true
         ? chain(this.#recordDeadlock(error), () => this.#session.transaction.rollback())
         : this.#session.transaction.rollbackStatement();
-    const answerError = failure?.error ?? error;
-    if (!isPromise(undone)) throw answerError;
-    return undone.then(() => {
-      throw answerError;
+    return chain(undone, () => {
+      throw failure?.error ?? error;
     });
   }
 
   #recordDeadlock(error: unknown): ValueOrPromise<void> {
     const { server, transaction } = this.#session;
     if (!(error instanceof DeadlockError) || transaction.open === undefined) return undefined;
-    return server.deadlocks?.record(transaction.open.startTs, error.waitChain, error.key);
+    return server.deadlocks.record(transaction.open.startTs, error.waitChain, error.key);
   }
 
   /**
@@ -378,7 +357,7 @@ export class PlanRunner {
       return this.#retryOrRollBack(error, plan, run, answer, attempt);
     }
     // As in MySQL, a killed statement that was only sleeping completes, and its SLEEP returns 1.
-    if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.outliveKill();
+    if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.process.clearQueryKill();
     if (run.sentRows === 0) this.#session.transaction.prepareRedo();
     this.#undoVariablesAndWarnings(run);
     this.waits.restart();

@@ -6,37 +6,32 @@ import { StatementSuspended } from '../../../engine/index.ts';
 /** The clock is read only between batches of calls. */
 const CALL_BATCH_SIZE_OPTIONS = { firstSize: 1, maxSize: 1024, slices: 0.25 };
 
-export class RepeatedCalls {
-  readonly #action: () => void;
-  readonly #task: Task;
-  readonly #clock: Clock;
-  readonly #batches = new BatchSizer(CALL_BATCH_SIZE_OPTIONS);
-  readonly #totalCalls: number;
-  #completedCalls = 0;
-
-  constructor(times: number, action: () => void, task: Task, clock: Clock) {
-    this.#totalCalls = times;
-    this.#action = action;
-    this.#task = task;
-    this.#clock = clock;
-  }
-
-  /** Makes calls until it must wait, and returns the promise to wait for. Returns undefined when all calls are done. */
-  runSlice(): Promise<void> | undefined {
-    while (this.#completedCalls < this.#totalCalls) {
-      const pause = this.#task.yieldIfDue();
-      if (pause !== undefined) return pause;
-      const startMs = this.#clock.monotonicMs();
-      const end = Math.min(this.#totalCalls, this.#completedCalls + this.#batches.size);
-      try {
-        for (; this.#completedCalls < end; this.#completedCalls++) this.#action();
-      } catch (error) {
-        // The call is repeated later, and then finds the result that it waited for.
-        if (error instanceof StatementSuspended) return error.ready;
-        throw error;
-      }
-      this.#batches.record(this.#clock.monotonicMs() - startMs);
+/** Makes the calls, and yields a promise whenever it must wait. */
+export function* repeatCalls(
+  times: number,
+  task: Task,
+  clock: Clock,
+  action: () => void,
+): Generator<Promise<void>, undefined> {
+  const batches = new BatchSizer(CALL_BATCH_SIZE_OPTIONS);
+  let completed = 0;
+  const runBatch = (): Promise<void> | undefined => {
+    const startMs = clock.monotonicMs();
+    const end = Math.min(times, completed + batches.size);
+    try {
+      for (; completed < end; completed++) action();
+    } catch (error) {
+      // The call is repeated later, and then finds the result that it waited for.
+      if (error instanceof StatementSuspended) return error.ready;
+      throw error;
     }
+    batches.record(clock.monotonicMs() - startMs);
     return undefined;
+  };
+  while (completed < times) {
+    const wait = task.yieldIfDue() ?? runBatch();
+    if (wait === undefined) continue;
+    yield wait;
+    task.checkInterrupted();
   }
 }

@@ -3,7 +3,7 @@
  * operator waits, the client applies backpressure or the statement must yield, and then continues asynchronously.
  */
 
-import { isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, Operator } from '../../../engine/index.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
@@ -70,10 +70,8 @@ async function drainAsync(
   return rows;
 }
 
-function closeAndThrow(source: Operator, error: unknown): Promise<never> {
-  const closed = closeQuietly(source);
-  if (!isPromise(closed)) throw error;
-  return closed.then(() => {
+function closeAndThrow(source: Operator, error: unknown): ValueOrPromise<number> {
+  return chain(closeQuietly(source), () => {
     throw error;
   });
 }

@@ -38,9 +38,27 @@ import type { PlanOffload } from './plan-offload.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 import type { XaTransactions } from './xa-transactions.ts';
 
-export interface ServerContext {
+/** The services that a process gives to its SQL layer. */
+export interface ServerServices {
   readonly env: Env;
   readonly storage: Storage;
+  /** The log of the process. It receives the warnings of background work. */
+  readonly logger?: Logger | undefined;
+  /** Serves SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions. Absent if the storage has none. */
+  readonly cluster?: ClusterView | undefined;
+  /** Serves information_schema.cluster_info and related tables. */
+  readonly members?: ClusterMembers | undefined;
+  /** Serves SHOW BINARY LOGS and COM_BINLOG_DUMP. If absent, log_bin is OFF. */
+  readonly binlog?: BinaryLog | undefined;
+  /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
+  readonly backups?: Backups | undefined;
+  /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
+  readonly openDecoder?: (() => EventDecoder) | undefined;
+  /** The layer adds its parts to this budget, and shows all parts in performance_schema. */
+  readonly memoryBudget?: MemoryBudget | undefined;
+}
+
+export interface ServerContext extends Required<ServerServices> {
   /** It does not see temporary tables. Statements use `Session.planner`. */
   readonly sharedPlanner: StatementPlanner;
   readonly globals: GlobalVariables;
@@ -51,8 +69,6 @@ export interface ServerContext {
   readonly summaries: StatementSummaries;
   /** Resource groups, which divide the event loop's time. */
   readonly resources: ResourceControl;
-  /** The log of the process. */
-  readonly logger: Logger | undefined;
   /** The general, slow and audit log. */
   readonly logs: ServerLogs;
   readonly activities: AccountActivities;
@@ -82,26 +98,14 @@ export interface ServerContext {
   readonly transactionBytes: number;
   /** The memory limit of one statement. Exceeding it gives error 1037. */
   readonly statementMemoryBytes: number;
-  /** Undefined if the layer runs without a budget. */
-  readonly memoryBudget?: MemoryBudget | undefined;
-  /** The regions and stores, or undefined if the storage has none. */
-  readonly cluster: ClusterView | undefined;
-  /** The cluster's processes, or undefined if they cannot be queried. */
-  readonly members: ClusterMembers | undefined;
   /** Undefined if all queries run in this process. */
   readonly offload?: PlanOffload | undefined;
   /** Undefined if columnar replicas are disabled. */
   readonly columnar: ColumnarStatus | undefined;
-  /** Undefined if log_bin is OFF. */
-  readonly binlog: BinaryLog | undefined;
   readonly logSettings: LogSettings | undefined;
   readonly clockHistory: ClockHistory;
-  /** Undefined if this process does not support backups. */
-  readonly backups: Backups | undefined;
   /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
   readonly recentGtids: LruCache<string, true>;
-  /** Creates a session's decoder for BINLOG statements. */
-  readonly openDecoder: (() => EventDecoder) | undefined;
   /** Access to the server files that statements name. Absent if secure_file_priv is NULL. */
   readonly files?: ServerFiles | undefined;
   /** The replicas that read the binlog through this server. */

@@ -13,16 +13,17 @@ import {
 } from '../../../engine/index.ts';
 import { loadFile } from '../../execution/files/server-files.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
-import { INTERNAL_ACCOUNT, type SessionAccess } from '../../schema/privilege/account-access.ts';
+import { INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { BinlogLagError, GTID_SET_VARIABLES } from '../replication/binlog-variables.ts';
 import { waitForPosition } from '../replication/channels/wait-for-position.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
-import { findVariable } from '../variables/variable-definition.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
 import { readThenCatchUp } from './replicated-changes.ts';
 import type { ServerContext } from './server-context.ts';
+import type { Session } from './session.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';
 
@@ -38,24 +39,18 @@ export class SessionFunctionsView implements SessionFunctions {
   lastInsertIdChanges = 0;
   readonly #server: ServerContext;
   readonly #state: SessionState;
-  readonly #identity: ConnectionIdentity;
   /** The privileges are read through the session, because they change while a stored program runs. */
-  readonly #session: { readonly access: SessionAccess };
-  /** Returns the waits of the current statement. */
-  readonly #waits: () => StatementWaits;
+  readonly #session: Session;
 
-  constructor(
-    server: ServerContext,
-    state: SessionState,
-    identity: ConnectionIdentity,
-    session: { readonly access: SessionAccess },
-    waits: () => StatementWaits,
-  ) {
-    this.#server = server;
-    this.#state = state;
-    this.#identity = identity;
+  constructor(session: Session) {
+    this.#server = session.server;
+    this.#state = session.state;
     this.#session = session;
-    this.#waits = waits;
+  }
+
+  /** Returns the waits of the current statement. */
+  #waits(): StatementWaits {
+    return this.#session.planRunner.waits;
   }
 
   database(): string | null {
@@ -67,7 +62,7 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   user(): string {
-    return `${this.#identity.user}@${this.#identity.host}`;
+    return `${this.#session.identity.user}@${this.#session.identity.host}`;
   }
 
   currentRole(): string {
@@ -75,7 +70,7 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   connectionId(): number {
-    return this.#identity.connectionId;
+    return this.#session.identity.connectionId;
   }
 
   lastInsertId(): number | bigint {
@@ -101,7 +96,8 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   version(): string {
-    return isMariaDbBinlog(this.#identity) ? this.#server.version.replace(/^8\.\d/, '5.7') : this.#server.version;
+    const { version } = this.#server;
+    return isMariaDbBinlog(this.#session.identity) ? version.replace(/^8\.\d/, '5.7') : version;
   }
 
   userVariable(name: string): TypedValue {
@@ -114,8 +110,7 @@ export class SessionFunctionsView implements SessionFunctions {
 
   /** Throws 1193 (unknown) and 1238 (asked for in a scope it does not have). */
   systemVariable(scope: 'session' | 'global' | undefined, name: string): TypedValue {
-    const definition = findVariable(name);
-    if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
+    const definition = requireVariable(name);
     if (scope === 'global' && !definition.hasGlobal) {
       throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'SESSION');
     }
@@ -146,7 +141,7 @@ export class SessionFunctionsView implements SessionFunctions {
 
   getLock(name: string, timeoutSeconds: number): number {
     const { clusterLocks, userLocks } = this.#server;
-    const { connectionId } = this.#identity;
+    const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
     return Number(this.#waits().ask((signal) => clusterLocks.take(name, connectionId, timeoutMs, signal)));
@@ -169,14 +164,14 @@ export class SessionFunctionsView implements SessionFunctions {
 
   releaseLock(name: string): number | null {
     const { clusterLocks, userLocks } = this.#server;
-    const { connectionId } = this.#identity;
+    const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return this.#waits().once(() => userLocks.release(name, connectionId));
     return this.#waits().ask(() => clusterLocks.release(name, connectionId));
   }
 
   releaseAllLocks(): number {
     const { clusterLocks, userLocks } = this.#server;
-    const { connectionId } = this.#identity;
+    const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return Number(this.#waits().once(() => userLocks.releaseAll(connectionId)));
     return Number(this.#waits().ask(() => clusterLocks.releaseAll(connectionId)));
   }

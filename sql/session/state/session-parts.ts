@@ -1,16 +1,15 @@
 /**
- * Constructs the components of a session, such as its state, its explicit locks and its transaction control, and
+ * Constructs the components of a session, such as its state and its transaction control, and
  * connects them to the session's variables.
  */
 
 import { InterruptibleWaits, memoryShares } from '../../../base/index.ts';
-import { findCollation, sqlErrors } from '../../../engine/index.ts';
+import { findCollation } from '../../../engine/index.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { normalizeSqlMode } from '../variables/sql-mode.ts';
 import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
-import { HeldLocks } from './held-locks.ts';
 import type { Session } from './session.ts';
 import { SessionState } from './session-state.ts';
 import { TransactionControl } from './transaction-control.ts';
@@ -51,21 +50,6 @@ export function applyClientFlags(state: SessionState, { capabilities }: Connecti
     variables.setByName('wait_timeout', variables.getByName('interactive_timeout'));
   }
   state.refresh();
-}
-
-export function createHeldLocks(session: Session): HeldLocks {
-  const { state } = session;
-  return new HeldLocks({
-    locks: session.planner.catalog,
-    schema: () => session.planner.schema(),
-    needsOf: (statement) => session.planner.needsOf(statement, state.database),
-    isTemporary: (database, table) => session.plans.temporary?.has(database, table) === true,
-    currentDatabase: () => state.database,
-    lockWaitTimeoutMs: () => state.number('lock_wait_timeout') * 1000,
-    checkInterrupted: () => session.planRunner.checkInterrupted(),
-    warn: (message) => state.warn({ level: 'Warning', errno: sqlErrors.unknownError().errno, message }),
-    cut: () => session.process.kill('connection'),
-  });
 }
 
 export function openTransactionControl(session: Session): TransactionControl {

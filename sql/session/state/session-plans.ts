@@ -10,7 +10,7 @@ import { requireHeap } from '../../statement/heap-headroom.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
 import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
-import { type PlanRequest, type PlanSettings, requestPlan } from '../plan-cache/plan-settings.ts';
+import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
 import { BinlogLagError } from '../replication/binlog-variables.ts';
 import { PRIVATE_PLAN_CACHE_BYTES } from './limits.ts';
 import type { Session } from './session.ts';
@@ -146,14 +146,35 @@ export class SessionPlans {
     }
   }
 
+  /** Returns the view of the session that the planner and binder use for one plan. */
   request(
     parameterTypes: readonly (FieldType | undefined)[],
     settings: PlanSettings = this.#session.state.planning.settings,
   ): PlanRequest {
-    return requestPlan(settings, this.#session.functions, parameterTypes, {
+    const { functions, state } = this.#session;
+    let readsBeyondKey = false;
+    return {
+      currentDatabase: settings.database,
+      sqlMode: settings.sqlMode,
+      collationConnection: settings.collationConnection,
+      prepared: settings.prepared,
+      countFoundRows: settings.countFoundRows,
+      parameterTypes,
+      fixedNowMicros: Math.round(state.number('timestamp') * 1e6) || undefined,
+      needs: [],
+      variable: (scope, name) => {
+        const known = scope === 'global' ? undefined : settings.variables.get(name.toLowerCase());
+        if (known !== undefined) return known;
+        readsBeyondKey = true;
+        return functions.systemVariable(scope, name);
+      },
+      userVariable: (name) => {
+        readsBeyondKey = true;
+        return functions.userVariable(name);
+      },
       temporaryTables: this.#temporaryTables,
-      findBinding: this.#findBinding,
-      fixedNowMicros: Math.round(this.#session.state.number('timestamp') * 1e6) || undefined,
-    });
+      findBinding: settings.sessionBindings === 0 && settings.globalBindings === 0 ? undefined : this.#findBinding,
+      fitsKey: () => !readsBeyondKey,
+    };
   }
 }

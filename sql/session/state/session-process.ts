@@ -11,6 +11,9 @@ import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
 import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
+import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
+import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
+import { loggedText, StatementEnd } from '../monitoring/logs/statement-end.ts';
 import { type OpenTransaction, OWN_CONNECTION, type Process, type ProcessCommand } from '../monitoring/process-list.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
@@ -20,7 +23,6 @@ import { trimmedText } from './binlog-metadata.ts';
 import { StatementInResourceGroup } from './grouped-statement.ts';
 import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
 import type { Session } from './session.ts';
-import { SessionLog } from './session-log.ts';
 
 const NO_TEXT = Buffer.alloc(0);
 
@@ -31,7 +33,8 @@ export class SessionProcess implements Process {
   readonly account: string;
   readonly identity: ConnectionIdentity;
   readonly transaction: OpenTransaction;
-  readonly log: SessionLog;
+  /** The current statement of a multi-statement text. */
+  currentPart: Buffer | undefined;
   sinceMs: number;
   resourceGroup: string | undefined;
   /** The running statement's share of its resource group. Undefined while no resource group is in use. */
@@ -72,12 +75,24 @@ export class SessionProcess implements Process {
     this.account = session.login.account;
     this.transaction = session.transaction;
     this.sinceMs = server.env.clock.monotonicMs();
-    this.log = new SessionLog(this, session.state, server.logs);
     this.#activity = server.activities.of(identity.user, identity.host);
   }
 
   database(): string | null {
     return this.#session.state.database;
+  }
+
+  /** The fields that identify the session in the general, slow and audit logs. */
+  get logFields(): LoggedSession {
+    const { connectionId, user, host, account } = this;
+    return { connectionId, user, host, account, database: this.database() };
+  }
+
+  /** Writes a command to the general log. */
+  logCommand(command: GeneralCommand, text: string): void {
+    const { server, state } = this.#session;
+    if (this.connectionId === OWN_CONNECTION || state.variables.getByName('sql_log_off') === 1) return;
+    server.logs.heard(this.logFields, command, loggedText(text, state));
   }
 
   get isSystemUser(): boolean {
@@ -200,14 +215,14 @@ export class SessionProcess implements Process {
     this.#command = command;
     this.#sqlText = text;
     this.currentText = undefined;
-    this.log.piece = undefined;
+    this.currentPart = undefined;
     this.sinceMs = env.clock.monotonicMs();
     this.#statementStartMs = this.sinceMs;
     this.clearQueryKill();
     status.questions++;
     env.timers.scheduler.noteRequest();
     if (logs.logsCommands && (command === 'Query' || command === 'Prepare')) {
-      this.log.heard(command, trimmedText(text ?? NO_TEXT));
+      this.logCommand(command, trimmedText(text ?? NO_TEXT));
     }
   }
 
@@ -244,18 +259,21 @@ export class SessionProcess implements Process {
     if (this.connectionId !== OWN_CONNECTION) this.#recordStatementSummary(endedMs, undefined);
     this.#statementStartMs = endedMs;
     this.summary = undefined;
-    this.log.piece = rest;
+    this.currentPart = rest;
   }
 
   #recordStatementSummary(endedMs: number, error: SqlError | undefined): void {
     const { server, state, planRunner } = this.#session;
     const { database, foundRows, rowCount, sqlMode, warningCount } = state;
-    const text = this.log.piece ?? this.#sqlText ?? NO_TEXT;
+    const text = this.currentPart ?? this.#sqlText ?? NO_TEXT;
     const summary = this.summary ?? server.summaries.ofText(database, text, sqlMode);
     const hasRows = rowCount < 0 && error === undefined;
     const own = this.#activity.statementsOf(summary.event);
     const tookMs = endedMs - this.#statementStartMs;
-    summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
+    const rowsAffected = Math.max(0, rowCount);
+    const rowsSent = hasRows ? foundRows : 0;
+    summary.addExecution(endedMs, tookMs, rowsAffected, rowsSent, warningCount);
+    own.add(tookMs, rowsAffected, rowsSent, warningCount);
     summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
     if (error !== undefined)
       summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
@@ -280,15 +298,21 @@ export class SessionProcess implements Process {
 
   /** Reports the end of a statement to the slow log and the audit log. */
   #logStatementEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
-    const isPrepared = this.#command === 'Execute';
-    const executedText = (): string | undefined => this.currentText?.();
-    const text = this.#sqlText ?? NO_TEXT;
-    this.log.ended({ isPrepared, summary, executedText, text, tookMs, error }, this.#session.planRunner);
+    const { planRunner, server, state } = this.#session;
+    const executed = {
+      isPrepared: this.#command === 'Execute',
+      summary: this.currentPart === undefined ? summary : undefined,
+      sentText: () => trimmedText(this.currentPart ?? this.#sqlText ?? NO_TEXT),
+      executedText: () => this.currentText?.(),
+    };
+    const { readsWholeTable, rowsExamined } = planRunner;
+    const metrics = { tookMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
+    server.logs.ended(this.logFields, state, new StatementEnd(executed, metrics, state));
   }
 
   close(): void {
     const { logs, processes, replicas } = this.#session.server;
-    if (this.connectionId !== OWN_CONNECTION) logs.disconnected(this.log.names);
+    if (this.connectionId !== OWN_CONNECTION) logs.disconnected(this.logFields);
     processes.remove(this);
     replicas.leave(this.connectionId);
   }

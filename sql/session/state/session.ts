@@ -15,20 +15,19 @@ import type { ExplicitSessionLocks } from '../../statement/statement-context.ts'
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
 import { withStatementText } from './binlog-metadata.ts';
 import { GtidNext } from './gtid-next.ts';
-import type { HeldLocks } from './held-locks.ts';
+import { HeldLocks } from './held-locks.ts';
 import type { Login } from './login.ts';
 import { OpenHandlers } from './open-handlers.ts';
 import { PlanRunner } from './plan-runner.ts';
 import type { ProgramRunner, StatementRunner } from './runners.ts';
 import type { ServerContext } from './server-context.ts';
 import { SessionFunctionsView } from './session-functions.ts';
-import { applyClientFlags, createHeldLocks, createSessionState, openTransactionControl } from './session-parts.ts';
+import { applyClientFlags, createSessionState, openTransactionControl } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionProcess } from './session-process.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 import type { RunningSession } from './statement-run.ts';
-import { StatementWaits } from './statement-waits.ts';
 import type { TransactionControl } from './transaction-control.ts';
 import { XaState } from './xa-state.ts';
 
@@ -87,17 +86,12 @@ export class Session implements RunningSession {
     this.access = login.access;
     this.state = createSessionState(this);
     this.plans = new SessionPlans(this);
-    this.locks = createHeldLocks(this);
+    this.locks = new HeldLocks(this);
     this.transaction = openTransactionControl(this);
     this.xa = new XaState(server.branches, this.transaction);
     this.process = new SessionProcess(this);
-    const waiting = {
-      checkKilled: () => this.checkKilled(),
-      schedulingGroup: () => this.schedulingGroup(),
-      record: () => this.state.record(),
-    };
-    this.planRunner = new PlanRunner(this, new StatementWaits(server.env, waiting));
-    this.functions = new SessionFunctionsView(server, this.state, identity, this, () => this.planRunner.waits);
+    this.planRunner = new PlanRunner(this);
+    this.functions = new SessionFunctionsView(this);
     ({ statements: this.statements, programs: this.programs } = makeRunners(this));
   }
 
@@ -128,10 +122,6 @@ export class Session implements RunningSession {
 
   checkKilled(): void {
     this.process.checkKilled();
-  }
-
-  outliveKill(): void {
-    this.process.clearQueryKill();
   }
 
   schedulingGroup(): SchedulingGroup | undefined {

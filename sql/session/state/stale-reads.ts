@@ -25,6 +25,12 @@ const BOUNDED_STALENESS_FUNCTION = /^tidb_bounded_staleness$/i;
 const ZONE_OFFSET_PATTERN = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
 const MICROS_PER_MS = 1000;
 
+/** The text that a statement's spans refer to, and the values of its placeholders. */
+interface BoundText {
+  readonly source: Buffer;
+  readonly parameters: readonly BoundParameter[];
+}
+
 /** Returns whether the statement has an AS OF TIMESTAMP or TO TIMESTAMP clause. */
 export function hasAsOfClause(statement: Statement): boolean {
   if (statement.kind === 'flashback-to-timestamp') return true;
@@ -44,20 +50,12 @@ function isInsertOrCreateFromSelect(statement: Statement): boolean {
  * Returns the timestamp of the past that a write reads, or undefined if the statement is no write or names none. Throws
  * like `historicalReadOf`.
  */
-export async function sourceTimestamp(
-  session: Session,
-  statement: Statement,
-  source: Buffer,
-  parameters: readonly BoundParameter[],
-): Promise<Ts | undefined> {
+export async function sourceTimestamp(session: Session, statement: Statement, sql: BoundText): Promise<Ts | undefined> {
   if (isQuery(statement) || !hasAsOfClause(statement)) return undefined;
   if (statement.kind !== 'flashback-to-timestamp')
-    return await commonAsOfTimestamp(session, asOfExpressions(statement), source, parameters);
+    return await commonAsOfTimestamp(session, asOfExpressions(statement), sql);
   const { time, tables } = statement;
-  const ts =
-    typeof time === 'string'
-      ? await tsoOf(session, time)
-      : await commonAsOfTimestamp(session, [time], source, parameters);
+  const ts = typeof time === 'string' ? await tsoOf(session, time) : await commonAsOfTimestamp(session, [time], sql);
   if (ts < (await oldestRecoverable(session.server.storage)))
     throw sqlErrors.beyondGcLifeTime(tables.map(({ name }) => name.name).join(', '));
   return ts;
@@ -91,8 +89,7 @@ export function checkAllowedInStaleRead(
 export async function historicalReadOf(
   session: Session,
   statement: Statement,
-  source: Buffer,
-  parameters: readonly BoundParameter[],
+  sql: BoundText,
 ): Promise<HistoricalRead | undefined> {
   const { transaction, state, locks } = session;
   const { past } = transaction.mode;
@@ -102,7 +99,7 @@ export async function historicalReadOf(
     if (transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
     if (past?.origin === 'transaction')
       throw sqlErrors.invalidAsOf("can't use select as of while already set transaction as of");
-    return { origin: 'clause', ts: await commonAsOfTimestamp(session, times, source, parameters) };
+    return { origin: 'clause', ts: await commonAsOfTimestamp(session, times, sql) };
   }
   // A query in a trigger or function belongs to the transaction of the statement that invoked it.
   const isOwnTransaction = transaction.isAutocommit && locks.innerDepth === 0;
@@ -111,20 +108,15 @@ export async function historicalReadOf(
   return { origin: 'tidb_read_staleness', ts: composeTs(nowMs + state.readStalenessSeconds * 1000, 0) };
 }
 
-async function commonAsOfTimestamp(
-  session: Session,
-  times: readonly Expression[],
-  source: Buffer,
-  parameters: readonly BoundParameter[],
-): Promise<Ts> {
+async function commonAsOfTimestamp(session: Session, times: readonly Expression[], sql: BoundText): Promise<Ts> {
   let common: Ts | undefined;
   const evaluated = new Set<string>();
   for (const time of times) {
     // An expression with NOW() would give a later time if it were evaluated again.
-    const text = source.toString('utf8', time.start, time.end);
+    const text = sql.source.toString('utf8', time.start, time.end);
     if (evaluated.has(text) && placeholdersOf(time).length === 0) continue;
     evaluated.add(text);
-    const ts = await timestampOf(session, time, source, parameters);
+    const ts = await timestampOf(session, time, sql);
     if (common !== undefined && ts !== common) {
       throw sqlErrors.invalidAsOf('can not set different time in the as of');
     }
@@ -134,13 +126,8 @@ async function commonAsOfTimestamp(
 }
 
 /** The timestamp an expression stands for. Throws 8135 for NULL, 9006 for the future. */
-export async function timestampOf(
-  session: Session,
-  time: Expression,
-  source: Buffer,
-  parameters: readonly BoundParameter[] = [],
-): Promise<Ts> {
-  const evaluate = (expression: Expression): Promise<Ts> => timeOfExpression(session, expression, source, parameters);
+export async function timestampOf(session: Session, time: Expression, sql: BoundText): Promise<Ts> {
+  const evaluate = (expression: Expression): Promise<Ts> => timeOfExpression(session, expression, sql);
   if (time.kind === 'call' && BOUNDED_STALENESS_FUNCTION.test(time.name))
     return await boundedStalenessTimestamp(session, time.args, evaluate);
   const ts = await evaluate(time);
@@ -175,12 +162,7 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
 }
 
 /** The placeholders of the expression are `?` or the variables of a stored program. Their values are in `parameters`. */
-function timeOfExpression(
-  session: Session,
-  time: Expression,
-  source: Buffer,
-  parameters: readonly BoundParameter[],
-): Promise<Ts> {
+function timeOfExpression(session: Session, time: Expression, { source, parameters }: BoundText): Promise<Ts> {
   const placeholders = parameters.length === 0 ? [] : placeholdersOf(time);
   let [text, copied] = ['', time.start];
   for (const { start, end } of placeholders) {

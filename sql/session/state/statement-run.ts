@@ -3,7 +3,7 @@
  * instead of holding one, so that a point select allocates a single object.
  */
 
-import { defined, type ValueOrPromise } from '../../../base/index.ts';
+import type { ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
   type Collation,
@@ -32,7 +32,7 @@ import type {
   TriggeredRow,
   VectorSearchRequest,
 } from '../../statement/statement-context.ts';
-import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
 import type { ServerContext } from './server-context.ts';
 import { type EvaluatingSession, StatementEvaluation } from './statement-evaluation.ts';
 
@@ -59,17 +59,14 @@ export interface RunningSession extends EvaluatingSession {
   /** See `StatementContext.changeNotes`. It is absent in read-only sessions. */
   readonly changeNotes?: ChangeMetadata | undefined;
   readonly replicatedStep?: ReplicatedStep | undefined;
-  /** Clears a pending KILL QUERY that has already had its effect. */
-  outliveKill(): void;
   /** Runs nested statements and stored programs. It is undefined in read-only sessions. */
   readonly programs?: StoredProgramCallStack | undefined;
-  readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'> &
-    Partial<Pick<ServerContext, 'deadlocks'>>;
+  readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'>;
 }
 
-const [insertId, idIncrement, idOffset] = ['insert_id', 'auto_increment_increment', 'auto_increment_offset'].map(
-  (name) => defined(findVariable(name), name),
-) as [VariableDefinition, VariableDefinition, VariableDefinition];
+const insertId = requireVariable('insert_id');
+const idIncrement = requireVariable('auto_increment_increment');
+const idOffset = requireVariable('auto_increment_offset');
 
 export class StatementRun extends StatementEvaluation implements StatementContext {
   /** See `StatementContext.outermost`. */

@@ -11,16 +11,13 @@ import { StatementSuspended, sqlErrors } from '../../../engine/index.ts';
 import { statementDeadline } from '../../statement/frame.ts';
 import { MAX_WAIT_MS } from '../../statement/limits.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
-import { RepeatedCalls } from './repeated-calls.ts';
+import { repeatCalls } from './repeated-calls.ts';
+import type { SessionState } from './session-state.ts';
 
 /** The session of the waiting statement. */
-export interface WaitingSession extends TaskOwner {
-  /** Throws 1317 when the statement was killed. */
-  checkKilled(): void;
-  /**
-   * Records effects on the session until the returned function is called. That returns a function that replays them.
-   */
-  record(): () => () => void;
+interface WaitingSession extends TaskOwner {
+  readonly env: Env;
+  readonly state: SessionState;
 }
 
 /** The result of a wait. */
@@ -43,14 +40,9 @@ export class StatementWaits {
   /** KILL interrupted a SLEEP. All later SLEEP calls return 1 immediately. */
   wasWokenUp = false;
 
-  constructor(env: Env, session: WaitingSession) {
-    this.#env = env;
+  constructor(session: WaitingSession) {
+    this.#env = session.env;
     this.#session = session;
-  }
-
-  /** Returns the waits for a nested statement. */
-  inner(): StatementWaits {
-    return new StatementWaits(this.#env, this.#session);
   }
 
   /** Resets the state for a new statement. */
@@ -119,17 +111,12 @@ export class StatementWaits {
     this.#recordResult(0);
     const task = new Task(this.#env, this.#session, statementDeadline(this.#deadlineMs));
     // Waits inside one call use the following sequence numbers, and their results are discarded before the next call.
-    const calls = new RepeatedCalls(
-      times,
-      () => {
-        this.#nextResultIndex = own + 1;
-        action();
-        if (this.#recordedResults.length > own + 1) this.#recordedResults.length = own + 1;
-      },
-      task,
-      this.#env.clock,
-    );
-    const stop = this.#session.record();
+    const calls = repeatCalls(times, task, this.#env.clock, () => {
+      this.#nextResultIndex = own + 1;
+      action();
+      if (this.#recordedResults.length > own + 1) this.#recordedResults.length = own + 1;
+    });
+    const stop = this.#session.state.record();
     const isOver = (): void => {
       this.#nextResultIndex = own + 1;
       this.#deferredSideEffects ??= new Map();
@@ -137,22 +124,19 @@ export class StatementWaits {
     };
     let pending: Promise<void> | undefined;
     try {
-      pending = calls.runSlice();
+      pending = calls.next().value;
     } catch (error) {
       isOver();
       throw error;
     }
-    if (pending !== undefined)
-      throw new StatementSuspended(this.#finishRepeatedCalls(calls, task, pending).finally(isOver));
+    if (pending !== undefined) throw new StatementSuspended(this.#finishRepeatedCalls(calls, pending).finally(isOver));
     isOver();
     this.#deferredSideEffects?.get(own)?.();
   }
 
-  async #finishRepeatedCalls(calls: RepeatedCalls, task: Task, first: Promise<void>): Promise<void> {
-    for (let pending: Promise<void> | undefined = first; pending !== undefined; pending = calls.runSlice()) {
-      await pending;
-      task.checkInterrupted();
-    }
+  async #finishRepeatedCalls(calls: Iterable<Promise<void>>, first: Promise<void>): Promise<void> {
+    await first;
+    for (const pending of calls) await pending;
   }
 
   /**

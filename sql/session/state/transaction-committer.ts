@@ -6,15 +6,14 @@
 import { isPromise, type Tracer, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
+import type { LockWaitOptions, ServerLocks } from '../../schema/catalog/server-locks.ts';
 import { writesPersistentTables } from '../../schema/temporary/routed-storage.ts';
-import type { HeldLocks } from './held-locks.ts';
 
 export interface CommitSettings {
   readonly tracer?: Tracer | undefined;
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
-  readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
+  readonly heldLocks: { readonly keepsOthersFromWriting: boolean; readonly patience: LockWaitOptions };
   /** Called when a transaction has ended, whether or not it committed. */
   ended(transaction: Transaction): void;
 }

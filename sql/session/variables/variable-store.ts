@@ -1,10 +1,5 @@
-/**
- * Values of system variables: one array of globals per server, copied into each session when it opens, as MySQL does.
- */
-
-import { defined } from '../../../base/index.ts';
-import { type Datum, sqlErrors } from '../../../engine/index.ts';
-import { findVariable, type VariableDefinition, variableDefinitions } from './variable-definition.ts';
+import type { Datum } from '../../../engine/index.ts';
+import { findVariable, requireVariable, type VariableDefinition, variableDefinitions } from './variable-definition.ts';
 
 /** Reads a variable that is computed rather than stored (timestamp, server uptime, TLS state …). */
 export type ComputedVariable = () => Datum;
@@ -38,9 +33,12 @@ export class GlobalVariables {
   }
 
   number(name: string): number {
-    const definition = findVariable(name);
-    if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
-    return Number(this.get(definition));
+    return Number(this.get(requireVariable(name)));
+  }
+
+  /** Returns '' for NULL. */
+  text(name: string): string {
+    return String(this.get(requireVariable(name)) ?? '');
   }
 
   get(definition: VariableDefinition): Datum {
@@ -97,15 +95,12 @@ export class SessionVariables {
   /** Returns the global values that differ from the defaults, and the session's values that differ from the global ones. */
   changes(): { readonly globals: VariableValues; readonly variables: VariableValues } {
     const [globals, own] = [this.#globals.current(), [...this.#values]];
-    for (const [name, read] of this.#computed)
-      own[defined(findVariable(name), 'a computed variable exists').index] = read();
+    for (const [name, read] of this.#computed) own[requireVariable(name).index] = read();
     return { globals: differences(globals, DEFAULTS), variables: differences(own, globals) };
   }
 
   getByName(name: string): Datum {
-    const definition = findVariable(name);
-    if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
-    return this.get(definition);
+    return this.get(requireVariable(name));
   }
 
   set(definition: VariableDefinition, value: Datum): void {

@@ -9,8 +9,6 @@ import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import type { ResultWriter, SqlSession } from '../session-port.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
 import { writeBinaryRow } from './binary-row.ts';
-import { encodedColumns } from './encoded-columns.ts';
-import type { ResultCharset } from './result-charset.ts';
 import type { ValueWriter } from './text-row.ts';
 
 export class Cursor {
@@ -57,16 +55,14 @@ export class Cursor {
 
 /** Collects a result set for a cursor. A result without rows is stored in `okResult`. */
 export class CursorWriter implements ResultWriter {
-  readonly #charset: ResultCharset | undefined;
   readonly #session: Pick<SqlSession, 'holdRows'>;
-  #rowBuffer: SpillableRowBuffer | undefined;
-  #writers: readonly ValueWriter[] = [];
+  /** Undefined if the statement returned no result set. The caller must close it. */
+  rowBuffer: SpillableRowBuffer | undefined;
   okResult: OkResult | undefined;
   resultColumns: readonly ResultColumn[] | undefined;
   warnings = 0;
 
-  constructor(charset: ResultCharset | undefined, session: Pick<SqlSession, 'holdRows'>) {
-    this.#charset = charset;
+  constructor(session: Pick<SqlSession, 'holdRows'>) {
     this.#session = session;
   }
 
@@ -76,25 +72,14 @@ export class CursorWriter implements ResultWriter {
 
   columns(columns: readonly ResultColumn[]): void {
     this.resultColumns = columns;
-    this.#writers = encodedColumns(columns, this.#charset).binaryWriters;
-    this.#rowBuffer = this.#session.holdRows(columns.map((column) => column.type));
+    this.rowBuffer = this.#session.holdRows(columns.map((column) => column.type));
   }
 
   rows(batch: Batch): ValueOrPromise<void> {
-    return this.#rowBuffer?.append(batch);
+    return this.rowBuffer?.append(batch);
   }
 
   end(warnings: number): void {
     this.warnings = warnings;
-  }
-
-  /** Returns the cursor, or undefined if the statement returned no result set. */
-  finish(): Cursor | undefined {
-    return this.#rowBuffer && new Cursor(this.#rowBuffer, this.#writers);
-  }
-
-  /** Releases the rows after the statement has failed. */
-  abandon(): ValueOrPromise<void> {
-    return this.#rowBuffer?.close();
   }
 }

@@ -14,7 +14,6 @@ import {
   quoteAccount,
   quoteIdentifier,
   quoteLoggedString,
-  type SetPassword,
   statementSource,
   type UserOptions,
   type UserSpecification,
@@ -50,7 +49,7 @@ export function accountText(
         return alterUserSql(session, statement, hashOf);
       break;
     case 'set-password':
-      return setPasswordSql(session, statement, hashOf);
+      return `ALTER USER ${userText(session, specificationOf(statement), hashOf, false)}`;
     case 'grant':
       return grantText(session, statement);
     case 'grant-proxy':
@@ -108,14 +107,9 @@ function nameText(session: Session, name: AccountName): string {
   return quoteAccount(resolveAccount(session, name), quoteLoggedString);
 }
 
-function createUserSql(
-  session: Session,
-  { users, ifNotExists, defaultRoles, options }: CreateUser,
-  hashOf: PasswordHashLookup,
-): string {
-  const specified = users.map(
-    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, true)}`,
-  );
+function createUserSql(session: Session, statement: CreateUser, hashOf: PasswordHashLookup): string {
+  const { users, ifNotExists, defaultRoles, options } = statement;
+  const specified = users.map((user) => userText(session, user, hashOf, true));
   const roles = defaultRoles.map((role) => quoteAccount(resolveAccount(session, role)));
   return [
     `CREATE USER ${ifNotExists ? 'IF NOT EXISTS ' : ''}${specified.join(',')}`,
@@ -125,28 +119,18 @@ function createUserSql(
 }
 
 function alterUserSql(session: Session, { users, ifExists, options }: AlterUser, hashOf: PasswordHashLookup): string {
-  const specified = users.map(
-    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, false)}`,
-  );
+  const specified = users.map((user) => userText(session, user, hashOf, false));
   return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
 }
 
-function setPasswordSql(session: Session, statement: SetPassword, hashOf: PasswordHashLookup): string {
-  const given = specificationOf(statement);
-  return `ALTER USER ${nameText(session, given.account)}${credentialsText(session, given, hashOf, false)}`;
-}
-
-function credentialsText(
-  session: Session,
-  given: UserSpecification,
-  hashOf: PasswordHashLookup,
-  isNew: boolean,
-): string {
+/** Returns the account's name with its credentials. */
+function userText(session: Session, given: UserSpecification, hashOf: PasswordHashLookup, isNew: boolean): string {
   const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
   const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
   const known = session.server.accounts.named(keyOfAccount(session, given.account))?.plugin;
   const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
   return [
+    nameText(session, given.account),
     isNew || hasSecret || plugin !== undefined ? ` IDENTIFIED WITH '${name}'` : '',
     hasSecret ? ` AS ${quoteLoggedString(hashOf(given))}` : '',
     retainCurrent ? ' RETAIN CURRENT PASSWORD' : '',

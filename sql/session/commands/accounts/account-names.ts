@@ -35,6 +35,9 @@ export type AccountStatement =
   | SetRole
   | SetDefaultRole;
 
+/** A statement that changes stored accounts. */
+export type AccountChange = Exclude<AccountStatement, SetRole>;
+
 /** Returns the user and host of an account name. In a stored program, CURRENT_USER may be the definer. */
 export function resolveAccount(session: Session, name: AccountName): { readonly user: string; readonly host: string } {
   if (name.kind === 'account') return { user: name.user, host: name.host.toLowerCase() };

@@ -38,7 +38,8 @@ export function changeTimeMs({ state, env }: Session): number {
   return Math.floor((state.variables.getByName('timestamp') as number) * 1000) || env.clock.nowMs();
 }
 
-function pluginOf(name: string): Plugin {
+function pluginOf(account: Account, { plugin: name }: UserSpecification): Plugin {
+  if (name === undefined) return account.plugin;
   const plugin = Object.keys(HASH_FORMAT_BY_PLUGIN).find((known) => known === name.toLowerCase());
   if (plugin === undefined) throw sqlErrors.pluginIsNotLoaded(name);
   return plugin as Plugin;
@@ -63,7 +64,7 @@ export function randomPassword(session: Session): string {
  * Returns the authentication string to store, or undefined if `given` does not change it. Throws errors 1524 and 1827.
  */
 export function authenticationBy(session: Session, account: Account, given: UserSpecification): string | undefined {
-  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  const plugin = pluginOf(account, given);
   if (given.authenticationString !== undefined) {
     const authentication = Buffer.from(given.authenticationString).toString('latin1');
     if (!HASH_FORMAT_BY_PLUGIN[plugin].test(authentication)) throw sqlErrors.passwordFormat();
@@ -80,7 +81,7 @@ export function withFirstPassword(session: Session, account: Account, given: Use
   const authentication = authenticationBy(session, account, given) ?? '';
   if (given.authenticationString === undefined && !satisfiesPasswordPolicy(session, given.password ?? ''))
     throw sqlErrors.notValidPassword();
-  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  const plugin = pluginOf(account, given);
   return { ...account, plugin, authentication, passwordChangedMs: changeTimeMs(session) };
 }
 
@@ -88,7 +89,7 @@ export function withFirstPassword(session: Session, account: Account, given: Use
 export async function withNextPassword(session: Session, account: Account, given: UserSpecification): Promise<Account> {
   const authentication = authenticationBy(session, account, given);
   if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
-  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  const plugin = pluginOf(account, given);
   const isSamePlugin = plugin === account.plugin;
   checkCurrentPassword(session, account, given);
   if (given.retainCurrent) checkCanRetainPassword(account, isSamePlugin, authentication);
@@ -172,9 +173,7 @@ function checkCanRetainPassword({ user, host, authentication }: Account, isSameP
  */
 export function hashForSkippedAccount(session: Session, account: Account, given: UserSpecification): string {
   const text = Buffer.from(given.authenticationString ?? '').toString('latin1');
-  const isPassword =
-    text !== '' &&
-    !HASH_FORMAT_BY_PLUGIN[given.plugin === undefined ? account.plugin : pluginOf(given.plugin)].test(text);
+  const isPassword = text !== '' && !HASH_FORMAT_BY_PLUGIN[pluginOf(account, given)].test(text);
   const specified = isPassword
     ? { ...given, authenticationString: undefined, password: Buffer.from(text, 'latin1').toString() }
     : given;

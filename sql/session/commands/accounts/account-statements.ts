@@ -3,15 +3,19 @@
  * AccountStore.
  */
 
+import type { ValueOrPromise } from '../../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type {
   AccountName,
   AlterUser,
   CreateUser,
+  DropUser,
   GrantPrivileges,
+  GrantRoles,
   Privilege,
   RenameUser,
   RevokePrivileges,
+  RevokeRoles,
   RoleStatement,
   SetDefaultRole,
   SetPassword,
@@ -31,15 +35,22 @@ import {
 } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { grantedRoles, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { Session } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 import type { Commands } from '../command.ts';
+import { type CommandResult, handlerOf } from '../command.ts';
 import { statementTextLogger } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
 import { addNote, addWarning } from '../rows.ts';
 import { accountText } from './account-binlog-text.ts';
 import { reportIgnoredAccountClauses } from './account-compatibility.ts';
-import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
+import {
+  type AccountChange,
+  type AccountStatement,
+  keyOfAccount,
+  resolveAccount,
+  specificationOf,
+} from './account-names.ts';
 import {
   changeTimeMs,
   hashForSkippedAccount,
@@ -48,24 +59,26 @@ import {
   withPasswordRemembered,
 } from './account-passwords.ts';
 import { checkDefinerUse } from './definer-accounts.ts';
-import { sendPasswords, withRandomPasswords } from './random-passwords.ts';
+import { generatedPasswordRows, withRandomPasswords } from './random-passwords.ts';
+
+const accountHandler = handlerOf(runAccountStatement);
 
 export const ACCOUNT_COMMANDS = {
-  'create-user': runAccountStatement,
-  'alter-user': runAccountStatement,
-  'drop-user': runAccountStatement,
-  'rename-user': runAccountStatement,
-  'create-role': runAccountStatement,
-  'drop-role': runAccountStatement,
-  grant: runAccountStatement,
-  revoke: runAccountStatement,
-  'grant-roles': runAccountStatement,
-  'revoke-roles': runAccountStatement,
-  'grant-proxy': runAccountStatement,
-  'revoke-proxy': runAccountStatement,
-  'set-password': runAccountStatement,
-  'set-role': runAccountStatement,
-  'set-default-role': runAccountStatement,
+  'create-user': accountHandler,
+  'alter-user': accountHandler,
+  'drop-user': accountHandler,
+  'rename-user': accountHandler,
+  'create-role': accountHandler,
+  'drop-role': accountHandler,
+  grant: accountHandler,
+  revoke: accountHandler,
+  'grant-roles': accountHandler,
+  'revoke-roles': accountHandler,
+  'grant-proxy': accountHandler,
+  'revoke-proxy': accountHandler,
+  'set-password': accountHandler,
+  'set-role': handlerOf(setRole),
+  'set-default-role': accountHandler,
 } satisfies Commands;
 
 type Changes = Map<string, Account | undefined>;
@@ -73,15 +86,9 @@ type Changes = Map<string, Account | undefined>;
 /** Each statement commits the open transaction and changes all its accounts or none. */
 async function runAccountStatement(
   session: Session,
-  statement: AccountStatement,
-  answer: ResultDestination,
+  statement: AccountChange,
   source: Buffer,
-): Promise<void> {
-  if (statement.kind === 'set-role') {
-    setRole(session, statement);
-    session.ok(answer);
-    return;
-  }
+): Promise<CommandResult | undefined> {
   reportIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
@@ -89,62 +96,16 @@ async function runAccountStatement(
   const { complete, made } = withRandomPasswords(session, statement);
   const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
   const reported = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
-  if (reported.length === 0) session.ok(answer);
-  else sendPasswords(session, reported, answer);
+  return reported.length === 0 ? undefined : generatedPasswordRows(session, reported);
 }
 
-async function changeAccounts(
-  session: Session,
-  statement: Exclude<AccountStatement, SetRole>,
-  source: Buffer,
-): Promise<Changes> {
+async function changeAccounts(session: Session, statement: AccountChange, source: Buffer): Promise<Changes> {
   await session.server.accounts.refresh();
   if (ownPasswordChangeOf(session, statement) === undefined) session.login.limits?.checkPassword();
-  for (const [operation, name] of accountsCreatedOrRemoved(statement))
-    checkDefinerUse(session, operation, resolveAccount(session, name));
+  for (const name of statement.kind === 'alter-user' ? [] : targetAccounts(statement))
+    checkDefinerUse(session, operationOf(statement), resolveAccount(session, name));
   const changes: Changes = new Map();
-  switch (statement.kind) {
-    case 'create-user':
-      createUsers(session, statement, changes);
-      break;
-    case 'alter-user':
-      await alterUsers(session, statement, changes);
-      break;
-    case 'drop-user':
-      dropAccounts(session, statement.accounts, statement.ifExists, 'DROP USER', changes);
-      break;
-    case 'rename-user':
-      renameUsers(session, statement, changes);
-      break;
-    case 'create-role':
-      createRoles(session, statement, changes);
-      break;
-    case 'drop-role':
-      dropAccounts(session, statement.roles, statement.conditional, 'DROP ROLE', changes);
-      break;
-    case 'set-password':
-      await setPassword(session, statement, changes);
-      break;
-    case 'grant':
-      grantPrivileges(session, statement, changes);
-      break;
-    case 'revoke':
-      revokePrivileges(session, statement, changes);
-      break;
-    case 'grant-roles':
-      changeRoles(session, statement.to, statement.roles, statement.adminOption, true, changes);
-      break;
-    case 'revoke-roles':
-      changeRoles(session, statement.from, statement.roles, false, false, changes);
-      break;
-    case 'set-default-role':
-      setDefaultRoles(session, statement, changes);
-      break;
-    case 'grant-proxy':
-    case 'revoke-proxy':
-      addWarning(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
-      break;
-  }
+  await collectChanges(session, statement, changes);
   const hashOf = (given: UserSpecification): string => authenticationOf(session, given, changes);
   const writeLog = statementTextLogger(session, accountText(session, statement, source, hashOf));
   if (changes.size > 0) await session.server.accounts.change([...changes], writeLog);
@@ -155,20 +116,54 @@ async function changeAccounts(
   return changes;
 }
 
-/** Returns the accounts that the statement creates or removes, each with the name of the operation. */
-function accountsCreatedOrRemoved(statement: AccountStatement): readonly (readonly [string, AccountName])[] {
-  const operation = statement.kind.replace('-', ' ').toUpperCase();
-  const each = (names: readonly AccountName[]) => names.map((name) => [operation, name] as const);
+function collectChanges(session: Session, statement: AccountChange, changes: Changes): ValueOrPromise<void> {
   switch (statement.kind) {
     case 'create-user':
-      return each(statement.users.map(({ account }) => account));
+      return createUsers(session, statement, changes);
+    case 'alter-user':
+      return alterUsers(session, statement, changes);
     case 'drop-user':
-      return each(statement.accounts);
+    case 'drop-role':
+      return dropAccounts(session, statement, changes);
     case 'rename-user':
-      return each(statement.renames.flatMap(({ from, to }) => [from, to]));
+      return renameUsers(session, statement, changes);
+    case 'create-role':
+      return createRoles(session, statement, changes);
+    case 'set-password':
+      return setPassword(session, statement, changes);
+    case 'grant':
+      return grantPrivileges(session, statement, changes);
+    case 'revoke':
+      return revokePrivileges(session, statement, changes);
+    case 'grant-roles':
+    case 'revoke-roles':
+      return changeRoles(session, statement, changes);
+    case 'set-default-role':
+      return setDefaultRoles(session, statement, changes);
+    case 'grant-proxy':
+    case 'revoke-proxy':
+      return addWarning(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
+  }
+}
+
+/** Returns the statement's name for error messages, such as `DROP USER`. */
+function operationOf({ kind }: AccountChange): string {
+  return kind.replace('-', ' ').toUpperCase();
+}
+
+/** Returns the accounts that the statement creates, alters, renames or drops. */
+function targetAccounts(statement: AccountChange): readonly AccountName[] {
+  switch (statement.kind) {
+    case 'create-user':
+    case 'alter-user':
+      return statement.users.map(({ account }) => account);
+    case 'drop-user':
+      return statement.accounts;
+    case 'rename-user':
+      return statement.renames.flatMap(({ from, to }) => [from, to]);
     case 'create-role':
     case 'drop-role':
-      return each(statement.roles);
+      return statement.roles;
     default:
       return [];
   }
@@ -191,16 +186,12 @@ function pendingAccount(session: Session, changes: Changes, key: string): Accoun
  * Returns the accounts that CREATE skips because they exist, or that another operation skips because they do not, and
  * adds a note for each. Without IF [NOT] EXISTS, throws error 1396 listing them.
  */
-function skippedAccounts(
-  session: Session,
-  names: readonly AccountName[],
-  conditional: boolean,
-  operation: string,
-  changes: Changes,
-): readonly AccountName[] {
+function skippedAccounts(session: Session, statement: AccountChange, conditional: boolean): readonly AccountName[] {
+  const operation = operationOf(statement);
   const creates = operation.startsWith('CREATE');
-  const exists = (name: AccountName) => pendingAccount(session, changes, keyOfAccount(session, name)) !== undefined;
-  const skipped = names.filter((name) => exists(name) === creates);
+  const exists = (name: AccountName) =>
+    session.server.accounts.get(...splitAccountName(keyOfAccount(session, name))) !== undefined;
+  const skipped = targetAccounts(statement).filter((name) => exists(name) === creates);
   const quoted = skipped.map((name) => quotedName(session, name));
   if (skipped.length > 0 && !conditional) throw sqlErrors.cannotUser(operation, quoted.join(','));
   const [errno, state] = creates ? [3163, 'already exists'] : [3162, 'does not exist'];
@@ -230,8 +221,7 @@ function authenticationOf(session: Session, given: UserSpecification, changes: C
 }
 
 function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
-  const names = statement.users.map(({ account }) => account);
-  const existing = skippedAccounts(session, names, statement.ifNotExists, 'CREATE USER', changes);
+  const existing = skippedAccounts(session, statement, statement.ifNotExists);
   for (const given of statement.users) {
     if (existing.includes(given.account)) continue;
     const { user, host } = resolveAccount(session, given.account);
@@ -244,8 +234,7 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
 }
 
 async function alterUsers(session: Session, statement: AlterUser, changes: Changes): Promise<void> {
-  const names = statement.users.map(({ account }) => account);
-  skippedAccounts(session, names, statement.ifExists, 'ALTER USER', changes);
+  skippedAccounts(session, statement, statement.ifExists);
   for (const given of statement.users) {
     const key = keyOfAccount(session, given.account);
     const account = pendingAccount(session, changes, key);
@@ -258,15 +247,11 @@ async function alterUsers(session: Session, statement: AlterUser, changes: Chang
   }
 }
 
-function dropAccounts(
-  session: Session,
-  names: readonly AccountName[],
-  conditional: boolean,
-  operation: string,
-  changes: Changes,
-): void {
-  const missing = skippedAccounts(session, names, conditional, operation, changes);
-  for (const name of names) if (!missing.includes(name)) changes.set(keyOfAccount(session, name), undefined);
+function dropAccounts(session: Session, statement: DropUser | RoleStatement, changes: Changes): void {
+  const conditional = statement.kind === 'drop-user' ? statement.ifExists : statement.conditional;
+  const missing = skippedAccounts(session, statement, conditional);
+  for (const name of targetAccounts(statement))
+    if (!missing.includes(name)) changes.set(keyOfAccount(session, name), undefined);
   revokeDroppedRoles(session, changes);
 }
 
@@ -312,7 +297,7 @@ async function setPassword(session: Session, statement: SetPassword, changes: Ch
 // ---- roles ----------------------------------------------------------------------------------------------------------
 
 function createRoles(session: Session, statement: RoleStatement, changes: Changes): void {
-  const existing = skippedAccounts(session, statement.roles, statement.conditional, 'CREATE ROLE', changes);
+  const existing = skippedAccounts(session, statement, statement.conditional);
   for (const name of statement.roles) {
     if (existing.includes(name)) continue;
     const { user, host } = resolveAccount(session, name);
@@ -320,22 +305,16 @@ function createRoles(session: Session, statement: RoleStatement, changes: Change
   }
 }
 
-function changeRoles(
-  session: Session,
-  accounts: readonly AccountName[],
-  roles: readonly AccountName[],
-  adminOption: boolean,
-  grants: boolean,
-  changes: Changes,
-): void {
-  const keys = requireExistingRoles(session, roles, changes);
-  for (const name of accounts) {
+function changeRoles(session: Session, statement: GrantRoles | RevokeRoles, changes: Changes): void {
+  const grants = statement.kind === 'grant-roles';
+  const keys = requireExistingRoles(session, statement.roles, changes);
+  for (const name of grants ? statement.to : statement.from) {
     const key = keyOfAccount(session, name);
     const account = pendingAccount(session, changes, key);
     if (account === undefined) throw sqlErrors.unknownAuthid(roleListText([key]));
     if (grants) rejectRoleCycle(session, key, keys);
     const others = account.roles.filter(({ role }) => !keys.includes(role));
-    const added = grants ? keys.map((role) => ({ role, adminOption })) : [];
+    const added = grants ? keys.map((role) => ({ role, adminOption: statement.adminOption })) : [];
     const defaultRoles = grants ? account.defaultRoles : account.defaultRoles.filter((role) => !keys.includes(role));
     changes.set(key, { ...account, roles: [...others, ...added], defaultRoles });
   }

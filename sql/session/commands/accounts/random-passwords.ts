@@ -1,13 +1,12 @@
 /** BY RANDOM PASSWORD and TO RANDOM. The server generates the password and returns it to the client once. */
 
 import { fieldTypes } from '../../../../engine/index.ts';
-import type { AccountName, SetRole, UserSpecification } from '../../../../parser/index.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { resultColumn, sendRows, textColumn } from '../rows.ts';
-import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+import type { AccountName, UserSpecification } from '../../../../parser/index.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { resultColumn, textColumn } from '../rows.ts';
+import { type AccountChange, resolveAccount, specificationOf } from './account-names.ts';
 import { randomPassword } from './account-passwords.ts';
-
-type Change = Exclude<AccountStatement, SetRole>;
 
 interface GeneratedPassword {
   readonly account: AccountName;
@@ -24,8 +23,8 @@ const GENERATED_PASSWORD_COLUMNS = [
 /** Generates the passwords. `complete` is the statement as if the client had specified them. */
 export function withRandomPasswords(
   session: Session,
-  statement: Change,
-): { readonly complete: Change; readonly made: readonly GeneratedPassword[] } {
+  statement: AccountChange,
+): { readonly complete: AccountChange; readonly made: readonly GeneratedPassword[] } {
   const made: GeneratedPassword[] = [];
   const completed = (given: UserSpecification): UserSpecification => {
     if (!given.randomPassword) return given;
@@ -39,10 +38,10 @@ export function withRandomPasswords(
   return { complete: { ...statement, users: statement.users.map(completed) }, made };
 }
 
-export function sendPasswords(session: Session, made: readonly GeneratedPassword[], answer: ResultDestination): void {
+export function generatedPasswordRows(session: Session, made: readonly GeneratedPassword[]): CommandResult {
   const rows = made.map(({ account, password }) => {
     const { user, host } = resolveAccount(session, account);
     return [user, host, password, 1];
   });
-  sendRows(session, GENERATED_PASSWORD_COLUMNS, rows, answer);
+  return { columns: GENERATED_PASSWORD_COLUMNS, rows };
 }

@@ -220,17 +220,21 @@ function whyUpdateChangesColumn(
   column: ColumnInfo,
   written: readonly TableInfo[],
 ): string | undefined {
-  if (statement.kind === 'delete' || !written.includes(owner.table)) return undefined;
-  const assignments =
-    statement.kind === 'insert'
-      ? statement.onDuplicateKeyUpdate
-      : statement.assignments.filter((each) => hasColumn(owner, each.column));
+  if (!written.includes(owner.table)) return undefined;
+  const assignments = assignmentsOf(statement).filter(
+    (each) => statement.kind === 'insert' || hasColumn(owner, each.column),
+  );
   if (assignments.length === 0) return undefined;
   const inputs = columnWithDependencies(owner.table, column);
   const assigned = assignments.find((each) => findNamed(inputs, each.column.name.name) !== undefined);
   if (assigned !== undefined) return `the statement assigns '${assigned.column.name.name}'`;
   if (inputs.some(({ onUpdateNow }) => onUpdateNow)) return 'ON UPDATE CURRENT_TIMESTAMP sets it';
   return isSetByTrigger(schema, owner.table, 'UPDATE', inputs) ? 'a trigger may set it' : undefined;
+}
+
+function assignmentsOf(statement: Dml): ast.Update['assignments'] {
+  if (statement.kind === 'delete') return [];
+  return statement.kind === 'update' ? statement.assignments : statement.onDuplicateKeyUpdate;
 }
 
 function isSetByTrigger(
@@ -261,13 +265,7 @@ function whyCascadeChangesColumn(
 ): string | undefined {
   const inputs = columnWithDependencies(table, column);
   const deletes = statement.kind === 'delete' || (statement.kind === 'insert' && statement.replace);
-  const assignments =
-    statement.kind === 'delete'
-      ? []
-      : statement.kind === 'update'
-        ? statement.assignments
-        : statement.onDuplicateKeyUpdate;
-  const assigned = assignments.map((each) => each.column.name);
+  const assigned = assignmentsOf(statement).map((each) => each.column.name);
   const key = table.foreignKeys.find(({ columns, referencedTable, referencedColumns, onDelete, onUpdate }) => {
     if (!written.some(({ name }) => name === referencedTable)) return false;
     if (!columns.some((name) => findNamed(inputs, name) !== undefined)) return false;

@@ -13,8 +13,9 @@ import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import { CapturingWriter } from '../../state/capture.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { addWarning, resultColumn, sendRows, textColumn } from '../rows.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { addWarning, resultColumn, textColumn } from '../rows.ts';
 import { type BatchRange, BatchRanges } from './batch-ranges.ts';
 import {
   batchColumnValuesQuery,
@@ -32,12 +33,7 @@ const UNKNOWN_OUTCOME = sqlErrors.errorDuringCommit(0, '').errno;
 /** Clients show 512 characters of an error, which must also hold its cause. */
 const MAX_CONDITION_CHARACTERS = 140;
 
-export async function runBatch(
-  session: Session,
-  batch: BatchStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): Promise<void> {
+export async function runBatch(session: Session, batch: BatchStatement, source: Buffer): Promise<CommandResult> {
   const { statements, state, process, planner, plans } = session;
   const parameters = placeholdersOf(batch).length === 0 ? [] : statements.unbound;
   statements.unbound = [];
@@ -48,14 +44,7 @@ export async function runBatch(
   session.access.check((await plans.plan(batch.statement, source, request)).needs);
   const target = batchTarget(batch, planner.schema(), state.database);
   const query = batchColumnValuesQuery(target);
-  const sendTexts = (name: string, texts: readonly string[]): void =>
-    sendRows(
-      session,
-      [resultColumn(name, fieldTypes.longtext())],
-      texts.map((text) => [text]),
-      answer,
-    );
-  if (batch.dryRun === 'query') return sendTexts('query statement', [printQuery(query)]);
+  if (batch.dryRun === 'query') return textRows('query statement', [printQuery(query)]);
 
   const ranges = new BatchRanges(session, target.column?.type ?? fieldTypes.bigint(), size);
   const run = new BatchRun(session, target, ranges, rangeRestrictedStatement(batch, target, source, parameters));
@@ -70,8 +59,12 @@ export async function runBatch(
   }
   if (target.changesJoinedTable && ranges.count > 1)
     addWarning(session, sqlErrors.invalidBatch('changes a joined table, whose rows may belong to several batches'));
-  if (batch.dryRun === undefined) sendRows(session, RESULT_COLUMNS, [[ranges.count, 'all succeeded']], answer);
-  else sendTexts('split statement examples', run.examples());
+  if (batch.dryRun === undefined) return { columns: RESULT_COLUMNS, rows: [[ranges.count, 'all succeeded']] };
+  return textRows('split statement examples', run.examples());
+}
+
+function textRows(name: string, texts: readonly string[]): CommandResult {
+  return { columns: [resultColumn(name, fieldTypes.longtext())], rows: texts.map((text) => [text]) };
 }
 
 function sizeOf({ size }: BatchStatement, parameters: readonly TypedValue[]): number {

@@ -6,7 +6,6 @@
 import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
 import {
   type Batch,
-  type EvaluationContext,
   type SpillableRowBuffer,
   type SqlWarning,
   sqlErrors,
@@ -14,9 +13,9 @@ import {
 } from '../../../../engine/index.ts';
 import type { SetAssignment, Statement, TableName } from '../../../../parser/index.ts';
 import { argumentValues, compiledProgram, runProcedure } from '../../../execution/program/compiled-program.ts';
-import type { Condition } from '../../../execution/program/conditions.ts';
 import type { BodySql, BufferedRows, CallArgument, ProgramHost } from '../../../execution/program/program-host.ts';
 import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
+import { CursorWriter } from '../../../protocol/mysql/messages/cursor.ts';
 import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
 import type { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PrivilegeRequirement } from '../../../statement/required-privileges.ts';
@@ -44,28 +43,6 @@ class RowLimitWriter extends CapturingWriter {
     if (this.resultRows.length + batch.length > this.#maxRows) throw sqlErrors.tooManyRows();
     super.rows(batch);
   }
-}
-
-/** Buffers the rows of a cursor. */
-class CursorWriter implements ResultWriter {
-  held: SpillableRowBuffer | undefined;
-  readonly #session: Session;
-
-  constructor(session: Session) {
-    this.#session = session;
-  }
-
-  ok(): void {}
-
-  columns(columns: readonly ResultColumn[]): void {
-    this.held = this.#session.holdRows(columns.map(({ type }) => type));
-  }
-
-  rows(batch: Batch): ValueOrPromise<void> {
-    return this.held?.append(batch);
-  }
-
-  end(): void {}
 }
 
 /**
@@ -118,16 +95,15 @@ export class ResultSetRejectingWriter implements ResultWriter {
 
 export interface ProgramHostOptions {
   /** Runs the program's statements if the program is nested in another statement. */
-  readonly inner: NestedStatementRunner | undefined;
+  readonly inner?: NestedStatementRunner;
   /** The enclosing statement, or that of the calling program. */
-  readonly outer: StatementRun | undefined;
+  readonly outer?: StatementRun;
   readonly writer: ResultWriter;
-  readonly handled: () => Condition | undefined;
 }
 
 export class StoredProgramHost implements ProgramHost {
   readonly options: ProgramHostOptions;
-  readonly #strictEvaluation: StatementRun;
+  readonly evaluation: StatementRun;
   readonly lenient: StatementRun;
   readonly conditions: StatementRun;
   readonly #session: Session;
@@ -135,14 +111,10 @@ export class StoredProgramHost implements ProgramHost {
   constructor(session: Session, options: ProgramHostOptions) {
     this.#session = session;
     this.options = options;
-    this.#strictEvaluation = new StatementRun(session, [], 'update', false, 0, options.outer);
+    this.evaluation = new StatementRun(session, [], 'update', false, 0, options.outer);
     this.lenient = new StatementRun(session, [], 'select', false, 0, options.outer);
     const changesRows = options.outer !== undefined && options.outer.statementKind !== 'select';
-    this.conditions = changesRows ? this.#strictEvaluation : this.lenient;
-  }
-
-  get evaluation(): EvaluationContext {
-    return this.#strictEvaluation;
+    this.conditions = changesRows ? this.evaluation : this.lenient;
   }
 
   get settings(): object {
@@ -165,10 +137,6 @@ export class StoredProgramHost implements ProgramHost {
     this.#session.state.rowCount = rows;
   }
 
-  get handled(): Condition | undefined {
-    return this.options.handled();
-  }
-
   environment(): PlanEnvironment {
     return this.#session.planner.environmentOf(this.#session.plans.request([]));
   }
@@ -180,13 +148,13 @@ export class StoredProgramHost implements ProgramHost {
   beginStatement(): void {
     this.#session.state.startDiagnostics();
     if (this.options.inner !== undefined) return;
-    this.#strictEvaluation.restartClock();
+    this.evaluation.restartClock();
     this.lenient.restartClock();
   }
 
   pause(): Promise<void> | undefined {
-    this.#strictEvaluation.checkInterrupted();
-    return this.#strictEvaluation.yieldIfDue();
+    this.evaluation.checkInterrupted();
+    return this.evaluation.yieldIfDue();
   }
 
   run(statement: BodySql, parameters: readonly TypedValue[]): ValueOrPromise<void> {
@@ -240,10 +208,10 @@ export class StoredProgramHost implements ProgramHost {
     try {
       await this.#runIntoWriter(statement, parameters, writer);
     } catch (error) {
-      await writer.held?.close();
+      await writer.rowBuffer?.close();
       throw error;
     }
-    return writer.held ?? this.#session.holdRows([]);
+    return writer.rowBuffer ?? this.#session.holdRows([]);
   }
 
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void> {

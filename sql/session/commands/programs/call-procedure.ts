@@ -28,12 +28,7 @@ export async function runCall(
   const returned: OutParameter[] = [];
   const bound = session.statements.unbound;
   const args = statement.args.map((node) => argumentOf(session, node, { source, bound, returned }));
-  await callProcedure(session, statement.procedure, args, {
-    inner: undefined,
-    outer: undefined,
-    writer: new ProcedureWriter(answer.writer),
-    handled: () => undefined,
-  });
+  await callProcedure(session, statement.procedure, args, { writer: new ProcedureWriter(answer.writer) });
   const { state } = session;
   const affectedRows = Math.max(0, state.rowCount);
   const mayTell = (session.identity.capabilities & Capability.PS_MULTI_RESULTS) !== 0;
@@ -49,7 +44,7 @@ function sendOutParameters(session: Session, returned: readonly OutParameter[], 
   );
   state.answersParameters = true;
   try {
-    sendRows(session, columns, [returned.map(({ value }) => value.value)], { writer, more: true });
+    sendRows(session, { columns, rows: [returned.map(({ value }) => value.value)] }, { writer, more: true });
   } finally {
     state.answersParameters = false;
   }

@@ -1,10 +1,10 @@
 /** Runs statements nested in the current one. See `InnerStatements`. */
 
-import { isPromise, type ValueOrPromise, withFinally } from '../../../../base/index.ts';
+import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
 import { type Batch, batchBytes, type MemoryTracker, SqlError, type TypedValue } from '../../../../engine/index.ts';
 import type { Statement } from '../../../../parser/index.ts';
 import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
-import { Diagnostics } from '../../../statement/diagnostics.ts';
+import type { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { InnerResult, InnerStatement, InnerStatements } from '../../../statement/inner-statements.ts';
 import { checkAllowedInFunction, traitsOf } from '../../../statement/traits.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
@@ -69,23 +69,4 @@ export class NestedStatementRunner implements InnerStatements {
       return fail(error);
     }
   }
-}
-
-/** `memory` is the outer statement's memory tracker. */
-export function runAsNestedStatement<T>(
-  session: Session,
-  memory: MemoryTracker,
-  body: (statements: NestedStatementRunner) => ValueOrPromise<T>,
-): ValueOrPromise<T> {
-  const { state, locks } = session;
-  const { diagnostics } = state;
-  state.diagnostics = new Diagnostics();
-  locks.innerDepth++;
-  return withFinally(
-    () => body(new NestedStatementRunner(session, memory)),
-    () => {
-      locks.innerDepth--;
-      state.diagnostics = diagnostics;
-    },
-  );
 }

@@ -21,41 +21,47 @@ const CREATION_CONTEXT_VARIABLES = [
   ['collation_connection', 'collationConnection'],
 ] as const;
 
-/** Returns the function that restores the session. Throws 1449, and the error for a privilege that the definer lacks. */
+type CreationContext = Record<(typeof CREATION_CONTEXT_VARIABLES)[number][1], string>;
+
+/** Sets the variables, and returns their previous values. */
+function switchContext({ state }: Session, context: CreationContext): CreationContext {
+  const previous = { sqlMode: '', characterSetClient: '', collationConnection: '' };
+  let isChanged = false;
+  for (const [name, property] of CREATION_CONTEXT_VARIABLES) {
+    previous[property] = state.variables.getByName(name) as string;
+    if (previous[property] === context[property]) continue;
+    state.variables.setByName(name, context[property]);
+    isChanged = true;
+  }
+  if (isChanged) state.refresh();
+  return previous;
+}
+
+/**
+ * Returns the function that restores the session. Throws 1424, 1436, 1449, 1456, and the error for a privilege that the
+ * definer lacks.
+ */
 export function enterProgram(session: Session, { info: program, definerPrivileges }: CompiledProgram): () => void {
+  checkRecursionDepth(session, program);
   // Privileges are checked first, so that an error leaves the session unchanged.
   const inner = accessOf(session, program);
   inner.check(definerPrivileges);
   const { state, access } = session;
-  const { variables } = state;
   const { database } = program;
-  const changed: (readonly [name: string, before: unknown])[] = [];
-  for (const [name, property] of CREATION_CONTEXT_VARIABLES) {
-    const before = variables.getByName(name);
-    if (before === program[property]) continue;
-    changed.push([name, before]);
-    variables.setByName(name, program[property]);
-  }
-  if (changed.length > 0) state.refresh();
+  const outerContext = switchContext(session, program);
   const outer = state.database;
   if (outer !== database) state.enterDatabase(database);
   session.access = inner;
+  session.programs.running.push(program);
   return () => {
+    session.programs.running.pop();
     session.access = access;
     if (state.database !== outer) {
       const isThere = outer === null || session.planner.hasDatabase(outer);
       state.enterDatabase(isThere ? outer : null);
     }
     // Any change that the program made to these variables is undone too.
-    let isChanged = false;
-    for (const [name, property] of CREATION_CONTEXT_VARIABLES) {
-      const known = changed.find(([each]) => each === name);
-      const before = known === undefined ? program[property] : known[1];
-      if (variables.getByName(name) === before) continue;
-      variables.setByName(name, before as string);
-      isChanged = true;
-    }
-    if (isChanged) state.refresh();
+    switchContext(session, outerContext);
   };
 }
 
@@ -95,20 +101,15 @@ export async function runInProgramContext<T>(
   program: CompiledProgram,
   body: () => ValueOrPromise<T>,
 ): Promise<T> {
-  const { info } = program;
-  const { running } = session.programs;
-  checkRecursionDepth(session, info);
   const leave = enterProgram(session, program);
-  running.push(info);
   try {
     return await body();
   } finally {
-    running.pop();
     leave();
   }
 }
 
-export function checkRecursionDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
+function checkRecursionDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
   if (running.length >= MAX_CALL_DEPTH) throw sqlErrors.stackOverrunNeedMore(running.length, MAX_CALL_DEPTH, 1);
   const depth = running.filter(({ id }) => id === info.id).length;
   if (depth === 0) return;

@@ -13,7 +13,7 @@ class DiscardingWriter extends CapturingWriter {
 }
 
 export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
-  const host = { inner: undefined, outer: undefined, writer: new DiscardingWriter(), handled: () => undefined };
+  const host = { writer: new DiscardingWriter() };
   if (info.event !== undefined) session.state.variables.setByName('time_zone', info.event.timeZone);
   const program = compiledProgram(session.env.host, info);
   await runInProgramContext(session, program, () => runEventBody(program, new StoredProgramHost(session, host)));

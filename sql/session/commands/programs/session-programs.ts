@@ -12,14 +12,15 @@ import {
   runTrigger,
 } from '../../../execution/program/compiled-program.ts';
 import type { SessionAccess } from '../../../schema/privilege/account-access.ts';
+import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { TriggeredRow } from '../../../statement/statement-context.ts';
 import type { ProgramRunner } from '../../state/runners.ts';
 import type { Session } from '../../state/session.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
-import { type NestedStatementRunner, runAsNestedStatement } from './inner-runner.ts';
-import { checkRecursionDepth, enterProgram } from './program-settings.ts';
+import { NestedStatementRunner } from './inner-runner.ts';
+import { enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
   readonly running: ProgramInfo[] = [];
@@ -30,14 +31,24 @@ export class SessionPrograms implements ProgramRunner {
     this.#session = session;
   }
 
-  /** See `StatementContext.inside`. */
+  /** See `StatementContext.inside`. `memory` is the outer statement's memory tracker. */
   inside<T>(memory: MemoryTracker, body: (statements: NestedStatementRunner) => ValueOrPromise<T>): ValueOrPromise<T> {
-    return runAsNestedStatement(this.#session, memory, body);
+    const { state, locks } = this.#session;
+    const { diagnostics } = state;
+    state.diagnostics = new Diagnostics();
+    locks.innerDepth++;
+    return withFinally(
+      () => body(new NestedStatementRunner(this.#session, memory)),
+      () => {
+        locks.innerDepth--;
+        state.diagnostics = diagnostics;
+      },
+    );
   }
 
   callFunction(run: StatementRun, info: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
     const program = compiledProgram(this.#session.env.host, info);
-    return runProgram(this.#session, run, program, (host) => runFunction(program, host, args));
+    return this.#runProgram(run, program, (host) => runFunction(program, host, args));
   }
 
   fireTriggers(
@@ -48,39 +59,32 @@ export class SessionPrograms implements ProgramRunner {
   ): ValueOrPromise<void> {
     return triggers.reduce<ValueOrPromise<void>>((before, info) => {
       const program = compiledProgram(this.#session.env.host, info, table);
-      return chain(before, () => runProgram(this.#session, run, program, (host) => runTrigger(program, host, row)));
+      return chain(before, () => this.#runProgram(run, program, (host) => runTrigger(program, host, row)));
     }, undefined);
   }
-}
 
-/** Runs a program inside `outer`. The call stays synchronous unless the program waits. */
-function runProgram<T>(
-  session: Session,
-  outer: StatementRun,
-  program: CompiledProgram,
-  body: (host: StoredProgramHost) => ValueOrPromise<T>,
-): ValueOrPromise<T> {
-  const { info } = program;
-  checkRecursionDepth(session, info);
-  const leave = enterProgram(session, program);
-  session.programs.running.push(info);
-  const { state, functions } = session;
-  const { lastInsertId, rowCount, foundRows } = state;
-  const { lastInsertIdChanges } = functions;
-  const leaveSavepoints = session.transaction.savepoints.enterScope();
-  const writer = new ResultSetRejectingWriter(info.kind);
-  return withFinally(
-    () =>
-      runAsNestedStatement(session, outer, (inner) =>
-        body(new StoredProgramHost(session, { inner, outer, writer, handled: () => undefined })),
-      ),
-    () => {
-      session.programs.running.pop();
-      leave();
-      leaveSavepoints();
-      // Restore the outer statement's LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS().
-      Object.assign(state, { lastInsertId, rowCount, foundRows });
-      session.functions.lastInsertIdChanges = lastInsertIdChanges;
-    },
-  );
+  /** Runs a program inside `outer`. The call stays synchronous unless the program waits. */
+  #runProgram<T>(
+    outer: StatementRun,
+    program: CompiledProgram,
+    body: (host: StoredProgramHost) => ValueOrPromise<T>,
+  ): ValueOrPromise<T> {
+    const session = this.#session;
+    const leave = enterProgram(session, program);
+    const { state, functions } = session;
+    const { lastInsertId, rowCount, foundRows } = state;
+    const { lastInsertIdChanges } = functions;
+    const leaveSavepoints = session.transaction.savepoints.enterScope();
+    const writer = new ResultSetRejectingWriter(program.info.kind);
+    return withFinally(
+      () => this.inside(outer, (inner) => body(new StoredProgramHost(session, { inner, outer, writer }))),
+      () => {
+        leave();
+        leaveSavepoints();
+        // Restore the outer statement's LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS().
+        Object.assign(state, { lastInsertId, rowCount, foundRows });
+        session.functions.lastInsertIdChanges = lastInsertIdChanges;
+      },
+    );
+  }
 }

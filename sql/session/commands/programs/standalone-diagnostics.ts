@@ -3,20 +3,10 @@
 import { chain, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Statement } from '../../../../parser/index.ts';
 import { runStandaloneStatement } from '../../../execution/program/compiled-program.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { Session } from '../../state/session.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 
-export function runOutsideProgram(
-  session: Session,
-  statement: Statement,
-  answer: ResultDestination,
-  source: Buffer,
-): ValueOrPromise<void> {
-  const host = new StoredProgramHost(session, {
-    inner: undefined,
-    outer: undefined,
-    writer: new ResultSetRejectingWriter('procedure'),
-    handled: () => undefined,
-  });
-  return chain(runStandaloneStatement(statement, source, host), () => session.ok(answer));
+export function runOutsideProgram(session: Session, statement: Statement, source: Buffer): ValueOrPromise<void> {
+  const host = new StoredProgramHost(session, { writer: new ResultSetRejectingWriter('procedure') });
+  return chain(runStandaloneStatement(statement, source, host), () => undefined);
 }

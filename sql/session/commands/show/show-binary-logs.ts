@@ -8,8 +8,8 @@ import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import type { BinaryLog } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 import type { ResultDestination, Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
 import { addWarning, batchOf, resultColumn, sendRows, textColumn } from '../rows.ts';
-import { showReplicaStatus } from './show-replica-status.ts';
 
 const ROWS_PER_BATCH = 256;
 
@@ -51,69 +51,40 @@ const COLUMNS = {
   'slave hosts': replicaColumns(['Server_id', 'Master_id', 'Slave_UUID']),
 } as const;
 
-/** Returns undefined for any other SHOW statement. */
-export function showBinaryLogs(
-  session: Session,
-  what: ShowTarget,
-  answer: ResultDestination,
-): Promise<void> | undefined {
-  switch (what.kind) {
-    case 'master status':
-      return showStatus(session, answer);
-    case 'binary logs':
-      return showFiles(session, answer);
-    case 'binlog events':
-      return showEvents(session, what, answer);
-    case 'replicas':
-    case 'slave hosts':
-      return showReplicas(session, what.kind, answer);
-    case 'replica status':
-    case 'slave status':
-      if (what.kind === 'slave status')
-        addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE STATUS', 'SHOW REPLICA STATUS'));
-      return showReplicaStatus(session, what, answer);
-    default:
-      return undefined;
-  }
-}
-
-async function showReplicas(
-  session: Session,
-  kind: 'replicas' | 'slave hosts',
-  answer: ResultDestination,
-): Promise<void> {
+export async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts'): Promise<CommandResult> {
   if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
-  sendRows(session, COLUMNS[kind], await registeredReplicaRows(session), answer);
+  const sourceId = session.server.globals.number('server_id');
+  const replicas = (await session.server.gateways?.replicas()) ?? session.server.replicas.registered();
+  const rows = replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);
+  return { columns: COLUMNS[kind], rows };
 }
 
-async function showStatus(session: Session, answer: ResultDestination): Promise<void> {
+export async function showBinlogStatus(session: Session): Promise<CommandResult> {
   const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
   const rows =
     status === undefined || status.file === ''
       ? []
       : [[status.file, status.position, '', '', status.executed.toString()]];
-  sendRows(session, STATUS_COLUMNS, rows, answer);
+  return { columns: STATUS_COLUMNS, rows };
 }
 
-async function showFiles(session: Session, answer: ResultDestination): Promise<void> {
+export async function showBinlogFiles(session: Session): Promise<CommandResult> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
   const files = await binlog.files();
   const rows = files.map(({ name, bytes }) => [name, bytes, 'No']);
-  sendRows(session, LOG_COLUMNS, rows, answer);
+  return { columns: LOG_COLUMNS, rows };
 }
 
 /** SHOW BINLOG EVENTS. It streams the events of the named file, or of the first file. */
-async function showEvents(
+export async function sendBinlogEvents(
   session: Session,
   { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },
   answer: ResultDestination,
 ): Promise<void> {
   const { binlog } = session.server;
-  if (binlog === undefined || (await binlog.status()).file === '') {
-    sendRows(session, EVENT_COLUMNS, [], answer);
-    return;
-  }
+  if (binlog === undefined || (await binlog.status()).file === '')
+    return sendRows(session, { columns: EVENT_COLUMNS, rows: [] }, answer);
   const lines = binlog.events({
     ...(file === undefined ? {} : { file }),
     ...(position === undefined ? {} : { position: Number(position) }),
@@ -148,10 +119,4 @@ async function* eventRowBatches(
     rows = [];
   }
   if (rows.length > 0) yield rows;
-}
-
-async function registeredReplicaRows({ server }: Session): Promise<Datum[][]> {
-  const sourceId = server.globals.number('server_id');
-  const replicas = (await server.gateways?.replicas()) ?? server.replicas.registered();
-  return replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);
 }

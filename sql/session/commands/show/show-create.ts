@@ -17,12 +17,13 @@ import { showGrantsLines } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { parseRoleList, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { Session } from '../../state/session.ts';
 import type { ShowCreateResult } from '../../state/statement-planner.ts';
 import { keyOfAccount, resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
+import type { CommandResult } from '../command.ts';
 import { showCreateGroup } from '../resource-groups.ts';
-import { definitionColumn, sendRows, textColumn } from '../rows.ts';
+import { definitionColumn, textColumn } from '../rows.ts';
 import { showEngineStatus } from './show-engine-status.ts';
 import { showWithoutQuery } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
@@ -30,54 +31,49 @@ import { showProgram } from './show-programs.ts';
 const MEDIUMTEXT_LENGTH = 16_777_215;
 
 /** Any other SHOW statement is passed on to `showWithoutQuery`. */
-export function showCreate(session: Session, what: ShowTarget, answer: ResultDestination): ValueOrPromise<void> {
+export function showCreate(session: Session, what: ShowTarget): ValueOrPromise<CommandResult> {
   switch (what.kind) {
     case 'create table':
     case 'create view':
-      return runShowCreateTable(session, what.table, what.kind, answer);
+      return runShowCreateTable(session, what.table, what.kind);
     case 'create database':
-      return runShowCreateDatabase(session, what.database.name, what.ifNotExists, answer);
+      return runShowCreateDatabase(session, what.database.name, what.ifNotExists);
     case 'create resource group':
-      return showCreateGroup(session, what.name, answer);
+      return showCreateGroup(session, what.name);
     case 'create placement policy':
-      return showCreatePolicy(session, what.policy.name, answer);
+      return showCreatePolicy(session, what.policy.name);
     case 'create user': {
-      const account = requireAccount(session, what.account, (user, host) => {
-        throw sqlErrors.cannotUser('SHOW CREATE USER', `'${user}'@'${host}'`);
-      });
+      const account = requireAccount(session, what.account, (user, host) =>
+        sqlErrors.cannotUser('SHOW CREATE USER', `'${user}'@'${host}'`),
+      );
       const title = `CREATE USER for ${account.user}@${account.host}`;
-      return sendRows(session, [textColumn(title, 1024)], [[createUserText(account)]], answer);
+      return { columns: [textColumn(title, 1024)], rows: [[createUserText(account)]] };
     }
     case 'grants': {
-      const account = requireAccount(session, what.account, (user, host) => {
-        throw sqlErrors.nonexistingGrant(user, host);
-      });
+      const account = requireAccount(session, what.account, sqlErrors.nonexistingGrant);
       const title = `Grants for ${account.user}@${account.host}`;
-      return sendRows(
-        session,
-        [textColumn(title, 1024)],
-        showGrantsLines(
-          withMandatoryRoles(session, account),
-          rolesForShowGrants(session, account, what),
-          listedDynamicPrivileges(String(session.state.variables.getByName('version'))),
-        ).map((text) => [text]),
-        answer,
+      const listed = listedDynamicPrivileges(String(session.state.variables.getByName('version')));
+      const lines = showGrantsLines(
+        withMandatoryRoles(session, account),
+        rolesForShowGrants(session, account, what),
+        listed,
       );
+      return { columns: [textColumn(title, 1024)], rows: lines.map((text) => [text]) };
     }
     case 'create procedure':
-      return showProgram(session, 'procedure', what.name, answer);
+      return showProgram(session, 'procedure', what.name);
     case 'create function':
-      return showProgram(session, 'function', what.name, answer);
+      return showProgram(session, 'function', what.name);
     case 'create trigger':
-      return showProgram(session, 'trigger', what.name, answer);
+      return showProgram(session, 'trigger', what.name);
     case 'create event':
-      return showProgram(session, 'event', what.name, answer);
+      return showProgram(session, 'event', what.name);
     case 'engine':
       return what.about === 'status' && what.engine.toLowerCase() === 'innodb'
-        ? showEngineStatus(session, answer)
-        : showWithoutQuery(session, what, answer);
+        ? showEngineStatus(session)
+        : showWithoutQuery(session, what);
     default:
-      return showWithoutQuery(session, what, answer);
+      return showWithoutQuery(session, what);
   }
 }
 
@@ -111,36 +107,30 @@ function rolesForShowGrants(
 function requireAccount(
   session: Session,
   name: AccountName | undefined,
-  missing: (user: string, host: string) => never,
+  missing: (user: string, host: string) => Error,
 ): Account {
   const { user, host } = resolveAccount(session, name ?? { kind: 'current-user' });
-  return session.server.accounts.get(user, host) ?? missing(user, host);
+  const account = session.server.accounts.get(user, host);
+  if (account === undefined) throw missing(user, host);
+  return account;
 }
 
 function runShowCreateTable(
   session: Session,
   table: TableName,
   wanted: 'create table' | 'create view',
-  answer: ResultDestination,
-): ValueOrPromise<void> {
-  const database = givenOrCurrentDatabase(table.schema, session.state.database);
-  const text = session.planner.showCreateTable(
-    database,
-    table.name.name,
-    session.state.database,
-    session.state.timeZone,
-  );
-  const send = (create: ShowCreateResult): void => {
+): ValueOrPromise<CommandResult> {
+  const { planner, state } = session;
+  const database = givenOrCurrentDatabase(table.schema, state.database);
+  return chain(planner.showCreateTable(database, table.name.name, state.database, state.timeZone), (create) => {
     if (create.kind === 'view') {
       session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);
-      sendView(session, table.name.name, create, answer);
-      return;
+      return createViewResult(table.name.name, create);
     }
     if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
     const columns = [textColumn('Table', 64), textColumn('Create Table', MEDIUMTEXT_LENGTH)];
-    sendRows(session, columns, [[table.name.name, requoteIdentifiers(session, create.text)]], answer);
-  };
-  return chain(text, send);
+    return { columns, rows: [[table.name.name, requoteIdentifiers(session, create.text)]] };
+  });
 }
 
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);
@@ -164,12 +154,7 @@ function requoteIdentifiers(session: Session, text: string): string {
   });
 }
 
-function sendView(
-  session: Session,
-  name: string,
-  create: ShowCreateResult & { kind: 'view' },
-  answer: ResultDestination,
-): void {
+function createViewResult(name: string, create: ShowCreateResult & { kind: 'view' }): CommandResult {
   const { text, characterSetClient, collationConnection } = create;
   const columns = [
     textColumn('View', 64),
@@ -177,11 +162,11 @@ function sendView(
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
   ];
-  sendRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
+  return { columns, rows: [[name, text, characterSetClient, collationConnection]] };
 }
 
-function runShowCreateDatabase(session: Session, name: string, ifNotExists: boolean, answer: ResultDestination): void {
+function runShowCreateDatabase(session: Session, name: string, ifNotExists: boolean): CommandResult {
   const text = session.planner.showCreateDatabase(name, ifNotExists);
   const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
-  sendRows(session, columns, [[name, text]], answer);
+  return { columns, rows: [[name, text]] };
 }

@@ -7,8 +7,9 @@ import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../../state/cluster-transactions.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { resultColumn, sendRows, textColumn } from '../rows.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { resultColumn, textColumn } from '../rows.ts';
 
 type Tables = ReadonlyMap<number, NamedTable>;
 
@@ -16,7 +17,7 @@ const MAX_LISTED_TRANSACTIONS = 500;
 const MAX_LISTED_LOCKS = 10;
 const COLUMNS = [textColumn('Type', 10), textColumn('Name', 512), resultColumn('Status', fieldTypes.text())];
 
-export async function showEngineStatus(session: Session, answer: ResultDestination): Promise<void> {
+export async function showEngineStatus(session: Session): Promise<CommandResult> {
   const { server } = session;
   const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways?.deadlocks()]);
   const deadlock = [server.deadlocks.latest, ...(others ?? [])].reduce((a, b) =>
@@ -33,7 +34,7 @@ export async function showEngineStatus(session: Session, answer: ResultDestinati
     ...heading('END OF INNODB MONITOR OUTPUT'),
     '',
   ];
-  sendRows(session, COLUMNS, [['InnoDB', '', lines.join('\n')]], answer);
+  return { columns: COLUMNS, rows: [['InnoDB', '', lines.join('\n')]] };
 }
 
 function heading(title: string, rule = '-'): string[] {

@@ -8,16 +8,15 @@ import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { SHOW_PRIVILEGES_ROWS } from '../../../schema/privilege/privilege-rows.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { resultColumn, sendRows, textColumn } from '../rows.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { resultColumn, textColumn } from '../rows.ts';
 
-function textColumns(...names: readonly string[]): readonly ResultColumn[] {
-  return names.map((name) => textColumn(name, 256));
-}
+const NUMERIC_COLUMNS = ['In_use', 'Name_locked', 'Pos', 'Server_id', 'End_log_pos', 'Query_ID'];
 
-function withNumericColumns(columns: readonly ResultColumn[], ...names: readonly string[]): readonly ResultColumn[] {
-  return columns.map((column) =>
-    names.includes(column.name) ? resultColumn(column.name, fieldTypes.bigint()) : column,
+function columnsNamed(...names: readonly string[]): readonly ResultColumn[] {
+  return names.map((name) =>
+    NUMERIC_COLUMNS.includes(name) ? resultColumn(name, fieldTypes.bigint()) : textColumn(name, 256),
   );
 }
 
@@ -28,78 +27,49 @@ const WARNING_COLUMNS = [
 ];
 
 /** The statements whose result is always empty. */
-const EMPTY_RESULT_COLUMNS: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
-  ShowTarget['kind'],
-  readonly ResultColumn[]
->([
-  [
-    'open tables',
-    withNumericColumns(textColumns('Database', 'Table', 'In_use', 'Name_locked'), 'In_use', 'Name_locked'),
-  ],
-  [
-    'relaylog events',
-    withNumericColumns(
-      textColumns('Log_name', 'Pos', 'Event_type', 'Server_id', 'End_log_pos', 'Info'),
-      'Pos',
-      'Server_id',
-      'End_log_pos',
-    ),
-  ],
-  ['profiles', withNumericColumns(textColumns('Query_ID', 'Duration', 'Query'), 'Query_ID')],
-  ['profile', textColumns('Status', 'Duration')],
-  ['procedure code', withNumericColumns(textColumns('Pos', 'Instruction'), 'Pos')],
-  ['function code', withNumericColumns(textColumns('Pos', 'Instruction'), 'Pos')],
-]);
+const EMPTY_RESULT_COLUMNS: Partial<Record<ShowTarget['kind'], readonly ResultColumn[]>> = {
+  'open tables': columnsNamed('Database', 'Table', 'In_use', 'Name_locked'),
+  'relaylog events': columnsNamed('Log_name', 'Pos', 'Event_type', 'Server_id', 'End_log_pos', 'Info'),
+  profiles: columnsNamed('Query_ID', 'Duration', 'Query'),
+  profile: columnsNamed('Status', 'Duration'),
+  'procedure code': columnsNamed('Pos', 'Instruction'),
+  'function code': columnsNamed('Pos', 'Instruction'),
+};
 
 function privilegeRows({ state }: Session): readonly (readonly string[])[] {
   const dynamic = listedDynamicPrivileges(String(state.variables.getByName('version')));
   return [...SHOW_PRIVILEGES_ROWS, ...dynamic.map((name) => [name, 'Server Admin', ''])];
 }
 
-export function showWithoutQuery(session: Session, what: ShowTarget, answer: ResultDestination): void {
-  const empty = EMPTY_RESULT_COLUMNS.get(what.kind);
-  if (empty !== undefined) {
-    sendRows(session, empty, [], answer);
-    return;
-  }
+export function showWithoutQuery(session: Session, what: ShowTarget): CommandResult {
+  const empty = EMPTY_RESULT_COLUMNS[what.kind];
+  if (empty !== undefined) return { columns: empty, rows: [] };
   switch (what.kind) {
     case 'warnings':
-      showWarnings(session, what.limit, () => true, answer);
-      return;
     case 'errors':
-      showWarnings(session, what.limit, (level) => level === 'Error', answer);
-      return;
+      return showWarnings(session, what.kind, what.limit);
     case 'warning count':
-      showCount(session, '@@session.warning_count', session.state.warningCount, answer);
-      return;
+      return showCount('@@session.warning_count', session.state.warningCount);
     case 'error count':
-      showCount(session, '@@session.error_count', session.state.errorCount, answer);
-      return;
+      return showCount('@@session.error_count', session.state.errorCount);
     case 'privileges':
-      sendRows(session, textColumns('Privilege', 'Context', 'Comment'), privilegeRows(session), answer);
-      return;
+      return { columns: columnsNamed('Privilege', 'Context', 'Comment'), rows: privilegeRows(session) };
     case 'engine':
-      sendRows(session, textColumns('Type', 'Name', 'Status'), [[what.engine, '', '']], answer);
-      return;
+      return { columns: columnsNamed('Type', 'Name', 'Status'), rows: [[what.engine, '', '']] };
     default:
       throw sqlErrors.notSupportedYet(`SHOW ${what.kind === 'other' ? what.text : what.kind.toUpperCase()}`);
   }
 }
 
-function showWarnings(
-  session: Session,
-  limit: ShowLimit | undefined,
-  wanted: (level: string) => boolean,
-  answer: ResultDestination,
-): void {
+function showWarnings(session: Session, kind: 'warnings' | 'errors', limit: ShowLimit | undefined): CommandResult {
   const from = limit?.offset ?? 0;
   const rows = session.state.warnings
-    .filter(({ level }) => wanted(level))
+    .filter(({ level }) => kind === 'warnings' || level === 'Error')
     .slice(from, limit === undefined ? undefined : from + limit.count)
     .map(({ level, errno, message }): Datum[] => [level, errno, message]);
-  sendRows(session, WARNING_COLUMNS, rows, answer, 0);
+  return { columns: WARNING_COLUMNS, rows, warnings: 0 };
 }
 
-function showCount(session: Session, title: string, count: number, answer: ResultDestination): void {
-  sendRows(session, [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], [[count]], answer, 0);
+function showCount(title: string, count: number): CommandResult {
+  return { columns: [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], rows: [[count]], warnings: 0 };
 }

@@ -7,43 +7,29 @@ import { sqlErrors, storedIds, type TableInfo } from '../../../../engine/index.t
 import type { ShowTarget } from '../../../../parser/index.ts';
 import { type HexKeyRange, PdError, type PlacementState } from '../../../../pd/index.ts';
 import { settingsText } from '../../../schema/catalog/placement-policy.ts';
-import { newestPolicies, type Policies } from '../../../schema/catalog/policy-store.ts';
+import { newestPolicies } from '../../../schema/catalog/policy-store.ts';
 import { hexRangeOf, policyOf } from '../../../schema/placement/placed-table.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
 import { requestFromPd } from '../placement.ts';
-import { sendShowRows } from './shown-rows.ts';
-
-type PlacementTarget =
-  | { readonly kind: 'placement' | 'placement labels' }
-  | Extract<ShowTarget, { readonly kind: 'placement of database' | 'placement of table' }>;
-
-const SHOW_PLACEMENT_KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
-  'placement',
-  'placement labels',
-  'placement of database',
-  'placement of table',
-]);
-
-export function isPlacement(what: ShowTarget): what is PlacementTarget {
-  return SHOW_PLACEMENT_KINDS.has(what.kind);
-}
+import { showRowsQuery } from './shown-rows.ts';
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
-export async function showPlacement(
-  session: Session,
-  what: PlacementTarget,
-  where: string,
-  answer: ResultDestination,
-): Promise<void> {
-  if (what.kind === 'placement labels') {
-    return sendShowRows(session, ['Key', 'Values'], await labelRows(session), where, answer);
-  }
-  const places = new PlacementLister(session, await newestPolicies(session.server.storage));
-  const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
-  rows.push(...(await places.rows(what)));
-  return sendShowRows(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
+export async function showPlacement(session: Session, what: ShowTarget, where: string): Promise<CommandResult> {
+  const policies = await newestPolicies(session.server.storage);
+  const policyRows = [...policies.values()].map(({ name, settings }) => [
+    `POLICY ${name}`,
+    settingsText(settings),
+    'NULL',
+  ]);
+  const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...policyRows] : [];
+  const objects = objectsForTarget(session, what);
+  const states = await placementStates(session, objects);
+  for (const [at, { target, policy }] of objects.entries())
+    rows.push([target, settingsText(policies.get(policy.toLowerCase())?.settings ?? {}), states[at] ?? 'PENDING']);
+  return showRowsQuery(session, ['Target', 'Placement', 'Scheduling_State'], rows, where);
 }
 
 /** Returns the row for the cluster's default rule, which applies to data without a policy. */
@@ -59,19 +45,16 @@ async function clusterRows(session: Session): Promise<(readonly string[])[]> {
 }
 
 /** Returns each store label with a JSON array of its values. */
-async function labelRows({ server }: Session): Promise<readonly (readonly string[])[]> {
+export async function showPlacementLabels(session: Session, where: string): Promise<CommandResult> {
   const values = new Map<string, Set<string>>();
-  for (const { store } of (await server.cluster?.stores()) ?? []) {
+  for (const { store } of (await session.server.cluster?.stores()) ?? []) {
     for (const { key, value } of store.labels) values.set(key, (values.get(key) ?? new Set()).add(value));
   }
-  const listed = [...values].map(([key, found]) => [
-    key,
-    `[${[...found]
-      .sort()
-      .map((one) => JSON.stringify(one))
-      .join(', ')}]`,
-  ]);
-  return listed.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
+  const rows = [...values.keys()].sort().map((key) => {
+    const quoted = [...(values.get(key) ?? [])].sort().map((one) => JSON.stringify(one));
+    return [key, `[${quoted.join(', ')}]`];
+  });
+  return showRowsQuery(session, ['Key', 'Values'], rows, where);
 }
 
 interface ObjectPlacement {
@@ -86,103 +69,78 @@ const STATES: Readonly<Record<PlacementState, string>> = {
   pending: 'PENDING',
 };
 
-class PlacementLister {
-  readonly #session: Session;
-  readonly #policies: Policies;
-
-  constructor(session: Session, policies: Policies) {
-    this.#session = session;
-    this.#policies = policies;
-  }
-
-  policies(): readonly (readonly string[])[] {
-    return [...this.#policies.values()].map(({ name, settings }) => [`POLICY ${name}`, settingsText(settings), 'NULL']);
-  }
-
-  async rows(what: PlacementTarget): Promise<readonly (readonly string[])[]> {
-    const places = this.#objectsForTarget(what);
-    const states = await this.#placementStates(places.map(({ ranges }) => ranges));
-    return places.map(({ target, policy }, at) => {
-      const settings = this.#policies.get(policy.toLowerCase())?.settings ?? {};
-      return [target, settingsText(settings), states[at] ?? 'PENDING'];
-    });
-  }
-
-  #objectsForTarget(what: PlacementTarget): readonly ObjectPlacement[] {
-    const { access, state, planner } = this.#session;
-    const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
-    switch (what.kind) {
-      case 'placement of database': {
-        const name = what.database.name;
-        const found = databases.filter(([database]) => database === name && access.seesDatabase(name));
-        if (found.length === 0) throw sqlErrors.badDb(name);
-        return found.flatMap(([database, { info, tables }]) =>
-          this.#objectsInDatabase(database, info.placement?.name, tables),
-        );
-      }
-      case 'placement of table': {
-        const database = givenOrCurrentDatabase(what.table.schema, state.database);
-        const table = planner.schema().database(database)?.tables.get(what.table.name.name);
-        if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
-        return this.#objectsInTable(database, table, what.partition?.name);
-      }
-      default:
-        return [
-          ...databases
-            .filter(([name]) => access.seesDatabase(name))
-            .flatMap(([name, { info, tables }]) => this.#objectsInDatabase(name, info.placement?.name, tables)),
-          ...databases.flatMap(([name, { tables }]) =>
-            [...tables.values()]
-              .filter((table) => access.seesTable(name, table.name))
-              .sort((a, b) => (a.name < b.name ? -1 : 1))
-              .flatMap((table) => this.#objectsInTable(name, table, undefined)),
-          ),
-        ];
+function objectsForTarget({ access, state, planner }: Session, what: ShowTarget): readonly ObjectPlacement[] {
+  const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
+  switch (what.kind) {
+    case 'placement of database': {
+      const name = what.database.name;
+      const found = databases.filter(([database]) => database === name && access.seesDatabase(name));
+      if (found.length === 0) throw sqlErrors.badDb(name);
+      return found.flatMap(([database, { info, tables }]) => objectsInDatabase(database, info.placement?.name, tables));
     }
+    case 'placement of table': {
+      const database = givenOrCurrentDatabase(what.table.schema, state.database);
+      const table = planner.schema().database(database)?.tables.get(what.table.name.name);
+      if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
+      return objectsInTable(database, table, what.partition?.name);
+    }
+    default:
+      return [
+        ...databases
+          .filter(([name]) => access.seesDatabase(name))
+          .flatMap(([name, { info, tables }]) => objectsInDatabase(name, info.placement?.name, tables)),
+        ...databases.flatMap(([name, { tables }]) =>
+          [...tables.values()]
+            .filter((table) => access.seesTable(name, table.name))
+            .sort((a, b) => (a.name < b.name ? -1 : 1))
+            .flatMap((table) => objectsInTable(name, table, undefined)),
+        ),
+      ];
   }
+}
 
-  #objectsInDatabase(
-    name: string,
-    policy: string | undefined,
-    tables: ReadonlyMap<string, TableInfo>,
-  ): readonly ObjectPlacement[] {
-    if (policy === undefined) return [];
-    const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
-    return [{ target: `DATABASE ${name}`, policy, ranges }];
-  }
+function objectsInDatabase(
+  name: string,
+  policy: string | undefined,
+  tables: ReadonlyMap<string, TableInfo>,
+): readonly ObjectPlacement[] {
+  if (policy === undefined) return [];
+  const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
+  return [{ target: `DATABASE ${name}`, policy, ranges }];
+}
 
-  /** Returns the table and its partitions, or only the named partition. Throws error 1735. */
-  #objectsInTable(database: string, table: TableInfo, partition: string | undefined): readonly ObjectPlacement[] {
-    const own = policyOf(table);
-    const target = `TABLE ${database}.${table.name}`;
-    const { partitioning } = table;
-    const isWanted = ({ name }: { readonly name: string }): boolean =>
-      partition === undefined || name.toLowerCase() === partition.toLowerCase();
-    const parts = partitioning?.partitions.filter(isWanted) ?? [];
-    if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
-    const places = parts.flatMap((part): readonly ObjectPlacement[] => {
-      const policy = policyOf(part) ?? own;
-      if (policy === undefined || partitioning === undefined) return [];
-      const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };
-      return [{ target: `${target} PARTITION ${part.name}`, policy, ranges: rangesOf(only) }];
-    });
-    if (partition !== undefined || own === undefined) return places;
-    return [{ target, policy: own, ranges: rangesOf(table) }, ...places];
-  }
+/** Returns the table and its partitions, or only the named partition. Throws error 1735. */
+function objectsInTable(database: string, table: TableInfo, partition: string | undefined): readonly ObjectPlacement[] {
+  const own = policyOf(table);
+  const target = `TABLE ${database}.${table.name}`;
+  const { partitioning } = table;
+  const isWanted = ({ name }: { readonly name: string }): boolean =>
+    partition === undefined || name.toLowerCase() === partition.toLowerCase();
+  const parts = partitioning?.partitions.filter(isWanted) ?? [];
+  if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
+  const places = parts.flatMap((part): readonly ObjectPlacement[] => {
+    const policy = policyOf(part) ?? own;
+    if (policy === undefined || partitioning === undefined) return [];
+    const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };
+    return [{ target: `${target} PARTITION ${part.name}`, policy, ranges: rangesOf(only) }];
+  });
+  if (partition !== undefined || own === undefined) return places;
+  return [{ target, policy: own, ranges: rangesOf(table) }, ...places];
+}
 
-  /** Returns the least advanced scheduling state for each list of ranges. */
-  async #placementStates(places: readonly (readonly HexKeyRange[])[]): Promise<readonly string[]> {
-    if (places.length === 0) return [];
-    // With a single store, nothing is scheduled.
-    if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
-    const states = await requestFromPd(this.#session, { kind: 'placement-states', ranges: places.flat() });
-    let at = 0;
-    return places.map((ranges) => {
-      const own = new Set(states.slice(at, (at += ranges.length)));
-      const worst = (['pending', 'in-progress', 'scheduled'] as const).find((state) => own.has(state)) ?? 'scheduled';
-      return STATES[worst];
-    });
-  }
+/** Returns the least advanced scheduling state for each object. */
+async function placementStates(session: Session, objects: readonly ObjectPlacement[]): Promise<readonly string[]> {
+  const places = objects.map(({ ranges }) => ranges);
+  if (places.length === 0) return [];
+  // With a single store, nothing is scheduled.
+  if (session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
+  const states = await requestFromPd(session, { kind: 'placement-states', ranges: places.flat() });
+  let at = 0;
+  return places.map((ranges) => {
+    const own = new Set(states.slice(at, (at += ranges.length)));
+    const worst = (['pending', 'in-progress', 'scheduled'] as const).find((state) => own.has(state)) ?? 'scheduled';
+    return STATES[worst];
+  });
 }
 
 function rangesOf(table: TableInfo): readonly HexKeyRange[] {

@@ -6,8 +6,9 @@ import { showCreateProgram } from '../../../execution/ddl/program-text.ts';
 import { mayReadRoutineBody, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { definitionColumn, resultColumn, sendRows, textColumn } from '../rows.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { definitionColumn, resultColumn, textColumn } from '../rows.ts';
 
 const MEDIUMTEXT_LENGTH = 16_777_215;
 const MICROS_PER_SECOND = 1_000_000;
@@ -25,7 +26,7 @@ function programNotFoundError(kind: ProgramKind, name: string): Error {
   return sqlErrors.spDoesNotExist(kind.toUpperCase(), name);
 }
 
-export function showProgram(session: Session, kind: ProgramKind, named: TableName, answer: ResultDestination): void {
+export function showProgram(session: Session, kind: ProgramKind, named: TableName): CommandResult {
   const { state, planner } = session;
   const database = givenOrCurrentDatabase(named.schema, state.database);
   const schema = planner.schema();
@@ -63,7 +64,7 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
       ? [DateTime.fromEpochMicros(created + state.timeZone.offsetSecondsAt(created) * MICROS_PER_SECOND) ?? null]
       : []),
   ];
-  sendRows(session, columns, [row], answer);
+  return { columns, rows: [row] };
 }
 
 function tableOf({ planner }: Session, { database, trigger }: ProgramInfo): string | undefined {

@@ -24,6 +24,12 @@ function defineShowQuery(
   };
 }
 
+const CREATION_CONTEXT_COLUMNS = [
+  ['CHARACTER_SET_CLIENT', 'character_set_client'],
+  ['COLLATION_CONNECTION', 'collation_connection'],
+  ['DATABASE_COLLATION', 'Database Collation'],
+] as const;
+
 const ROUTINE_COLUMNS = [
   ['ROUTINE_SCHEMA', 'Db'],
   ['ROUTINE_NAME', 'Name'],
@@ -33,9 +39,7 @@ const ROUTINE_COLUMNS = [
   ['CREATED', 'Created'],
   ['SECURITY_TYPE', 'Security_type'],
   ['ROUTINE_COMMENT', 'Comment'],
-  ['CHARACTER_SET_CLIENT', 'character_set_client'],
-  ['COLLATION_CONNECTION', 'collation_connection'],
-  ['DATABASE_COLLATION', 'Database Collation'],
+  ...CREATION_CONTEXT_COLUMNS,
 ] as const;
 
 function routineStatusQuery(type: 'PROCEDURE' | 'FUNCTION'): ShowQueryDefinition {
@@ -93,9 +97,7 @@ export const SHOW_QUERIES = {
       ['CREATED', 'Created'],
       ['SQL_MODE', 'sql_mode'],
       ['DEFINER', 'Definer'],
-      ['CHARACTER_SET_CLIENT', 'character_set_client'],
-      ['COLLATION_CONNECTION', 'collation_connection'],
-      ['DATABASE_COLLATION', 'Database Collation'],
+      ...CREATION_CONTEXT_COLUMNS,
     ],
     'Table',
   ),
@@ -115,9 +117,7 @@ export const SHOW_QUERIES = {
       ['ENDS', 'Ends'],
       ['STATUS', 'Status'],
       ['ORIGINATOR', 'Originator'],
-      ['CHARACTER_SET_CLIENT', 'character_set_client'],
-      ['COLLATION_CONNECTION', 'collation_connection'],
-      ['DATABASE_COLLATION', 'Database Collation'],
+      ...CREATION_CONTEXT_COLUMNS,
     ],
     'Name',
   ),

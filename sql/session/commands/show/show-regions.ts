@@ -15,9 +15,10 @@ import type { RegionStatus } from '../../../../tikv-lite/index.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { regionMetrics } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
 import { withClusterView } from '../placement.ts';
-import { resultColumn, sendRows, textColumn } from '../rows.ts';
+import { resultColumn, textColumn } from '../rows.ts';
 
 const number = (name: string) => resultColumn(name, fieldTypes.bigint());
 const KEY_COLUMN_LENGTH = 64;
@@ -56,8 +57,7 @@ export async function showTableRegions(
   session: Session,
   what: ShowTarget & { readonly kind: 'table regions' },
   where: string,
-  answer: ResultDestination,
-): Promise<void> {
+): Promise<CommandResult> {
   if (what.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, what.table);
   const ranges: readonly KeyRange[] =
@@ -66,14 +66,11 @@ export async function showTableRegions(
   // Adjacent partitions may share a region.
   const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];
   const rows = regions.map(rowOf);
-  if (where === '') {
-    sendRows(session, COLUMNS, rows, answer);
-    return;
-  }
+  if (where === '') return { columns: COLUMNS, rows };
   const names = COLUMNS.map(({ name }) => quoteIdentifier(name)).join(', ');
   const literal = (value: Datum): string => (typeof value === 'string' ? `'${value}'` : String(value));
   const values = rows.map((row) => `ROW(${row.map(literal).join(', ')})`).join(', ');
-  await session.statements.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);
+  return { query: `SELECT * FROM (VALUES ${values}) AS shown (${names})${where}` };
 }
 
 function rowOf(status: RegionStatus): readonly Datum[] {

@@ -6,8 +6,9 @@ import type { ChannelError } from '../../replication/channels/channel-records.ts
 import { type ChannelStatus, channelStatuses, gtidsOf } from '../../replication/channels/channel-status.ts';
 import { ruleText } from '../../replication/channels/replication-filter.ts';
 import { readThenCatchUp } from '../../state/replicated-changes.ts';
-import type { ResultDestination, Session } from '../../state/session.ts';
-import { resultColumn, sendRows, textColumn } from '../rows.ts';
+import type { Session } from '../../state/session.ts';
+import type { CommandResult } from '../command.ts';
+import { addWarning, resultColumn, textColumn } from '../rows.ts';
 
 type ColumnValueGetter = (status: ChannelStatus, executed: string) => Datum;
 type Column = readonly [name: string, kind: 'text' | 'number', value: ColumnValueGetter];
@@ -116,8 +117,9 @@ function legacyColumnName(name: string): string {
 export async function showReplicaStatus(
   session: Session,
   what: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
-  answer: ResultDestination,
-): Promise<void> {
+): Promise<CommandResult> {
+  if (what.kind === 'slave status')
+    addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE STATUS', 'SHOW REPLICA STATUS'));
   const name = what.channel?.toLowerCase();
   const all = await readThenCatchUp(session.server, channelStatuses(session.server));
   const shown = all.filter(({ channel }) => name === undefined || channel.name === name);
@@ -132,5 +134,5 @@ export async function showReplicaStatus(
       : resultColumn(shownTitle, fieldTypes.bigint({ unsigned: true }));
   });
   const rows = shown.map((status) => COLUMNS.map(([, , value]) => value(status, executed)));
-  sendRows(session, columns, rows, answer);
+  return { columns, rows };
 }

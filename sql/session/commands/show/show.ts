@@ -17,48 +17,59 @@ import {
 import type { ResultDestination, Session } from '../../state/session.ts';
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
-import { showBinaryLogs } from './show-binary-logs.ts';
+import type { CommandResult } from '../command.ts';
+import { sendBinlogEvents, showBinlogFiles, showBinlogStatus, showReplicas } from './show-binary-logs.ts';
 import { showCreate } from './show-create.ts';
-import { isPlacement, showPlacement } from './show-placement.ts';
+import { showPlacement, showPlacementLabels } from './show-placement.ts';
 import { SHOW_QUERIES } from './show-queries.ts';
 import { showTableRegions } from './show-regions.ts';
+import { showReplicaStatus } from './show-replica-status.ts';
 
-/** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
-function showFilterCondition(
-  session: Session,
-  filter: ShowFilter | undefined,
-  firstColumn: string,
-  source: Buffer,
-): string {
-  if (filter === undefined) return '';
-  if (filter.kind === 'like')
-    return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteStringFor(session.state.sqlMode, filter.pattern)}`;
-  return ` WHERE ${source.toString('utf8', filter.condition.start, filter.condition.end)}`;
-}
-
-export function runShow(
-  session: Session,
-  statement: ShowStatement,
-  answer: ResultDestination,
-  source: Buffer,
-): ValueOrPromise<void> {
+export function runShow(session: Session, statement: ShowStatement, source: Buffer): ValueOrPromise<CommandResult> {
   const { what, filter } = statement;
-  const whereOn = (firstColumn: string): string => showFilterCondition(session, filter, firstColumn, source);
-  if (what.kind === 'table regions') return showTableRegions(session, what, whereOn('REGION_ID'), answer);
-  if (isPlacement(what)) {
-    return showPlacement(session, what, whereOn(what.kind === 'placement labels' ? 'Key' : 'Target'), answer);
-  }
-  if (what.kind === 'bindings') return showBindings(session, what.scope, whereOn('Original_sql'), answer);
-  if (what.kind === 'backups' || what.kind === 'restores' || what.kind === 'backup logs status') {
-    return showBackups(session, what.kind, whereOn('Destination'), answer);
+  /** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
+  const whereOn = (firstColumn: string): string => {
+    if (filter === undefined) return '';
+    if (filter.kind === 'like')
+      return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteStringFor(session.state.sqlMode, filter.pattern)}`;
+    return ` WHERE ${source.toString('utf8', filter.condition.start, filter.condition.end)}`;
+  };
+  switch (what.kind) {
+    case 'table regions':
+      return showTableRegions(session, what, whereOn('REGION_ID'));
+    case 'placement labels':
+      return showPlacementLabels(session, whereOn('Key'));
+    case 'placement':
+    case 'placement of database':
+    case 'placement of table':
+      return showPlacement(session, what, whereOn('Target'));
+    case 'bindings':
+      return showBindings(session, what.scope, whereOn('Original_sql'));
+    case 'backups':
+    case 'restores':
+    case 'backup logs status':
+      return showBackups(session, what.kind, whereOn('Destination'));
+    case 'master status':
+      return showBinlogStatus(session);
+    case 'binary logs':
+      return showBinlogFiles(session);
+    case 'binlog events':
+      return (answer) => sendBinlogEvents(session, what, answer);
+    case 'replicas':
+    case 'slave hosts':
+      return showReplicas(session, what.kind);
+    case 'replica status':
+    case 'slave status':
+      return showReplicaStatus(session, what);
+    default:
   }
   const query = queryOf(session, what, filter);
-  if (query === undefined) return showBinaryLogs(session, what, answer) ?? showCreate(session, what, answer);
+  if (query === undefined) return showCreate(session, what);
   const where = whereOn(query.firstColumn);
   const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
-  return what.kind === 'columns' || what.kind === 'index'
-    ? runTableMetadataQuery(session, what.table, text, answer)
-    : chain(readsBinlog(session, statement, source), () => session.statements.runCachedText(text, answer));
+  if (what.kind === 'columns' || what.kind === 'index') return tableMetadataResult(session, what.table, text);
+  return (answer) =>
+    chain(readsBinlog(session, statement, source), () => session.statements.runCachedText(text, answer));
 }
 
 /**
@@ -80,20 +91,14 @@ function readsBinlog(
 }
 
 /**
- * Runs a query about one table. A temporary table is not in information_schema, so the query then runs on the session's
- * temporary catalog.
+ * Returns the result of a query about one table. A temporary table is not in information_schema, so the query then runs
+ * on the session's temporary catalog.
  */
-function runTableMetadataQuery(
-  session: Session,
-  { schema, name }: TableName,
-  text: string,
-  answer: ResultDestination,
-): ValueOrPromise<void> {
+function tableMetadataResult(session: Session, { schema, name }: TableName, text: string): CommandResult {
   const { temporary } = session.plans;
-  const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
-  return isTemporary
-    ? session.statements.describing(temporary.catalog.snapshot(), () => session.statements.runCachedText(text, answer))
-    : session.statements.runCachedText(text, answer);
+  const send = (answer: ResultDestination): ValueOrPromise<void> => session.statements.runCachedText(text, answer);
+  if (temporary?.has(schema?.name ?? session.state.database ?? '', name.name) !== true) return send;
+  return (answer) => session.statements.describing(temporary.catalog.snapshot(), () => send(answer));
 }
 
 interface ShowQuery {
@@ -119,8 +124,11 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
       return { firstColumn: 'Table', text: `${SHOW_QUERIES.index.text} WHERE ${tableCondition(session, what.table)}` };
     case 'table status':
     case 'triggers':
-    case 'events':
-      return databaseObjectsQuery(session, what.database?.name, what.kind);
+    case 'events': {
+      const database = quoteStringFor(session.state.sqlMode, requireDatabase(session, what.database?.name));
+      const { text, firstColumn, schemaColumn } = SHOW_QUERIES[what.kind];
+      return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${database}` };
+    }
     case 'variables':
     case 'status': {
       const scope = what.scope === 'global' ? 'global' : 'session';
@@ -172,16 +180,6 @@ function tablesQuery(
   };
 }
 
-function databaseObjectsQuery(
-  session: Session,
-  given: string | undefined,
-  kind: 'table status' | 'triggers' | 'events',
-): ShowQuery {
-  const database = requireDatabase(session, given);
-  const { text, firstColumn, schemaColumn } = SHOW_QUERIES[kind];
-  return { firstColumn, text: `${text} WHERE ${schemaColumn} = ${quoteStringFor(session.state.sqlMode, database)}` };
-}
-
 /** Returns the condition that selects a table's rows in information_schema. Throws 1146 for a missing table. */
 function tableCondition(session: Session, { schema, name }: TableName): string {
   const database = requireDatabase(session, schema?.name);
@@ -212,13 +210,9 @@ function processListQuery(full: boolean): ShowQuery {
   };
 }
 
-export function runDescribe(
-  session: Session,
-  statement: DescribeTable,
-  answer: ResultDestination,
-): ValueOrPromise<void> {
+export function runDescribe(session: Session, statement: DescribeTable): CommandResult {
   const { text } = columnsQuery(session, statement.table, false);
   const { column } = statement;
   const like = column === undefined ? '' : ` AND COLUMN_NAME LIKE ${quoteStringFor(session.state.sqlMode, column)}`;
-  return runTableMetadataQuery(session, statement.table, `${text}${like}`, answer);
+  return tableMetadataResult(session, statement.table, `${text}${like}`);
 }

@@ -5,7 +5,6 @@
 
 import { resolve } from 'node:path';
 import { type Disk, type Env, MemoryDisk } from '../../../../base/index.ts';
-import { requireVariable } from '../../variables/variable-definition.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
 import { MAX_LOG_FILE_BYTES, MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { ServerStatus } from '../server-status.ts';
@@ -72,7 +71,7 @@ export class ServerLogs {
     const header = logHeader(version, globals.number('port'));
     const textFile = (variable: string): LogFile =>
       new LogFile(disk, {
-        path: () => this.#path(variable),
+        path: () => this.#resolvePath(globals.text(variable)),
         maxBytes: () => MAX_LOG_FILE_BYTES,
         formerFiles: () => 1,
         header,
@@ -84,7 +83,7 @@ export class ServerLogs {
         formerFiles: () => 1,
       });
     const auditFile = new LogFile(disk, {
-      path: () => this.#path('audit_log_file'),
+      path: () => this.#resolvePath(globals.text('audit_log_file')),
       maxBytes: () => globals.number('audit_log_rotate_on_size') || Number.POSITIVE_INFINITY,
       formerFiles: () => globals.number('audit_log_rotations'),
     });
@@ -99,8 +98,7 @@ export class ServerLogs {
   }
 
   /** As in MySQL, a relative path is resolved against the data directory. */
-  #path(variable: string): string {
-    const path = String(this.#globals.get(requireVariable(variable)) ?? '');
+  #resolvePath(path: string): string {
     const directory = this.#directory ?? '';
     return path.startsWith('/') || path.startsWith(directory) ? path : directory + path;
   }
@@ -108,10 +106,8 @@ export class ServerLogs {
   /** Returns whether SQL may direct a log to this path. It must be in the log directory or under secure_file_priv. */
   mayWriteTo(path: string): boolean {
     if (path === '' || /\.(cnf|ini)$/i.test(path) || path.includes('\0')) return false;
-    const directory = this.#directory ?? '';
-    const full = resolve(path.startsWith('/') || path.startsWith(directory) ? path : directory + path);
-    const exchanged = String(this.#globals.get(requireVariable('secure_file_priv')) ?? '');
-    return [`${directory}log/`, exchanged]
+    const full = resolve(this.#resolvePath(path));
+    return [`${this.#directory ?? ''}log/`, this.#globals.text('secure_file_priv')]
       .filter((folder) => folder !== '')
       .some((folder) => full.startsWith(`${resolve(folder)}/`));
   }
@@ -119,9 +115,7 @@ export class ServerLogs {
   /** Must be called after every change of a global variable. `session` is the one that made the change. */
   settingsChanged(session?: LoggedSession): void {
     const globals = this.#globals;
-    const outputs = String(globals.get(requireVariable('log_output')) ?? '')
-      .toUpperCase()
-      .split(',');
+    const outputs = globals.text('log_output').toUpperCase().split(',');
     const isOn = !outputs.includes('NONE');
     this.#targets = { file: isOn && outputs.includes('FILE'), table: isOn && outputs.includes('TABLE') };
     this.#isSlowLogOn = isOn && globals.number('slow_query_log') === 1;
@@ -131,7 +125,7 @@ export class ServerLogs {
   }
 
   #auditSettings(): AuditSettings {
-    const entries = AUDIT_SETTINGS.map((name) => [name, String(this.#globals.get(requireVariable(name)) ?? '')]);
+    const entries = AUDIT_SETTINGS.map((name) => [name, this.#globals.text(name)]);
     return Object.fromEntries(entries) as AuditSettings;
   }
 

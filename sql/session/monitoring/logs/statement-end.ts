@@ -30,12 +30,7 @@ interface LastStatementState {
   readonly lastInsertId: number | bigint;
 }
 
-export interface StatementMetrics {
-  readonly tookMs: number;
-  readonly rowsExamined: number;
-  readonly readsWholeTable: boolean;
-  readonly errno: number;
-}
+type StatementMetrics = Pick<EndedStatement, 'tookMs' | 'rowsExamined' | 'readsWholeTable' | 'errno'>;
 
 /** Truncates SQL text to the log's limit and removes secrets from it. */
 export function loggedText(text: string, state: Pick<LastStatementState, 'sqlMode'>): string {
