@@ -39,7 +39,7 @@ const GROUPING_COLUMNS = {
 };
 
 /** Defines the five summaries of one kind of event, such as `events_waits_summary_by_host_by_event_name`. */
-function summaryTables(events: string, key: string, totals: readonly string[]): string {
+export function summaryTables(events: string, key: string, totals: readonly string[]): string {
   return Object.entries(GROUPING_COLUMNS)
     .map(([grouping, columns]) => [`${events}_summary_${grouping}_by_${key}`, ...columns, ...totals].join('\n  '))
     .join('\n');

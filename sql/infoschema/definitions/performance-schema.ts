@@ -3,22 +3,21 @@
  * for the format.
  */
 
+import { summaryTables } from './event-tables.ts';
 import {
   MEMORY_TOTALS,
-  MISC_IO_TIMER_COLUMNS,
-  READ_TIMERS,
   STATEMENT_TOTAL_COLUMNS,
   TABLE_IO_TIMERS,
+  timerColumns,
   WAIT_TIMER_COLUMNS,
-  WRITE_TIMERS,
 } from './shared-columns.ts';
 
 const FILE_IO_TOTALS = `${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
+  ${timerColumns('READ')}
   SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
-  ${WRITE_TIMERS}
+  ${timerColumns('WRITE')}
   SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  ${MISC_IO_TIMER_COLUMNS}`;
+  ${timerColumns('MISC')}`;
 
 const CONNECTION_TOTALS = `CURRENT_CONNECTIONS bigint NOT NULL
   TOTAL_CONNECTIONS bigint NOT NULL
@@ -28,6 +27,23 @@ const CONNECTION_TOTALS = `CURRENT_CONNECTIONS bigint NOT NULL
 const OBJECT_NAME_COLUMNS = `OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci`;
+
+/** Returns the GTID of a replicated transaction, its commit times and the time of each step. */
+function transactionColumns(name: string, steps: readonly string[]): string {
+  const times = ['ORIGINAL_COMMIT', 'IMMEDIATE_COMMIT', ...steps];
+  const timestamps = times.map((time) => `${name}_${time}_TIMESTAMP timestamp(6) NOT NULL`);
+  return [`${name} char(90) COLLATE utf8mb4_0900_ai_ci`, ...timestamps].join('\n  ');
+}
+
+const VARIABLE_COLUMNS = `VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci`;
+
+const SOCKET_IO_TOTALS = `${WAIT_TIMER_COLUMNS}
+  ${timerColumns('READ')}
+  SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
+  ${timerColumns('WRITE')}
+  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
+  ${timerColumns('MISC')}`;
 
 export const PERFORMANCE_SCHEMA_TABLES = `
 accounts
@@ -100,11 +116,9 @@ file_summary_by_instance
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   ${FILE_IO_TOTALS}
 global_status
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 global_variables
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 host_cache
   IP varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   HOST varchar(255) COLLATE ascii_general_ci
@@ -158,21 +172,7 @@ log_status
   LOCAL json NOT NULL
   REPLICATION json NOT NULL
   STORAGE_ENGINES json NOT NULL
-memory_summary_by_account_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  HOST char(255) COLLATE ascii_general_ci
-  ${MEMORY_TOTALS}
-memory_summary_by_host_by_event_name
-  HOST char(255) COLLATE ascii_general_ci
-  ${MEMORY_TOTALS}
-memory_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned NOT NULL
-  ${MEMORY_TOTALS}
-memory_summary_by_user_by_event_name
-  USER char(32) COLLATE utf8mb4_bin
-  ${MEMORY_TOTALS}
-memory_summary_global_by_event_name
-  ${MEMORY_TOTALS}
+${summaryTables('memory', 'event_name', [MEMORY_TOTALS])}
 metadata_locks
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
@@ -198,8 +198,7 @@ performance_timers
   TIMER_RESOLUTION bigint
   TIMER_OVERHEAD bigint
 persisted_variables
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 prepared_statements_instances
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   STATEMENT_ID bigint unsigned NOT NULL
@@ -213,11 +212,7 @@ prepared_statements_instances
   EXECUTION_ENGINE enum('PRIMARY','SECONDARY') COLLATE utf8mb4_0900_ai_ci
   TIMER_PREPARE bigint unsigned NOT NULL
   COUNT_REPREPARE bigint unsigned NOT NULL
-  COUNT_EXECUTE bigint unsigned NOT NULL
-  SUM_TIMER_EXECUTE bigint unsigned NOT NULL
-  MIN_TIMER_EXECUTE bigint unsigned NOT NULL
-  AVG_TIMER_EXECUTE bigint unsigned NOT NULL
-  MAX_TIMER_EXECUTE bigint unsigned NOT NULL
+  ${timerColumns('EXECUTE')}
   ${STATEMENT_TOTAL_COLUMNS}
 processlist
   ID bigint unsigned NOT NULL
@@ -261,15 +256,8 @@ replication_applier_status_by_coordinator
   LAST_ERROR_NUMBER int NOT NULL
   LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
   LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
-  LAST_PROCESSED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  LAST_PROCESSED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_PROCESSED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_PROCESSED_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6) NOT NULL
-  LAST_PROCESSED_TRANSACTION_END_BUFFER_TIMESTAMP timestamp(6) NOT NULL
-  PROCESSING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  PROCESSING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  PROCESSING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  PROCESSING_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6) NOT NULL
+  ${transactionColumns('LAST_PROCESSED_TRANSACTION', ['START_BUFFER', 'END_BUFFER'])}
+  ${transactionColumns('PROCESSING_TRANSACTION', ['START_BUFFER'])}
 replication_applier_status_by_worker
   CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   WORKER_ID bigint unsigned NOT NULL
@@ -278,15 +266,8 @@ replication_applier_status_by_worker
   LAST_ERROR_NUMBER int NOT NULL
   LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
   LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
-  LAST_APPLIED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  LAST_APPLIED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_APPLIED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_APPLIED_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6) NOT NULL
-  LAST_APPLIED_TRANSACTION_END_APPLY_TIMESTAMP timestamp(6) NOT NULL
-  APPLYING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  APPLYING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  APPLYING_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6) NOT NULL
+  ${transactionColumns('LAST_APPLIED_TRANSACTION', ['START_APPLY', 'END_APPLY'])}
+  ${transactionColumns('APPLYING_TRANSACTION', ['START_APPLY'])}
   LAST_APPLIED_TRANSACTION_RETRIES_COUNT bigint unsigned NOT NULL
   LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_NUMBER int NOT NULL
   LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci
@@ -347,15 +328,8 @@ replication_connection_status
   LAST_ERROR_NUMBER int NOT NULL
   LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
   LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
-  LAST_QUEUED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  LAST_QUEUED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_QUEUED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  LAST_QUEUED_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6) NOT NULL
-  LAST_QUEUED_TRANSACTION_END_QUEUE_TIMESTAMP timestamp(6) NOT NULL
-  QUEUEING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
-  QUEUEING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  QUEUEING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
-  QUEUEING_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6) NOT NULL
+  ${transactionColumns('LAST_QUEUED_TRANSACTION', ['START_QUEUE', 'END_QUEUE'])}
+  ${transactionColumns('QUEUEING_TRANSACTION', ['START_QUEUE'])}
 replication_group_member_stats
   CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VIEW_ID char(60) COLLATE utf8mb4_bin NOT NULL
@@ -395,11 +369,9 @@ session_connect_attrs
   ATTR_VALUE varchar(1024) COLLATE utf8mb4_bin
   ORDINAL_POSITION int
 session_status
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 session_variables
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 setup_actors
   HOST char(255) COLLATE ascii_general_ci NOT NULL
   USER char(32) COLLATE utf8mb4_bin NOT NULL
@@ -440,38 +412,24 @@ socket_instances
   STATE enum('IDLE','ACTIVE') COLLATE utf8mb4_0900_ai_ci NOT NULL
 socket_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
-  SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
-  ${WRITE_TIMERS}
-  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  ${MISC_IO_TIMER_COLUMNS}
+  ${SOCKET_IO_TOTALS}
 socket_summary_by_instance
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  ${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
-  SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
-  ${WRITE_TIMERS}
-  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  ${MISC_IO_TIMER_COLUMNS}
+  ${SOCKET_IO_TOTALS}
 status_by_account
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 status_by_host
   HOST char(255) COLLATE ascii_general_ci
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 status_by_thread
   THREAD_ID bigint unsigned NOT NULL
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 status_by_user
   USER char(32) COLLATE utf8mb4_bin
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 table_handles
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -493,58 +451,18 @@ table_io_waits_summary_by_table
 table_lock_waits_summary_by_table
   ${OBJECT_NAME_COLUMNS}
   ${WAIT_TIMER_COLUMNS}
-  ${READ_TIMERS}
-  ${WRITE_TIMERS}
-  COUNT_READ_NORMAL bigint unsigned NOT NULL
-  SUM_TIMER_READ_NORMAL bigint unsigned NOT NULL
-  MIN_TIMER_READ_NORMAL bigint unsigned NOT NULL
-  AVG_TIMER_READ_NORMAL bigint unsigned NOT NULL
-  MAX_TIMER_READ_NORMAL bigint unsigned NOT NULL
-  COUNT_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
-  SUM_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
-  MIN_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
-  AVG_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
-  MAX_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
-  COUNT_READ_HIGH_PRIORITY bigint unsigned NOT NULL
-  SUM_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
-  MIN_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
-  AVG_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
-  MAX_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
-  COUNT_READ_NO_INSERT bigint unsigned NOT NULL
-  SUM_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
-  MIN_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
-  AVG_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
-  MAX_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
-  COUNT_READ_EXTERNAL bigint unsigned NOT NULL
-  SUM_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
-  MIN_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
-  AVG_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
-  MAX_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
-  COUNT_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
-  COUNT_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
-  SUM_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
-  MIN_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
-  AVG_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
-  MAX_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
-  COUNT_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
-  SUM_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
-  MIN_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
-  AVG_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
-  MAX_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
-  COUNT_WRITE_NORMAL bigint unsigned NOT NULL
-  SUM_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
-  MIN_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
-  AVG_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
-  MAX_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
-  COUNT_WRITE_EXTERNAL bigint unsigned NOT NULL
-  SUM_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
-  MIN_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
-  AVG_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
-  MAX_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
+  ${timerColumns('READ')}
+  ${timerColumns('WRITE')}
+  ${timerColumns('READ_NORMAL')}
+  ${timerColumns('READ_WITH_SHARED_LOCKS')}
+  ${timerColumns('READ_HIGH_PRIORITY')}
+  ${timerColumns('READ_NO_INSERT')}
+  ${timerColumns('READ_EXTERNAL')}
+  ${timerColumns('WRITE_ALLOW_WRITE')}
+  ${timerColumns('WRITE_CONCURRENT_INSERT')}
+  ${timerColumns('WRITE_LOW_PRIORITY')}
+  ${timerColumns('WRITE_NORMAL')}
+  ${timerColumns('WRITE_EXTERNAL')}
 threads
   THREAD_ID bigint unsigned NOT NULL
   NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -589,8 +507,7 @@ users
   ${CONNECTION_TOTALS}
 variables_by_thread
   THREAD_ID bigint unsigned NOT NULL
-  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  ${VARIABLE_COLUMNS}
 variables_info
   VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VARIABLE_SOURCE enum('COMPILED','GLOBAL','SERVER','EXPLICIT','EXTRA','USER','LOGIN','COMMAND_LINE','PERSISTED','DYNAMIC') COLLATE utf8mb4_0900_ai_ci

@@ -1,5 +1,13 @@
 /** Groups of columns that several system tables have. See `parse-tables.ts` for the format. */
 
+/** Returns the count and the total, minimum, average and maximum time of each operation. */
+export function timerColumns(...operations: readonly string[]): string {
+  const prefixes = ['COUNT', 'SUM_TIMER', 'MIN_TIMER', 'AVG_TIMER', 'MAX_TIMER'];
+  return operations
+    .flatMap((operation) => prefixes.map((prefix) => `${prefix}_${operation} bigint unsigned NOT NULL`))
+    .join('\n  ');
+}
+
 const TIMED_EVENT = `EVENT_ID bigint unsigned NOT NULL
   END_EVENT_ID bigint unsigned
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -105,16 +113,7 @@ export const WAIT_EVENT = `THREAD_ID bigint unsigned NOT NULL
   NUMBER_OF_BYTES bigint
   FLAGS int unsigned`;
 
-export const TRANSACTION_TIMERS = `COUNT_READ_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_READ_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_READ_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_READ_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_READ_WRITE bigint unsigned NOT NULL
-  COUNT_READ_ONLY bigint unsigned NOT NULL
-  SUM_TIMER_READ_ONLY bigint unsigned NOT NULL
-  MIN_TIMER_READ_ONLY bigint unsigned NOT NULL
-  AVG_TIMER_READ_ONLY bigint unsigned NOT NULL
-  MAX_TIMER_READ_ONLY bigint unsigned NOT NULL`;
+export const TRANSACTION_TIMERS = timerColumns('READ_WRITE', 'READ_ONLY');
 
 export const TRANSACTION_DETAILS = `XID_FORMAT_ID int
   XID_GTRID varchar(130) COLLATE utf8mb4_0900_ai_ci
@@ -134,36 +133,7 @@ export const TRANSACTION_DETAILS = `XID_FORMAT_ID int
   NESTING_EVENT_ID bigint unsigned
   NESTING_EVENT_TYPE enum('TRANSACTION','STATEMENT','STAGE','WAIT') COLLATE utf8mb4_0900_ai_ci`;
 
-export const TABLE_IO_TIMERS = `COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL
-  COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL
-  COUNT_FETCH bigint unsigned NOT NULL
-  SUM_TIMER_FETCH bigint unsigned NOT NULL
-  MIN_TIMER_FETCH bigint unsigned NOT NULL
-  AVG_TIMER_FETCH bigint unsigned NOT NULL
-  MAX_TIMER_FETCH bigint unsigned NOT NULL
-  COUNT_INSERT bigint unsigned NOT NULL
-  SUM_TIMER_INSERT bigint unsigned NOT NULL
-  MIN_TIMER_INSERT bigint unsigned NOT NULL
-  AVG_TIMER_INSERT bigint unsigned NOT NULL
-  MAX_TIMER_INSERT bigint unsigned NOT NULL
-  COUNT_UPDATE bigint unsigned NOT NULL
-  SUM_TIMER_UPDATE bigint unsigned NOT NULL
-  MIN_TIMER_UPDATE bigint unsigned NOT NULL
-  AVG_TIMER_UPDATE bigint unsigned NOT NULL
-  MAX_TIMER_UPDATE bigint unsigned NOT NULL
-  COUNT_DELETE bigint unsigned NOT NULL
-  SUM_TIMER_DELETE bigint unsigned NOT NULL
-  MIN_TIMER_DELETE bigint unsigned NOT NULL
-  AVG_TIMER_DELETE bigint unsigned NOT NULL
-  MAX_TIMER_DELETE bigint unsigned NOT NULL`;
+export const TABLE_IO_TIMERS = timerColumns('READ', 'WRITE', 'FETCH', 'INSERT', 'UPDATE', 'DELETE');
 
 export const ERROR_TOTALS = `ERROR_NUMBER int
   ERROR_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
@@ -179,21 +149,3 @@ export const STAGE_EVENT = `THREAD_ID bigint unsigned NOT NULL
   WORK_ESTIMATED bigint unsigned
   NESTING_EVENT_ID bigint unsigned
   NESTING_EVENT_TYPE enum('TRANSACTION','STATEMENT','STAGE','WAIT') COLLATE utf8mb4_0900_ai_ci`;
-
-export const WRITE_TIMERS = `COUNT_WRITE bigint unsigned NOT NULL
-  SUM_TIMER_WRITE bigint unsigned NOT NULL
-  MIN_TIMER_WRITE bigint unsigned NOT NULL
-  AVG_TIMER_WRITE bigint unsigned NOT NULL
-  MAX_TIMER_WRITE bigint unsigned NOT NULL`;
-
-export const READ_TIMERS = `COUNT_READ bigint unsigned NOT NULL
-  SUM_TIMER_READ bigint unsigned NOT NULL
-  MIN_TIMER_READ bigint unsigned NOT NULL
-  AVG_TIMER_READ bigint unsigned NOT NULL
-  MAX_TIMER_READ bigint unsigned NOT NULL`;
-
-export const MISC_IO_TIMER_COLUMNS = `COUNT_MISC bigint unsigned NOT NULL
-  SUM_TIMER_MISC bigint unsigned NOT NULL
-  MIN_TIMER_MISC bigint unsigned NOT NULL
-  AVG_TIMER_MISC bigint unsigned NOT NULL
-  MAX_TIMER_MISC bigint unsigned NOT NULL`;

@@ -1,8 +1,14 @@
+const SEEN_AND_DIGEST_COLUMNS = `first_seen timestamp(6) NOT NULL = first_seen
+  last_seen timestamp(6) NOT NULL = last_seen
+  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest`;
+
+const QUERY_AND_DATABASE_COLUMNS = `query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
+  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name`;
+
 /** The sys views that analyze statement digests. See `parse-views.ts` for the format. */
 export const STATEMENT_VIEWS = `
 statement_analysis x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   full_scan varchar(1) COLLATE utf8mb4_0900_ai_ci NOT NULL = IF(sum_no_index_used > 0 OR sum_no_good_index_used > 0, '*', '')
   exec_count bigint unsigned NOT NULL = count_star
   exec_secondary_count bigint unsigned NOT NULL in x$ = count_secondary
@@ -32,23 +38,19 @@ FROM performance_schema.events_statements_summary_by_digest
 ORDER BY sum_timer_wait DESC
 
 statements_with_errors_or_warnings x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   exec_count bigint unsigned NOT NULL = count_star
   errors bigint unsigned NOT NULL = sum_errors
   error_pct decimal(27,4) NOT NULL = sum_errors / count_star * 100
   warnings bigint unsigned NOT NULL = sum_warnings
   warning_pct decimal(27,4) NOT NULL = sum_warnings / count_star * 100
-  first_seen timestamp(6) NOT NULL = first_seen
-  last_seen timestamp(6) NOT NULL = last_seen
-  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest
+  ${SEEN_AND_DIGEST_COLUMNS}
 FROM performance_schema.events_statements_summary_by_digest
 WHERE sum_errors > 0 OR sum_warnings > 0
 ORDER BY sum_errors DESC, sum_warnings DESC
 
 statements_with_full_table_scans x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   exec_count bigint unsigned NOT NULL = count_star
   total_latency bigint unsigned NOT NULL as time = sum_timer_wait
   no_index_used_count bigint unsigned NOT NULL = sum_no_index_used
@@ -58,16 +60,13 @@ statements_with_full_table_scans x$
   rows_examined bigint unsigned NOT NULL = sum_rows_examined
   rows_sent_avg decimal(21,0) = ROUND(sum_rows_sent / count_star)
   rows_examined_avg decimal(21,0) = ROUND(sum_rows_examined / count_star)
-  first_seen timestamp(6) NOT NULL = first_seen
-  last_seen timestamp(6) NOT NULL = last_seen
-  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest
+  ${SEEN_AND_DIGEST_COLUMNS}
 FROM performance_schema.events_statements_summary_by_digest
 WHERE (sum_no_index_used > 0 OR sum_no_good_index_used > 0) AND digest_text NOT LIKE 'SHOW%'
 ORDER BY ROUND(sum_no_index_used / count_star * 100) DESC, sum_timer_wait DESC
 
 statements_with_sorting x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   exec_count bigint unsigned NOT NULL = count_star
   total_latency bigint unsigned NOT NULL as time = sum_timer_wait
   sort_merge_passes bigint unsigned NOT NULL = sum_sort_merge_passes
@@ -76,32 +75,26 @@ statements_with_sorting x$
   sort_using_range bigint unsigned NOT NULL = sum_sort_range
   rows_sorted bigint unsigned NOT NULL = sum_sort_rows
   avg_rows_sorted decimal(21,0) NOT NULL = ROUND(sum_sort_rows / count_star)
-  first_seen timestamp(6) NOT NULL = first_seen
-  last_seen timestamp(6) NOT NULL = last_seen
-  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest
+  ${SEEN_AND_DIGEST_COLUMNS}
 FROM performance_schema.events_statements_summary_by_digest
 WHERE sum_sort_rows > 0
 ORDER BY sum_timer_wait DESC
 
 statements_with_temp_tables x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   exec_count bigint unsigned NOT NULL = count_star
   total_latency bigint unsigned NOT NULL as time = sum_timer_wait
   memory_tmp_tables bigint unsigned NOT NULL = sum_created_tmp_tables
   disk_tmp_tables bigint unsigned NOT NULL = sum_created_tmp_disk_tables
   avg_tmp_tables_per_query decimal(21,0) NOT NULL = ROUND(sum_created_tmp_tables / count_star)
   tmp_tables_to_disk_pct decimal(24,0) NOT NULL = ROUND(sum_created_tmp_disk_tables / sum_created_tmp_tables * 100)
-  first_seen timestamp(6) NOT NULL = first_seen
-  last_seen timestamp(6) NOT NULL = last_seen
-  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest
+  ${SEEN_AND_DIGEST_COLUMNS}
 FROM performance_schema.events_statements_summary_by_digest
 WHERE sum_created_tmp_tables > 0
 ORDER BY sum_created_tmp_disk_tables DESC, sum_created_tmp_tables DESC
 
 statements_with_runtimes_in_95th_percentile x$
-  query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
-  db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name
+  ${QUERY_AND_DATABASE_COLUMNS}
   full_scan varchar(1) COLLATE utf8mb4_0900_ai_ci NOT NULL = IF(sum_no_index_used > 0 OR sum_no_good_index_used > 0, '*', '')
   exec_count bigint unsigned NOT NULL = count_star
   err_count bigint unsigned NOT NULL = sum_errors
@@ -113,9 +106,7 @@ statements_with_runtimes_in_95th_percentile x$
   rows_sent_avg decimal(21,0) NOT NULL = ROUND(sum_rows_sent / count_star)
   rows_examined bigint unsigned NOT NULL = sum_rows_examined
   rows_examined_avg decimal(21,0) NOT NULL = ROUND(sum_rows_examined / count_star)
-  first_seen timestamp(6) NOT NULL = first_seen
-  last_seen timestamp(6) NOT NULL = last_seen
-  digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest
+  ${SEEN_AND_DIGEST_COLUMNS}
 FROM performance_schema.events_statements_summary_by_digest
 WHERE ROUND(avg_timer_wait / 1000000) >= (SELECT avg_us FROM x$ps_digest_95th_percentile_by_avg_us)
 ORDER BY avg_timer_wait DESC
