@@ -1,9 +1,9 @@
 /** MySQL's errors about foreign keys. They are part of `sqlErrors`. */
 
-import { cut, error } from './sql-error.ts';
+import { cut, error, generalError } from './sql-error.ts';
 
 export const foreignKeyErrors = {
-  cannotAddForeign: () => error(1215, 'HY000', 'Cannot add foreign key constraint'),
+  cannotAddForeign: () => generalError(1215, 'Cannot add foreign key constraint'),
   noReferencedRow: () => error(1216, '23000', 'Cannot add or update a child row: a foreign key constraint fails'),
   rowIsReferenced: () => error(1217, '23000', 'Cannot delete or update a parent row: a foreign key constraint fails'),
   wrongFkDef: (name: string, reason: string) =>
@@ -13,43 +13,38 @@ export const foreignKeyErrors = {
   noReferencedRow2: (detail: string) =>
     error(1452, '23000', `Cannot add or update a child row: a foreign key constraint fails${cut(detail, 192)}`),
   dropIndexFk: (index: string) =>
-    error(1553, 'HY000', `Cannot drop index '${index}': needed in a foreign key constraint`),
+    generalError(1553, `Cannot drop index '${index}': needed in a foreign key constraint`),
   truncateIllegalFk: (detail: string) =>
     error(1701, '42000', `Cannot truncate a table referenced in a foreign key constraint (${cut(detail, 192)})`),
   fkNoIndexParent: (constraint: string, table: string) =>
-    error(
+    generalError(
       1822,
-      'HY000',
       `Failed to add the foreign key constraint. Missing index for constraint '${constraint}' in the referenced table '${table}'`,
     ),
-  fkCannotOpenParent: (table: string) => error(1824, 'HY000', `Failed to open the referenced table '${table}'`),
-  fkDupName: (name: string) => error(1826, 'HY000', `Duplicate foreign key constraint name '${name}'`),
+  fkCannotOpenParent: (table: string) => generalError(1824, `Failed to open the referenced table '${table}'`),
+  fkDupName: (name: string) => generalError(1826, `Duplicate foreign key constraint name '${name}'`),
   fkColumnCannotDrop: (column: string, constraint: string) =>
-    error(1828, 'HY000', `Cannot drop column '${column}': needed in a foreign key constraint '${constraint}'`),
+    generalError(1828, `Cannot drop column '${column}': needed in a foreign key constraint '${constraint}'`),
   fkColumnCannotDropChild: (column: string, constraint: string, table: string) =>
-    error(
+    generalError(
       1829,
-      'HY000',
       `Cannot drop column '${column}': needed in a foreign key constraint '${constraint}' of table '${table}'`,
     ),
   fkColumnNotNull: (column: string, constraint: string) =>
-    error(
+    generalError(
       1830,
-      'HY000',
       `Column '${column}' cannot be NOT NULL: needed in a foreign key constraint '${constraint}' SET NULL`,
     ),
   fkDepthExceeded: (depth: number) =>
-    error(3008, 'HY000', `Foreign key cascade delete/update exceeds max depth of ${depth}.`),
+    generalError(3008, `Foreign key cascade delete/update exceeds max depth of ${depth}.`),
   fkCannotDropParent: (table: string, constraint: string, child: string) =>
-    error(
+    generalError(
       3730,
-      'HY000',
       `Cannot drop table '${table}' referenced by a foreign key constraint '${constraint}' on table '${child}'.`,
     ),
   fkNoColumnParent: (column: string, constraint: string, table: string) =>
-    error(
+    generalError(
       3734,
-      'HY000',
       `Failed to add the foreign key constraint. Missing column '${column}' for constraint '${constraint}' in the referenced table '${table}'`,
     ),
 };

@@ -1,6 +1,6 @@
 /** MySQL's errors about stored procedures, functions, triggers and events. They are part of `sqlErrors`. */
 
-import { cut, error } from './sql-error.ts';
+import { cut, error, generalError } from './sql-error.ts';
 
 export const programErrors = {
   spNoRecursiveCreate: (kind: string) =>
@@ -17,7 +17,7 @@ export const programErrors = {
   spCursorMismatch: (name: string) => error(1324, '42000', `Undefined CURSOR: ${name}`),
   spCursorAlreadyOpen: () => error(1325, '24000', 'Cursor is already open'),
   spCursorNotOpen: () => error(1326, '24000', 'Cursor is not open'),
-  spWrongNoOfFetchArgs: () => error(1328, 'HY000', 'Incorrect number of FETCH variables'),
+  spWrongNoOfFetchArgs: () => generalError(1328, 'Incorrect number of FETCH variables'),
   spDupVar: (name: string) => error(1331, '42000', `Duplicate variable: ${name}`),
   spDupCond: (name: string) => error(1332, '42000', `Duplicate condition: ${name}`),
   spDupCurs: (name: string) => error(1333, '42000', `Duplicate cursor: ${name}`),
@@ -28,13 +28,12 @@ export const programErrors = {
   spCursorAfterHandler: () => error(1338, '42000', 'Cursor declaration after handler declaration'),
   spCaseNotFound: () => error(1339, '20000', 'Case not found for CASE statement'),
   spWrongName: (name: string) => error(1458, '42000', `Incorrect routine name '${name}'`),
-  trgOnViewOrTempTable: (table: string) => error(1361, 'HY000', `Trigger's '${table}' is view or temporary table`),
+  trgOnViewOrTempTable: (table: string) => generalError(1361, `Trigger's '${table}' is view or temporary table`),
   trgCantChangeRow: (row: string, time: string) =>
-    error(1362, 'HY000', `Updating of ${row} row is not allowed in ${time}trigger`),
+    generalError(1362, `Updating of ${row} row is not allowed in ${time}trigger`),
   trgNoSuchRowInTrg: (row: string, event: string) =>
-    error(1363, 'HY000', `There is no ${row} row in on ${event} trigger`),
-  spNoDropSp: (kind: string) =>
-    error(1357, 'HY000', `Can't drop or alter a ${kind} from within another stored routine`),
+    generalError(1363, `There is no ${row} row in on ${event} trigger`),
+  spNoDropSp: (kind: string) => generalError(1357, `Can't drop or alter a ${kind} from within another stored routine`),
   spBadSqlstate: (sqlState: string) => error(1407, '42000', `Bad SQLSTATE: '${sqlState}'`),
   spDupHandler: () => error(1413, '42000', 'Duplicate handler declared in the same block'),
   spNotVarArg: (at: number, routine: string) =>
@@ -45,42 +44,37 @@ export const programErrors = {
     ),
   spNoRetset: (kind: string) => error(1415, '0A000', `Not allowed to return a result set from a ${kind}`),
   binlogCreateRoutineNeedSuper: () =>
-    error(
+    generalError(
       1419,
-      'HY000',
       'You do not have the SUPER privilege and binary logging is enabled (you *might* want to use the less safe log_bin_trust_function_creators variable)',
     ),
-  spNoRecursion: () => error(1424, 'HY000', 'Recursive stored functions and triggers are not allowed.'),
+  spNoRecursion: () => generalError(1424, 'Recursive stored functions and triggers are not allowed.'),
   cantUpdateUsedTableInSfOrTrg: (table: string) =>
-    error(
+    generalError(
       1442,
-      'HY000',
       `Can't update table '${table}' in stored function/trigger because it is already used by statement which invoked this stored function/trigger.`,
     ),
   psNoRecursion: () =>
-    error(
+    generalError(
       1444,
-      'HY000',
       "The prepared statement contains a stored routine call that refers to that same statement. It's not allowed to execute a prepared statement in such a recursive manner",
     ),
-  condItemTooLong: (item: string) => error(1648, 'HY000', `Data too long for condition item '${item}'`),
+  condItemTooLong: (item: string) => generalError(1648, `Data too long for condition item '${item}'`),
   spRecursionLimit: (limit: number, routine: string) =>
-    error(
+    generalError(
       1456,
-      'HY000',
       `Recursive limit ${limit} (as set by the max_sp_recursion_depth variable) was exceeded for routine ${routine}`,
     ),
-  noTriggersOnSystemSchema: () => error(1465, 'HY000', 'Triggers can not be created on system tables'),
+  noTriggersOnSystemSchema: () => generalError(1465, 'Triggers can not be created on system tables'),
   wrongStringLength: (text: string, what: string, length: number) =>
-    error(1470, 'HY000', `String '${text.slice(0, 70)}' is too long for ${what} (should be no longer than ${length})`),
-  eventAlreadyExists: (name: string) => error(1537, 'HY000', `Event '${name}' already exists`),
-  eventIntervalNotPositiveOrTooBig: () => error(1542, 'HY000', 'INTERVAL is either not positive or too big'),
-  eventEndsBeforeStarts: () => error(1543, 'HY000', 'ENDS is either invalid or before STARTS'),
-  eventExecTimeInThePast: () => error(1544, 'HY000', 'Event execution time is in the past. Event has been disabled'),
+    generalError(1470, `String '${text.slice(0, 70)}' is too long for ${what} (should be no longer than ${length})`),
+  eventAlreadyExists: (name: string) => generalError(1537, `Event '${name}' already exists`),
+  eventIntervalNotPositiveOrTooBig: () => generalError(1542, 'INTERVAL is either not positive or too big'),
+  eventEndsBeforeStarts: () => generalError(1543, 'ENDS is either invalid or before STARTS'),
+  eventExecTimeInThePast: () => generalError(1544, 'Event execution time is in the past. Event has been disabled'),
   eventCannotCreateInThePast: () =>
-    error(
+    generalError(
       1588,
-      'HY000',
       'Event execution time is in the past and ON COMPLETION NOT PRESERVE is set. The event was dropped immediately after creation.',
     ),
   funcInexistentNameCollision: (name: string) =>
@@ -92,16 +86,15 @@ export const programErrors = {
   daInvalidConditionNumber: () => error(1758, '35000', 'Invalid condition number'),
   getStackedDaWithoutActiveHandler: () => error(3004, '0Z002', 'GET STACKED DIAGNOSTICS when handler not active'),
   eventCannotAlterInThePast: () =>
-    error(
+    generalError(
       1589,
-      'HY000',
       'Event execution time is in the past and ON COMPLETION NOT PRESERVE is set. The event was not changed. Specify a time in the future.',
     ),
   eventRecursionForbidden: () =>
-    error(1576, 'HY000', 'Recursion of EVENT DDL statements is forbidden when body is present'),
-  eventSameName: () => error(1551, 'HY000', 'Same old and new event name'),
+    generalError(1576, 'Recursion of EVENT DDL statements is forbidden when body is present'),
+  eventSameName: () => generalError(1551, 'Same old and new event name'),
   referencedTrgDoesNotExist: (name: string) =>
-    error(3011, 'HY000', `Referenced trigger '${name}' for the given action time and event type does not exist.`),
+    generalError(3011, `Referenced trigger '${name}' for the given action time and event type does not exist.`),
   spAlreadyExists: (kind: string, name: string) => error(1304, '42000', `${kind} ${name} already exists`),
   spUndeclaredVar: (name: string) => error(1327, '42000', `Undeclared variable: ${cut(name, 64)}`),
   spDoesNotExist: (kind: string, name: string) => error(1305, '42000', `${kind} ${name} does not exist`),
@@ -110,28 +103,26 @@ export const programErrors = {
     error(1318, '42000', `Incorrect number of arguments for ${kind} ${name}; expected ${expected}, got ${got}`),
   spFetchNoData: () => error(1329, '02000', 'No data - zero rows fetched, selected, or processed'),
   spDupParam: (name: string) => error(1330, '42000', `Duplicate parameter: ${name}`),
-  trgAlreadyExists: () => error(1359, 'HY000', 'Trigger already exists'),
-  trgDoesNotExist: () => error(1360, 'HY000', 'Trigger does not exist'),
+  trgAlreadyExists: () => generalError(1359, 'Trigger already exists'),
+  trgDoesNotExist: () => generalError(1360, 'Trigger does not exist'),
   binlogUnsafeRoutine: () =>
-    error(
+    generalError(
       1418,
-      'HY000',
       'This function has none of DETERMINISTIC, NO SQL, or READS SQL DATA in its declaration and binary logging is enabled (you *might* want to use the less safe log_bin_trust_function_creators variable)',
     ),
   commitNotAllowedInSfOrTrg: () =>
-    error(1422, 'HY000', 'Explicit or implicit commit is not allowed in stored function or trigger.'),
+    generalError(1422, 'Explicit or implicit commit is not allowed in stored function or trigger.'),
   trgOnAnotherTable: (database: string, name: string) =>
-    error(
+    generalError(
       4100,
-      'HY000',
       `Trigger '${database}'.'${name}' already exists on a different table. The 'IF NOT EXISTS' clause is only supported for triggers associated with the same table.`,
     ),
-  trgInWrongSchema: () => error(1435, 'HY000', 'Trigger in wrong schema'),
+  trgInWrongSchema: () => generalError(1435, 'Trigger in wrong schema'),
   dupSignalSet: (name: string) => error(1641, '42000', `Duplicate condition information item '${name}'`),
   signalNotFound: () => error(1643, '02000', 'Unhandled user-defined not found condition'),
   signalException: (message = 'Unhandled user-defined exception condition', sqlState = '45000') =>
     error(1644, sqlState, message),
   resignalWithoutActiveHandler: () => error(1645, '0K000', 'RESIGNAL when handler not active'),
-  signalBadConditionType: () => error(1646, 'HY000', 'SIGNAL/RESIGNAL can only use a CONDITION defined with SQLSTATE'),
-  sqlLogBinInFunction: () => error(1695, 'HY000', 'Cannot change the sql_log_bin inside a stored function or trigger'),
+  signalBadConditionType: () => generalError(1646, 'SIGNAL/RESIGNAL can only use a CONDITION defined with SQLSTATE'),
+  sqlLogBinInFunction: () => generalError(1695, 'Cannot change the sql_log_bin inside a stored function or trigger'),
 };

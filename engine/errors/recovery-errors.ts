@@ -1,36 +1,32 @@
 /** The errors and warnings of FLASHBACK. Where TiDB has the same error, it has TiDB's number. */
 
-import { error } from './sql-error.ts';
+import { error, generalError } from './sql-error.ts';
 
 const RESTORE_FROM_BACKUP_HINT = 'Restore it from a backup';
 
 export const recoveryErrors = {
   notInRecycleBin: (what: 'dropped/truncated table' | 'dropped database', name: string) =>
-    error(
+    generalError(
       1105,
-      'HY000',
       `Can't find ${what} '${name}' within tidb_gc_life_time. See information_schema.RECYCLE_BIN, or restore it from a backup`,
     ),
   beyondGcLifeTime: (table: string) =>
-    error(
+    generalError(
       8055,
-      'HY000',
       `Cannot flash back table '${table}': the time is older than tidb_gc_life_time. ${RESTORE_FROM_BACKUP_HINT}`,
     ),
   restoreOntoTable: (table: string) =>
     error(1050, '42S01', `Table '${table}' already exists. Use RESTORE TABLE ... AS with another name`),
   restoreOntoDatabase: (database: string) =>
-    error(
+    generalError(
       1007,
-      'HY000',
       `Can't create database '${database}'; database exists. Use RESTORE DATABASE ... AS with another name, or RESTORE TABLE`,
     ),
   flashbackOntoTable: (table: string) =>
     error(1050, '42S01', `Table '${table}' already exists. Use FLASHBACK TABLE ... TO with another name`),
   flashbackOntoDatabase: (database: string) =>
-    error(
+    generalError(
       1007,
-      'HY000',
       `Can't create database '${database}'; database exists. Use FLASHBACK DATABASE ... TO with another name`,
     ),
   tableAbsentAtTime: (table: string) =>
@@ -40,17 +36,15 @@ export const recoveryErrors = {
       `Table '${table}' doesn't exist at the requested time. Choose a time at which it had this name`,
     ),
   definitionChangedSince: (table: string, part: string) =>
-    error(
+    generalError(
       1412,
-      'HY000',
       `Cannot flash back table '${table}': its ${part} changed after that time. Copy the rows with INSERT ... SELECT ... AS OF TIMESTAMP`,
     ),
   /** A warning about a part that FLASHBACK changes or leaves out. */
-  recoveredDifferently: (message: string) => error(1105, 'HY000', message),
+  recoveredDifferently: (message: string) => generalError(1105, message),
   viewLoggedAsPlaceholder: (database: string, view: string) =>
-    error(
+    generalError(
       1356,
-      'HY000',
       `View '${database}.${view}' is invalid, so the binlog has a placeholder for it. Repair it with CREATE OR REPLACE VIEW`,
     ),
 };

@@ -1,26 +1,25 @@
 /** MySQL's errors for spatial functions and columns, ordered by error number. */
 
-import { error } from './sql-error.ts';
+import { error, generalError } from './sql-error.ts';
 
 const PARAMETER_MESSAGE_PREFIX = 'A parameter of function';
 
 export const spatialErrors = {
   invalidHash: (hash: string, name: string) =>
-    error(1411, 'HY000', `Incorrect geohash value: '${hash}' for function ${name.toUpperCase()}`),
+    generalError(1411, `Incorrect geohash value: '${hash}' for function ${name.toUpperCase()}`),
   cannotCreateGeometry: () =>
     error(1416, '22003', 'Cannot get geometry object from data you send to the GEOMETRY field'),
   hashArgument: (what: string, name: string) => error(1690, '22003', `${what} value is out of range in '${name}'`),
   differentSrids: (name: string, left: number, right: number) =>
-    error(
+    generalError(
       3033,
-      'HY000',
       `Binary geometry function ${name} given two geometries of different srids: ${left} and ${right}, which should have been identical.`,
     ),
   invalidData: (name: string) => error(3037, '22023', `Invalid GIS data provided to function ${name}.`),
   notLittleEndian: () => error(3055, '22023', 'Geometry byte string must be little endian.'),
   geoJsonMember: (name: string, member: string) =>
-    error(3070, 'HY000', `Invalid GeoJSON data provided to function ${name}: Missing required member '${member}'`),
-  invalidGeoJson: (name: string) => error(3072, 'HY000', `Invalid GeoJSON data provided to function ${name}`),
+    generalError(3070, `Invalid GeoJSON data provided to function ${name}: Missing required member '${member}'`),
+  invalidGeoJson: (name: string) => generalError(3072, `Invalid GeoJSON data provided to function ${name}`),
   unexpectedType: (expected: string, kind: string, name: string) =>
     error(3516, '22S01', `${expected} value is a geometry of unexpected type ${kind} in ${name}.`),
   srsNotFound: (srid: number) => error(3548, 'SR001', `There's no spatial reference system with SRID ${srid}.`),
@@ -57,9 +56,8 @@ export const spatialErrors = {
   notForGeographic: (name: string, kinds: string) =>
     error(3618, '22S00', `${name}(${kinds}) has not been implemented for geographic spatial reference systems.`),
   wrongSrid: (column: string, srid: number, expected: number) =>
-    error(
+    generalError(
       3643,
-      'HY000',
       `The SRID of the geometry does not match the SRID of the column '${column}'. The SRID of the geometry is ${srid}, but the SRID of the column is ${expected}. Consider changing the SRID of the geometry or the SRID property of the column.`,
     ),
   /** An error even under IGNORE, because a geometry column has no implicit default. */
