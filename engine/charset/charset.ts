@@ -131,29 +131,25 @@ const iconvNames: Readonly<Record<string, string>> = {
   ujis: 'eucjp',
 };
 
+/** The codecs that need no table. */
+const COMPUTED_CODECS: Readonly<Record<string, Codec>> = {
+  utf8mb4,
+  utf8mb3,
+  binary,
+  ucs2: utf16(true, true),
+  utf16: utf16(true, false),
+  utf16le: utf16(false, false),
+  utf32,
+};
+
 function codecOf(name: string): Codec {
-  switch (name) {
-    case 'utf8mb4':
-      return utf8mb4;
-    case 'utf8mb3':
-      return utf8mb3;
-    case 'binary':
-      return binary;
-    case 'ucs2':
-      return utf16(true, true);
-    case 'utf16':
-      return utf16(true, false);
-    case 'utf16le':
-      return utf16(false, false);
-    case 'utf32':
-      return utf32;
-    default: {
-      const characters = singleByteCharacters[name];
-      return characters === undefined
-        ? withUnmappedCodes(name, multiByte(iconvNames[name] ?? name))
-        : singleByte(name, characters);
-    }
-  }
+  const characters = singleByteCharacters[name];
+  return (
+    COMPUTED_CODECS[name] ??
+    (characters === undefined
+      ? withUnmappedCodes(name, multiByte(iconvNames[name] ?? name))
+      : singleByte(name, characters))
+  );
 }
 
 /** Returns whether the character set has codes without a Unicode mapping; see `unmapped-codes.ts`. */

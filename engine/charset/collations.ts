@@ -40,18 +40,6 @@ const uca0900 = [
   new WeightTable(uca0900Tertiary, { computed: () => DEFAULT_TERTIARY_WEIGHTS, decomposeHangul: true }),
 ].map((table) => (codePoint: number) => table.of(codePoint));
 
-function memoize<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
-  const made = new Map<Key, Value>();
-  return (key) => {
-    let value = made.get(key);
-    if (value === undefined) {
-      value = make(key);
-      made.set(key, value);
-    }
-    return value;
-  };
-}
-
 const uca0900Root = (levels: number): WeightedOrderOptions => {
   return { levels: uca0900.slice(0, levels), padSpace: false, weightBytes: 2 };
 };
@@ -66,11 +54,7 @@ const unicode520Root: WeightedOrderOptions = {
   levels: [(codePoint) => (codePoint > 0xffff ? implicitWeights(codePoint) : unicodeCi.of(codePoint))],
 };
 
-const uca0900Order = memoize((levels: number) => weightedOrder(uca0900Root(levels)));
-const generalOrder = memoize((_: 'general') =>
-  weightedOrder({ levels: [(codePoint) => generalCi.of(codePoint)], padSpace: true, weightBytes: 2 }),
-);
-const unicodeOrder = memoize((_: 'unicode') => weightedOrder(unicodeRoot));
+const generalRoot: WeightedOrderOptions = { ...unicodeRoot, levels: [(codePoint) => generalCi.of(codePoint)] };
 
 function singleByteOrder(
   charset: Charset,
@@ -103,7 +87,7 @@ const LATIN1_GERMAN2_WEIGHTS = {
   ÿ: [0x59],
 };
 
-const unicodeCharsets = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
+export const UNICODE_CHARSETS = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns the number of comparison levels of a collation in the 0900 family. */
 function comparisonLevelCount(name: string): number {
@@ -111,12 +95,12 @@ function comparisonLevelCount(name: string): number {
 }
 
 function hasTailoredOrder(name: string, charset: string): boolean {
-  return name === 'latin1_german2_ci' || (unicodeCharsets.has(charset) && findTailoring(name) !== undefined);
+  return name === 'latin1_german2_ci' || (UNICODE_CHARSETS.has(charset) && findTailoring(name) !== undefined);
 }
 
 /** Returns the order of a language-specific collation. */
 function languageOrder(name: string, charset: Charset): WeightedOrder {
-  const tailoring = unicodeCharsets.has(charset.name) ? findTailoring(name) : undefined;
+  const tailoring = UNICODE_CHARSETS.has(charset.name) ? findTailoring(name) : undefined;
   if (tailoring === undefined) {
     return singleByteOrder(
       charset,
@@ -131,10 +115,10 @@ function languageOrder(name: string, charset: Charset): WeightedOrder {
 
 function orderOf(name: string, charset: Charset, padSpace: boolean): WeightedOrder {
   if (charset.name === 'binary') return byteOrder;
-  if (unicodeCharsets.has(charset.name)) {
+  if (UNICODE_CHARSETS.has(charset.name)) {
     if (name.endsWith('_bin')) return codePointOrder(padSpace);
-    if (name.includes('_0900_')) return uca0900Order(comparisonLevelCount(name));
-    return name.includes('_general_') ? generalOrder('general') : unicodeOrder('unicode');
+    if (name.includes('_0900_')) return weightedOrder(uca0900Root(comparisonLevelCount(name)));
+    return weightedOrder(name.includes('_general_') ? generalRoot : unicodeRoot);
   }
   const weights = singleByteWeights[name];
   if (weights !== undefined) return singleByteOrder(charset, weights, padSpace);
@@ -194,20 +178,14 @@ const collations: readonly Collation[] = collationRows.map(makeCollation);
 const byName = new Map(collations.map((collation) => [collation.name, collation]));
 const byId = new Map(collations.map((collation) => [collation.id, collation]));
 
-function requireCollation(name: string): Collation {
-  const collation = byName.get(name);
-  if (collation === undefined) throw new Error(`collation ${name} is missing from the tables`);
-  return collation;
-}
-
 /** Returns the variant of the collation that columns use if they were created before tailorings were supported. */
 export function legacyCollationVariant(collation: Collation): Collation {
   return collation.stored ?? collation;
 }
 
 /** utf8mb4_0900_ai_ci, the default of MySQL 8.0. */
-export const defaultCollation = requireCollation('utf8mb4_0900_ai_ci');
-export const binaryCollation = requireCollation('binary');
+export const defaultCollation = defined(byName.get('utf8mb4_0900_ai_ci'), 'the default collation exists');
+export const binaryCollation = defined(byName.get('binary'), 'the binary collation exists');
 
 /** Returns all collations, ordered by id. */
 export function allCollations(): readonly Collation[] {

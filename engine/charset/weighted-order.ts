@@ -114,21 +114,10 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   const [primary = () => []] = levels;
   const isSingleLevel = levels.length === 1;
   const padWeights = levels.map((weightsOf) => (padSpace ? (weightsOf(SPACE)[0] ?? -1) : -1));
-  /** The weight of each ASCII character, or -1 if it does not have exactly one. Filled on first use. */
-  let ascii: Int32Array | undefined;
-  let asciiKeys: string[] = [];
-
-  const fillAscii = (): Int32Array => {
-    const table = new Int32Array(128);
-    asciiKeys = [];
-    for (let code = 0; code < 128; code++) {
-      const weights = primary(code);
-      table[code] = weights.length === 1 ? (weights[0] ?? -1) : -1;
-      asciiKeys.push(weights.map((weight) => encodeWeight(weight, weightBytes)).join(''));
-    }
-    ascii = table;
-    return table;
-  };
+  const asciiWeights = Array.from({ length: 128 }, (_, code) => primary(code));
+  /** The weight of each ASCII character, or -1 if it does not have exactly one. */
+  const singleWeights = Int32Array.from(asciiWeights, (weights) => (weights.length === 1 ? weights[0]! : -1));
+  const asciiKeys = asciiWeights.map((weights) => weights.map((weight) => encodeWeight(weight, weightBytes)).join(''));
 
   const compareSlowly = (left: string, right: string): number => {
     for (let i = 0; i < levels.length; i++) {
@@ -148,15 +137,14 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
 
   const compare = (left: string, right: string): number => {
     if (left === right) return 0;
-    const table = ascii ?? fillAscii();
     const common = Math.min(left.length, right.length);
     for (let i = 0; i < common; i++) {
       const a = left.charCodeAt(i);
       const b = right.charCodeAt(i);
       if (a === b) continue;
       if ((a | b) < 128) {
-        const x = table[a] ?? -1;
-        const y = table[b] ?? -1;
+        const x = singleWeights[a] ?? -1;
+        const y = singleWeights[b] ?? -1;
         if (x < 0 || y < 0) return compareFrom(left, right, i);
         if (x !== y) return x - y;
       } else {
@@ -192,18 +180,16 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   const sortKey = (text: string): string => {
     const trimmed = padSpace ? trimEndSpaces(text) : text;
     if (!isSingleLevel || trimmed.length > SCRATCH_BYTES) return anySortKey(trimmed);
-    const table = ascii ?? fillAscii();
     const { length } = trimmed;
-    if (length >= MIN_LENGTH_FOR_SCRATCH_BUFFER && length * weightBytes <= SCRATCH_BYTES)
-      return longSortKey(trimmed, table);
+    if (length >= MIN_LENGTH_FOR_SCRATCH_BUFFER && length * weightBytes <= SCRATCH_BYTES) return longSortKey(trimmed);
     return shortSortKey(trimmed);
   };
 
-  const longSortKey = (text: string, table: Int32Array): string => {
+  const longSortKey = (text: string): string => {
     let at = 0;
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
-      const weight = code > 127 ? -1 : (table[code] as number);
+      const weight = code > 127 ? -1 : (singleWeights[code] as number);
       if (weight < 0) return anySortKey(text);
       if (weightBytes === 2) scratch[at++] = weight >> 8;
       scratch[at++] = weight;
@@ -235,20 +221,9 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
    */
   const standIns = new Int16Array(128).fill(-1);
   const standInOf = new Map<number, number>();
-  let isFilled = false;
-
-  const fill = (): void => {
-    isFilled = true;
-    for (let code = 0; code < 128; code++) {
-      const [weight, ...more] = weightsOf(code);
-      if (weight !== undefined && more.length === 0) standInOf.set(weight, code);
-    }
-    for (let code = 0; code < 128; code++) {
-      const [weight, ...more] = weightsOf(code);
-      if (weight !== undefined && more.length === 0) standIns[code] = standInOf.get(weight) ?? -1;
-    }
-  };
-
+  const weights = Array.from({ length: 128 }, (_, code) => weightsOf(code));
+  for (const [code, own] of weights.entries()) if (own.length === 1) standInOf.set(own[0]!, code);
+  for (const [code, own] of weights.entries()) if (own.length === 1) standIns[code] = standInOf.get(own[0]!)!;
   const fold = (text: string, from: number): string | undefined => {
     if (text.length > SCRATCH_BYTES) return undefined;
     for (let i = 0; i < text.length; i++) {
@@ -265,7 +240,6 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
   };
 
   const ascii = (text: string): string | undefined => {
-    if (!isFilled) fill();
     const trimmed = padSpace ? trimEndSpaces(text) : text;
     for (let i = 0; i < trimmed.length; i++) {
       const code = trimmed.charCodeAt(i);
@@ -276,7 +250,6 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
   };
 
   const any = (text: string): string => {
-    if (!isFilled) fill();
     const cursor = new WeightCursor(padSpace ? trimEndSpaces(text) : text, weightsOf);
     const key = new TextBuilder();
     for (let weight = cursor.next(); weight >= 0; weight = cursor.next()) {

@@ -1,7 +1,7 @@
 /** Lengths, areas and centroids in the plane, and distances and areas on the sphere and the WGS 84 ellipsoid. */
 
 import geodesic from 'geographiclib-geodesic';
-import { dimensionOf, type Position, positionsOf, type Shape } from './shape.ts';
+import { dimensionOf, type Position, positionsOf, primitivesOf, type Shape } from './shape.ts';
 
 export function distance([x1, y1]: Position, [x2, y2]: Position): number {
   return Math.hypot(x2 - x1, y2 - y1);
@@ -37,20 +37,15 @@ export function centroidOf(shape: Shape): Position | undefined {
   if (dimension === 2) return areaCentroid(shape);
   let [x, y, weight] = [0, 0, 0];
   let first: Position | undefined;
-  const add = (part: Shape): void => {
-    if ('parts' in part) {
-      for (const inner of part.parts) add(inner);
-      return;
-    }
-    if (dimensionOf(part) !== dimension) return;
+  for (const part of primitivesOf(shape)) {
+    if (dimensionOf(part) !== dimension) continue;
     for (const [at, size] of weightedCentroidPoints(part)) {
       first ??= at;
       x += at[0] * size;
       y += at[1] * size;
       weight += size;
     }
-  };
-  add(shape);
+  }
   return weight === 0 ? first : [x / weight, y / weight];
 }
 
@@ -69,12 +64,8 @@ function weightedCentroidPoints(shape: Shape): readonly (readonly [Position, num
 function areaCentroid(shape: Shape): Position | undefined {
   const [originX, originY] = positionsOf(shape)[0] as Position;
   let [sumX, sumY, sum] = [0, 0, 0];
-  const add = (part: Shape): void => {
-    if ('parts' in part) {
-      for (const inner of part.parts) add(inner);
-      return;
-    }
-    if (part.kind !== 'polygon') return;
+  for (const part of primitivesOf(shape)) {
+    if (part.kind !== 'polygon') continue;
     for (const [i, ring] of part.rings.entries()) {
       const sign = (i === 0 ? 1 : -1) * Math.sign(signedArea(ring));
       for (let k = 1; k < ring.length; k++) {
@@ -86,8 +77,7 @@ function areaCentroid(shape: Shape): Position | undefined {
         sumY += (y1 + y2) * size;
       }
     }
-  };
-  add(shape);
+  }
   return sum === 0 ? undefined : [originX + sumX / (3 * sum), originY + sumY / (3 * sum)];
 }
 

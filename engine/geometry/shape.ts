@@ -62,6 +62,11 @@ function isRing(ring: readonly Position[]): boolean {
   return first[0] === last[0] && first[1] === last[1] && ring.every((at) => at.every(Number.isFinite));
 }
 
+/** Returns the points, lines and polygons of a shape, in order. */
+export function primitivesOf(shape: Shape): readonly Shape[] {
+  return 'parts' in shape ? shape.parts.flatMap(primitivesOf) : [shape];
+}
+
 export function positionsOf(shape: Shape): readonly Position[] {
   switch (shape.kind) {
     case 'point':

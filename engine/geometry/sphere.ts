@@ -5,6 +5,7 @@
  * therefore have the same topology as their projections, for which `topology.ts` can answer.
  */
 
+import { groupBy } from '../../base/index.ts';
 import { ellipsoidDistance } from './measure.ts';
 import { type Box, mapPositions, type Position, positionsOf, type Shape } from './shape.ts';
 import { isRelated, type Relation } from './topology.ts';
@@ -91,12 +92,7 @@ export function projectOntoPlane(shapes: readonly Shape[]): readonly Shape[] | u
  * Rounding in the projection would otherwise move them off the line.
  */
 function edgeSplitter(positions: readonly Position[]): (line: readonly Position[]) => Position[] {
-  const byLongitude = new Map<number, Position[]>();
-  for (const at of positions) {
-    const known = byLongitude.get(at[0]);
-    if (known === undefined) byLongitude.set(at[0], [at]);
-    else known.push(at);
-  }
+  const byLongitude = groupBy(positions, ([longitude]) => longitude);
   const onEquator = positions.filter(([, latitude]) => latitude === 0);
   const between = ([from, to]: Edge): readonly Position[] => {
     const isMeridian = from[0] === to[0];

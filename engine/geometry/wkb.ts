@@ -3,11 +3,16 @@
  * followed by little-endian WKB.
  */
 
+import { ByteWriter, viewOf } from '../../base/index.ts';
 import { type Geometry, isWellFormed, PART_KINDS, type Position, SHAPE_KINDS, type Shape } from './shape.ts';
 
 const MAX_DEPTH = 256;
 const POSITION_BYTES = 16;
 const SRID_BYTES = 4;
+const MAX_KEPT_SCRATCH_BYTES = 1 << 20;
+
+/** One writer is reused, because allocating its buffer costs more than writing a typical geometry. */
+const scratch = new ByteWriter();
 
 /** Returns undefined unless the bytes are exactly one well-formed geometry. */
 export function readWkb(bytes: Uint8Array): Shape | undefined {
@@ -19,18 +24,17 @@ export function readWkb(bytes: Uint8Array): Shape | undefined {
 export function readGeometry(bytes: Uint8Array): Geometry | undefined {
   if (bytes.length < SRID_BYTES) return undefined;
   const shape = readWkb(bytes.subarray(SRID_BYTES));
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return shape && { srid: view.getUint32(0, true), shape };
+  return shape && { srid: viewOf(bytes).getUint32(0, true), shape };
 }
 
 export function writeWkb(shape: Shape): Uint8Array {
-  return write(shape, 0);
+  scratch.clear(MAX_KEPT_SCRATCH_BYTES);
+  return new Uint8Array(writeShape(scratch, shape).written);
 }
 
 export function writeGeometry({ srid, shape }: Geometry): Uint8Array {
-  const bytes = write(shape, SRID_BYTES);
-  new DataView(bytes.buffer).setUint32(0, srid, true);
-  return bytes;
+  scratch.clear(MAX_KEPT_SCRATCH_BYTES);
+  return new Uint8Array(writeShape(scratch.u32le(srid), shape).written);
 }
 
 class WkbReader {
@@ -115,57 +119,21 @@ class WkbReader {
   }
 }
 
-function sizeOf(shape: Shape): number {
-  switch (shape.kind) {
-    case 'point':
-      return 5 + POSITION_BYTES;
-    case 'linestring':
-      return 9 + shape.points.length * POSITION_BYTES;
-    case 'polygon':
-      return shape.rings.reduce((size, ring) => size + 4 + ring.length * POSITION_BYTES, 9);
-    default:
-      return shape.parts.reduce((size, part) => size + sizeOf(part), 9);
-  }
+function writePoints(writer: ByteWriter, points: readonly Position[]): void {
+  writer.u32le(points.length);
+  for (const [x, y] of points) writer.f64le(x).f64le(y);
 }
 
-function write(whole: Shape, from: number): Uint8Array {
-  const bytes = new Uint8Array(from + sizeOf(whole));
-  const view = new DataView(bytes.buffer);
-  let at = from;
-  const count = (value: number): void => {
-    view.setUint32(at, value, true);
-    at += 4;
-  };
-  const positions = (all: readonly Position[]): void => {
-    for (const [x, y] of all) {
-      view.setFloat64(at, x, true);
-      view.setFloat64(at + 8, y, true);
-      at += POSITION_BYTES;
-    }
-  };
-  const put = (shape: Shape): void => {
-    view.setUint8(at++, 1);
-    count(SHAPE_KINDS.indexOf(shape.kind) + 1);
-    if (shape.kind === 'point') {
-      positions([shape.at]);
-      return;
-    }
-    if (shape.kind === 'linestring') {
-      count(shape.points.length);
-      positions(shape.points);
-      return;
-    }
-    if (shape.kind === 'polygon') {
-      count(shape.rings.length);
-      for (const ring of shape.rings) {
-        count(ring.length);
-        positions(ring);
-      }
-      return;
-    }
-    count(shape.parts.length);
-    for (const part of shape.parts) put(part);
-  };
-  put(whole);
-  return bytes;
+function writeShape(writer: ByteWriter, shape: Shape): ByteWriter {
+  writer.u8(1).u32le(SHAPE_KINDS.indexOf(shape.kind) + 1);
+  if (shape.kind === 'point') writer.f64le(shape.at[0]).f64le(shape.at[1]);
+  else if (shape.kind === 'linestring') writePoints(writer, shape.points);
+  else if (shape.kind === 'polygon') {
+    writer.u32le(shape.rings.length);
+    for (const ring of shape.rings) writePoints(writer, ring);
+  } else {
+    writer.u32le(shape.parts.length);
+    for (const part of shape.parts) writeShape(writer, part);
+  }
+  return writer;
 }
