@@ -90,7 +90,6 @@ export { averageOf } from './expression/aggregate/sum.ts';
 export {
   type ColumnAssigner,
   columnAssigner,
-  convertForStore,
   implicitDefault,
   zeroValue,
 } from './expression/assignment/assign.ts';
@@ -111,6 +110,7 @@ export {
   compilePredicate,
   isPure,
 } from './expression/compile.ts';
+export { NO_ROW } from './expression/compiled-node.ts';
 export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { ResolveOptions } from './expression/definition.ts';
@@ -128,6 +128,7 @@ export type {
   SqlMode,
   TypedValue,
 } from './expression/evaluation-context.ts';
+export { yieldOrInterrupt } from './expression/evaluation-context.ts';
 export type {
   CallExpression,
   Coercibility,
@@ -137,8 +138,8 @@ export type {
   ParameterExpression,
 } from './expression/expression.ts';
 export { operandsOf } from './expression/expression.ts';
-export { evaluateIfWarningFree, foldConstants } from './expression/fold.ts';
-export { type ComparisonOperator, compareRows } from './expression/functions/comparison.ts';
+export { evaluateIfWarningFree } from './expression/fold.ts';
+export type { ComparisonOperator } from './expression/functions/comparison.ts';
 export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, zoneNamed } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
@@ -193,7 +194,6 @@ export { SPATIAL_INDEX_FORMAT, SpatialQueryWindow, sizeClassKeyRange, spatialKey
 export { LENGTH_UNITS } from './geometry/units.ts';
 export { Apply, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
-export { Distinct } from './operator/distinct.ts';
 export { Filter } from './operator/filter.ts';
 export { HashAggregation } from './operator/hash-aggregation.ts';
 export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.ts';
@@ -201,14 +201,13 @@ export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePathCl
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
-export { TimeSlicedOperator, TimeSlicer } from './operator/pace.ts';
+export { oneRowAtATime, TimeSlicer, timeSliced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drainBatches, forEachSequentially } from './operator/pull.ts';
 export { RecursiveUnion } from './operator/recursive-union.ts';
 export { TopNCutoff } from './operator/row-bound.ts';
 export { type BufferContext, LazyOperator, SpillableRowBuffer } from './operator/row-buffer.ts';
-export { RowByRow } from './operator/row-by-row.ts';
-export { SetOperation } from './operator/set-operation.ts';
+export { Distinct, SetOperation } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
 export { BatchSpillFile } from './operator/spill-file.ts';
 export { Spool } from './operator/spool.ts';
@@ -259,7 +258,7 @@ export {
   timeOfDayText,
 } from './types/date-time.ts';
 export { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './types/date-time-parse.ts';
-export { canonicalInt, type Datum } from './types/datum.ts';
+export { canonicalInt, type Datum, INT64_MAX, INT64_MIN, UINT64_MAX } from './types/datum.ts';
 export { Decimal, MAX_DECIMAL_SCALE } from './types/decimal.ts';
 export { quotientScale } from './types/decimal-division.ts';
 export {

@@ -28,7 +28,7 @@ import type { Batch } from '../vector/batch.ts';
 import { FixedWidthPairs } from './fixed-width-pairs.ts';
 import { IntegerKeyEncoder } from './integer-keys.ts';
 import { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './key-datum.ts';
-import { RowDecoder } from './row-decoder.ts';
+import { handleLayoutOf, RowDecoder } from './row-decoder.ts';
 import { RowEncoder } from './row-encoder.ts';
 import { ROW_VERSION } from './row-format.ts';
 import { type Handle, handleInIndexKey, INDEX_VALUES_START, indexPrefix } from './table-keys.ts';
@@ -147,13 +147,8 @@ export class IndexCodec {
   /** Returns the key prefix of the entries with the given values in their leading columns. */
   encodePrefix(values: readonly Datum[], zone: TimeZone): Key {
     let key: string = this.prefix;
-    for (let i = 0; i < values.length; i++) key += this.#encodeKeyColumn(i, values[i] ?? null, zone);
+    for (let i = 0; i < values.length; i++) key += this.encodeColumn(i, values[i] ?? null, zone);
     return key as Key;
-  }
-
-  /** Encodes one value of the index column `position`, for a range bound. */
-  encodeColumn(position: number, value: Datum, zone: TimeZone): string {
-    return this.#encodeKeyColumn(position, value, zone);
   }
 
   decodeHandle(key: Key, value: Uint8Array): Handle {
@@ -213,20 +208,17 @@ export class IndexCodec {
     for (let i = 0; i < this.#columns.length; i++) {
       const value = row[(this.#columns[i] as ColumnInfo).offset] ?? null;
       if (value === null) hasNull = true;
-      key += this.#encodeKeyColumn(i, value, zone);
+      key += this.encodeColumn(i, value, zone);
     }
     return { key, hasNull };
   }
 
-  #encodeKeyColumn(position: number, value: Datum, zone: TimeZone): string {
+  /** Encodes one value of the index column `position`. */
+  encodeColumn(position: number, value: Datum, zone: TimeZone): string {
     const part = this.index.columns[position];
     const { type } = this.#columns[position] as ColumnInfo;
     assert(part !== undefined, 'the position must be that of an index column');
-    const stored =
-      value !== null && type.name === 'timestamp'
-        ? timestampToUtc(value as DateTime, zone)
-        : truncateToPrefix(value, type, part.prefixLength);
-    return encodeKeyPart(stored, type, part.descending);
+    return encodeKeyPart(columnValueToKeyDatum(value, type, part.prefixLength, zone), type, part.descending);
   }
 
   #encodeIndexValue(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
@@ -324,10 +316,8 @@ function restoredDataOf(value: Uint8Array): Buffer | undefined {
 function restoredColumns(table: TableInfo, index: IndexInfo, columns: readonly ColumnInfo[]): readonly ColumnInfo[] {
   const own = columns.filter((column) => needsRestoredData(column.type));
   if (!table.isCommonHandle) return own.length > 0 ? [...new Set(columns)] : [];
-  const primary = table.indexes.find((candidate) => candidate.primary);
-  const ofHandle = (primary?.columns ?? [])
-    .map((part) => table.columns[part.columnOffset])
-    .filter((column) => column !== undefined)
+  const ofHandle = handleLayoutOf(table)
+    .columnOffsets.flatMap((offset) => table.columns[offset] ?? [])
     .filter((column) => needsRestoredData(column.type));
   return index.primary ? own : [...new Set([...own, ...ofHandle])];
 }
@@ -353,6 +343,11 @@ function flipHandleSignBit(handle: Handle): string {
 
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+function columnValueToKeyDatum(value: Datum, type: FieldType, prefixLength: number, zone: TimeZone): Datum {
+  if (value !== null && type.name === 'timestamp') return timestampToUtc(value as DateTime, zone);
+  return truncateToPrefix(value, type, prefixLength);
 }
 
 function keyDatumToColumnValue(value: Datum, type: FieldType, zone: TimeZone): Datum {
@@ -397,11 +392,7 @@ export function encodeHandleValues(table: TableInfo, values: readonly Datum[], z
     const part = primary?.columns[i];
     const column = part && table.columns[part.columnOffset];
     assert(part !== undefined && column !== undefined, 'a handle value has a primary key column');
-    const stored =
-      column.type.name === 'timestamp' && value !== null
-        ? timestampToUtc(value as DateTime, zone)
-        : truncateToPrefix(value, column.type, part.prefixLength);
-    handle += encodeKeyDatum(stored, column.type);
+    handle += encodeKeyDatum(columnValueToKeyDatum(value, column.type, part.prefixLength, zone), column.type);
   });
   return handle;
 }

@@ -9,10 +9,11 @@
 import { AssertionError, ByteReader, ByteWriter } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { DateTime } from '../types/date-time.ts';
-import { canonicalInt } from '../types/datum.ts';
+import { INT64_MAX } from '../types/datum.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
 import { isJsonArray, isJsonObject, Json, type JsonNode, type JsonOpaque, type JsonTemporal } from '../types/json.ts';
 import { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './decimal-binary.ts';
+import { NANOS_PER_MICRO } from './row-format.ts';
 
 const TYPE_OBJECT = 1;
 const TYPE_ARRAY = 3;
@@ -26,6 +27,7 @@ const TYPE_DATE = 14;
 const TYPE_DATETIME = 15;
 const TYPE_TIMESTAMP = 16;
 const TYPE_TIME = 17;
+const TEMPORAL_TYPES = { date: TYPE_DATE, datetime: TYPE_DATETIME, timestamp: TYPE_TIMESTAMP, time: TYPE_TIME };
 
 const LITERAL_NULL = 0;
 const LITERAL_TRUE = 1;
@@ -33,11 +35,9 @@ const LITERAL_FALSE = 2;
 
 /** MySQL's MYSQL_TYPE_NEWDECIMAL. */
 const DECIMAL_FIELD_TYPE = 246;
-const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 const CONTAINER_HEADER = 8;
 const KEY_ENTRY_BYTES = 6;
 const VALUE_ENTRY = 5;
-const NANOS_PER_MICRO = 1000;
 
 /**
  * The writer is reused while it is smaller than this, because allocating a buffer costs more than encoding a typical
@@ -135,24 +135,13 @@ export class BinaryJsonCursor {
 
 function typeCode(node: JsonNode): number {
   if (node === null || typeof node === 'boolean') return TYPE_LITERAL;
-  if (typeof node === 'bigint') return node > MAX_INT64 ? TYPE_UINT64 : TYPE_INT64;
+  if (typeof node === 'bigint') return node > INT64_MAX ? TYPE_UINT64 : TYPE_INT64;
   if (typeof node === 'number') return TYPE_FLOAT64;
   if (typeof node === 'string') return TYPE_STRING;
   if (isJsonArray(node)) return TYPE_ARRAY;
   if (isJsonObject(node)) return TYPE_OBJECT;
   if (node instanceof Decimal) return TYPE_OPAQUE;
-  switch (node.kind) {
-    case 'date':
-      return TYPE_DATE;
-    case 'datetime':
-      return TYPE_DATETIME;
-    case 'timestamp':
-      return TYPE_TIMESTAMP;
-    case 'time':
-      return TYPE_TIME;
-    case 'opaque':
-      return TYPE_OPAQUE;
-  }
+  return node.kind === 'opaque' ? TYPE_OPAQUE : TEMPORAL_TYPES[node.kind];
 }
 
 function literalOf(node: null | boolean): number {
@@ -253,8 +242,7 @@ function decodeOpaque(reader: ByteReader): JsonNode {
   const precision = bytes[0] ?? 0;
   const scale = bytes[1] ?? 0;
   if (bytes.length < 2 + decimalBinarySize(precision, scale)) throw new AssertionError('truncated decimal in JSON');
-  const value = decodeDecimalBinary((index) => bytes[index] as number, 2, precision, scale);
-  return new Decimal(canonicalInt(BigInt(value.coefficient)), value.scale);
+  return decodeDecimalBinary((index) => bytes[index] as number, 2, precision, scale);
 }
 
 function decodeArray(reader: ByteReader): JsonNode {

@@ -5,7 +5,8 @@
  * numbers if it exceeds 64 KiB. Small scalars are inlined in their value entries.
  */
 
-import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
+import { uvarintLength, writeUvarint } from '../../base/index.ts';
+import { DateTime, packTime } from '../types/date-time.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
 import {
   isJsonArray,
@@ -109,9 +110,7 @@ function leafSize(node: Leaf): number {
 
 /** Returns `bytes` plus the size of its varint length prefix. */
 function sizeWithLengthPrefix(bytes: number): number {
-  let size = bytes + 1;
-  for (let rest = bytes >>> 7; rest > 0; rest >>>= 7) size++;
-  return size;
+  return uvarintLength(bytes) + bytes;
 }
 
 /** Returns the number that encodes a value that can be inlined. */
@@ -179,9 +178,7 @@ class DocumentWriter {
   }
 
   #writeLength(length: number): number {
-    let rest = length;
-    for (; rest >= 0x80; rest >>>= 7) this.bytes[this.#writeOffset++] = rest | 0x80;
-    this.bytes[this.#writeOffset++] = rest;
+    this.#writeOffset = writeUvarint(this.bytes, this.#writeOffset, length);
     return length;
   }
 
@@ -210,17 +207,8 @@ function decimalPayload(value: Decimal): Uint8Array {
 }
 
 function temporalPayload(node: JsonTemporal): Uint8Array {
-  const packed = node.value instanceof DateTime ? node.value.toPacked() : packedTime(node.value);
+  const packed = node.value instanceof DateTime ? node.value.toPacked() : packTime(node.value);
   const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigUInt64LE(BigInt.asUintN(64, packed));
   return bytes;
-}
-
-/** hour << 12 | minute << 6 | second, then << 24 | microseconds; negative times as the negated number. */
-function packedTime(micros: number): bigint {
-  const magnitude = Math.abs(micros);
-  const seconds = Math.floor(magnitude / MICROS_PER_SECOND);
-  const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
-  const packed = (BigInt(clock) << 24n) | BigInt(magnitude % MICROS_PER_SECOND);
-  return micros < 0 ? -packed : packed;
 }

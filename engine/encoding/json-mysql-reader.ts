@@ -100,11 +100,7 @@ function readOpaque(reader: ByteReader): JsonNode {
   const kind = TEMPORAL_KINDS[fieldType];
   if (kind === undefined || payload.length !== 8) return { kind: 'opaque', fieldType, bytes: Uint8Array.from(payload) };
   const packed = payload.readBigInt64LE();
-  return { kind, value: kind === 'time' ? microsOfTime(packed) : dateTimeOf(packed) };
-}
-
-function dateTimeOf(packed: bigint): DateTime {
-  return DateTime.fromPacked(Number(packed >> 32n), Number(packed & 0xffff_ffffn));
+  return { kind, value: kind === 'time' ? microsOfTime(packed) : DateTime.unpack(packed) };
 }
 
 function microsOfTime(packed: bigint): number {

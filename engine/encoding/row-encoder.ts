@@ -1,6 +1,6 @@
 /** Encodes rows in TiDB's row format v2. There is one encoder for each set of columns, shared by all sessions. */
 
-import { AssertionError, bufferOver, maxUtf8Bytes, writeUtf8 } from '../../base/index.ts';
+import { AssertionError, bufferOver, maxUtf8Bytes, writeBinary, writeUtf8 } from '../../base/index.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -102,6 +102,7 @@ export class RowEncoder {
       const value = values[this.#columnPositions[i] as number] ?? null;
       if (value === null) continue;
       end = writeValue(value, this.#layouts[i] as ValueLayout, this.#types[i] as FieldType, zone, end);
+      ensureScratchCapacity(end + MAX_SCALAR_BYTES);
       this.#valueEndOffsets[notNulls++] = end - dataAt;
     }
     const start = this.#writeHeader(
@@ -141,47 +142,32 @@ export class RowEncoder {
   }
 }
 
-/**
- * Writes one value at `at` in the scratch buffer and returns its end offset. Ensures that another scalar fits after it.
- */
+/** Writes one value at `at` in the scratch buffer, which must have room for a scalar, and returns its end offset. */
 function writeValue(value: Datum, layout: ValueLayout, type: FieldType, zone: TimeZone, at: number): number {
-  let end: number;
   switch (layout) {
     case LAYOUT_INT:
-      end = writeInt(value as number | bigint, at);
-      break;
+      return writeInt(value as number | bigint, at);
     case LAYOUT_UINT:
-      end = writeUint(value as number | bigint, at);
-      break;
+      return writeUint(value as number | bigint, at);
     case LAYOUT_TEXT:
-      end = writeText(value as string, at);
-      break;
+      return writeText(value as string, at);
     case LAYOUT_BYTES:
-      end = writeBytes(value as Uint8Array, at);
-      break;
+      return writeBytes(value as Uint8Array, at);
     case LAYOUT_DATETIME:
-      end = writePackedDateTime(value as DateTime, at);
-      break;
+      return writePackedDateTime(value as DateTime, at);
     case LAYOUT_TIMESTAMP:
-      end = writePackedDateTime(timestampToUtc(value as DateTime, zone), at);
-      break;
+      return writePackedDateTime(timestampToUtc(value as DateTime, zone), at);
     case LAYOUT_TIME:
-      end = writeInt((value as number) * NANOS_PER_MICRO, at);
-      break;
+      return writeInt((value as number) * NANOS_PER_MICRO, at);
     case LAYOUT_REAL:
-      end = writeReal(value as number, at);
-      break;
+      return writeReal(value as number, at);
     case LAYOUT_DECIMAL:
-      end = writeDecimal(value as Decimal, type, at);
-      break;
+      return writeDecimal(value as Decimal, type, at);
     case LAYOUT_JSON:
-      end = writeBytes(encodeJson(value as Json), at);
-      break;
+      return writeBytes(encodeJson(value as Json), at);
     default:
       throw new AssertionError(`unknown value layout ${layout}`);
   }
-  if (end + MAX_SCALAR_BYTES > scratch.length) ensureScratchCapacity(end + MAX_SCALAR_BYTES);
-  return end;
 }
 
 function writeInt(value: number | bigint, at: number): number {
@@ -277,8 +263,7 @@ function writeDecimal(value: Decimal, type: FieldType, at: number): number {
     return writeSmallDecimal(rounded.coefficient, precision - scale, scale, at + 2);
   }
   const binary = encodeDecimalBinary(rounded, precision, scale);
-  for (let i = 0; i < binary.length; i++) scratch[at + 2 + i] = binary.charCodeAt(i);
-  return at + 2 + binary.length;
+  return at + 2 + writeBinary(scratch, at + 2, binary);
 }
 
 /** A faster `encodeDecimalBinary` for at most two groups of integer digits and one group of fraction digits. */

@@ -8,12 +8,13 @@
 
 import { defined } from '../../base/index.ts';
 import type { Collation } from '../charset/collation.ts';
-import { findCollation } from '../charset/collations.ts';
+import { findCollation, UNICODE_CHARSETS } from '../charset/collations.ts';
 import type { SqlError } from '../errors/sql-error.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { isBitString } from '../types/field-type.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Coercibility, Expression } from './expression.ts';
+import { isTextual } from './functions/type-groups.ts';
 import { binaryCollation, binaryCollationOf } from './result-types.ts';
 
 export interface CollationDerivation {
@@ -33,17 +34,8 @@ export function coercibilityOf(expression: Expression): Coercibility {
   return expression.coercibility ?? natural;
 }
 
-function isCharacterString(expression: Expression): boolean {
-  switch (expression.type.class) {
-    case 'string':
-    case 'bytes':
-    case 'enum':
-    case 'set':
-    case 'json':
-      return true;
-    default:
-      return isBitString(expression.type);
-  }
+function isCharacterString({ type }: Expression): boolean {
+  return isTextual(type.class) || isBitString(type);
 }
 
 function derivationOf(expression: Expression, options: ResolveOptions): CollationDerivation {
@@ -53,8 +45,6 @@ function derivationOf(expression: Expression, options: ResolveOptions): Collatio
     coercibility: coercibilityOf(expression),
   };
 }
-
-const UNICODE_CHARSETS = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns whether the character set `whole` can represent every string of `part`. */
 function isCharsetSuperset(whole: string, part: string): boolean {
@@ -67,8 +57,6 @@ function isCharsetSuperset(whole: string, part: string): boolean {
 function dominantCollation(left: CollationDerivation, right: CollationDerivation): CollationDerivation | undefined {
   const one = left.collation;
   const two = right.collation;
-  if (one.charset === 'binary' && two.charset === 'binary')
-    return left.coercibility <= right.coercibility ? left : right;
   if (one.charset === 'binary') return left.coercibility <= right.coercibility ? left : right;
   if (two.charset === 'binary') return right.coercibility <= left.coercibility ? right : left;
   if (one.charset === two.charset) return dominantWithinCharset(left, right);

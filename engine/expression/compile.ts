@@ -2,7 +2,6 @@
 
 import { assertNever, defined } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import {
   type CompiledNode,
@@ -21,18 +20,7 @@ import { findFunction, functionTraits } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
 import { withCopiedSubstring, withMemoryCheck } from './working-memory.ts';
 
-export interface CompiledExpression {
-  readonly type: FieldType;
-  /** Whether the value is the same for all rows of one execution. If so, `evaluateRow` accepts an empty row. */
-  readonly constant: boolean;
-  /** True when rows must be evaluated one by one in order, across all expressions of a select list (`@a := @a + 1`). */
-  readonly sequential: boolean;
-  /** Whether evaluation can neither warn nor throw. */
-  readonly quiet: boolean;
-  /** The input columns that the expression reads. */
-  readonly columns: readonly number[];
-  /** The input column, if the expression is a plain column reference. */
-  readonly plainColumn: number | undefined;
+export interface CompiledExpression extends Omit<CompiledNode, 'row' | 'values'> {
   /** Evaluates a batch. The result may be a column of the batch itself, so the caller must not modify it. */
   evaluate(batch: Batch, context: EvaluationContext): Vector;
   /** Evaluates a single row, for point lookups and constants. */
@@ -56,8 +44,10 @@ function compileNode(expression: Expression): CompiledNode {
   switch (expression.kind) {
     case 'column':
       return columnNode(expression.type, expression.index);
-    case 'constant':
-      return constantNode(expression.type, expression.value);
+    case 'constant': {
+      const { type, value } = expression;
+      return constantNode(type, () => value);
+    }
     case 'parameter':
       return (expression.mayFail === true ? fallibleParameterNode : parameterNode)(expression.type, expression.index);
     case 'call': {
@@ -81,10 +71,7 @@ export function isPure(expression: Expression): boolean {
 }
 
 export function compileExpression(expression: Expression): CompiledExpression {
-  return toCompiledExpression(compileNode(expression));
-}
-
-function toCompiledExpression(node: CompiledNode): CompiledExpression {
+  const node = compileNode(expression);
   const { type } = node;
   return {
     type,

@@ -51,29 +51,13 @@ export function columnNode(type: FieldType, index: number): CompiledNode {
   };
 }
 
-export function constantNode(type: FieldType, value: Datum): CompiledNode {
-  return {
-    type,
-    constant: true,
-    sequential: false,
-    quiet: true,
-    columns: [],
-    row: () => value,
-    values: (batch) => new Array<Datum>(batch.length).fill(value),
-  };
+/** Creates a node without arguments whose value is the same for all rows of one execution. */
+export function constantNode(type: FieldType, row: RowFunction, quiet = true): CompiledNode {
+  return { type, constant: true, sequential: false, quiet, columns: [], row, values: repeatValueAcrossBatch(row) };
 }
 
 export function parameterNode(type: FieldType, index: number): CompiledNode {
-  const row: RowFunction = (_row, context) => context.parameters[index] as Datum;
-  return {
-    type,
-    constant: true,
-    sequential: false,
-    quiet: true,
-    columns: [],
-    row,
-    values: repeatValueAcrossBatch(row),
-  };
+  return constantNode(type, (_row, context) => context.parameters[index] as Datum);
 }
 
 /** Creates the node for a parameter that throws the error of its subquery, if that has failed. */
@@ -83,15 +67,7 @@ export function fallibleParameterNode(type: FieldType, index: number): CompiledN
     if (error !== undefined) throw error;
     return context.parameters[index] as Datum;
   };
-  return {
-    type,
-    constant: true,
-    sequential: false,
-    quiet: false,
-    columns: [],
-    row,
-    values: repeatValueAcrossBatch(row),
-  };
+  return constantNode(type, row, false);
 }
 
 function repeatValueAcrossBatch(row: RowFunction): BatchFunction {
@@ -115,30 +91,24 @@ export interface NodeTraits {
   readonly quiet?: boolean;
 }
 
-function nodeMetadata(traits: NodeTraits, args: readonly CompiledNode[]) {
-  return {
-    type: traits.type,
-    constant: traits.pure && args.every((arg) => arg.constant),
-    sequential: traits.sequential === true || args.some((arg) => arg.sequential),
-    quiet: traits.quiet === true && args.every((arg) => arg.quiet),
-    columns: unionOfColumns(args),
-  };
-}
-
-/** Avoids an object spread, which would cost more than the rest of compiling a node. */
-function createCompiledNode(
-  shape: ReturnType<typeof nodeMetadata>,
+/**
+ * Creates the node of a call. For a batch, `row` is evaluated once for each row, or only once if the node is constant.
+ * `loop` is used instead if it is given and the arguments may be evaluated for whole batches.
+ */
+export function liftRows(
+  traits: NodeTraits,
+  args: readonly CompiledNode[],
   row: RowFunction,
-  values: BatchFunction,
+  loop?: BatchFunction,
 ): CompiledNode {
-  const { type, constant, sequential, quiet, columns } = shape;
-  return { type, constant, sequential, quiet, columns, row, values };
-}
-
-/** Evaluates `row` once for each row of the batch, or only once if the node is constant. */
-export function liftRows(traits: NodeTraits, args: readonly CompiledNode[], row: RowFunction): CompiledNode {
-  const shape = nodeMetadata(traits, args);
-  return createCompiledNode(shape, row, shape.constant ? repeatValueAcrossBatch(row) : rowByRow(shape.columns, row));
+  const constant = traits.pure && args.every((arg) => arg.constant);
+  const sequential = traits.sequential === true || args.some((arg) => arg.sequential);
+  const quiet = traits.quiet === true && args.every((arg) => arg.quiet);
+  const columns = unionOfColumns(args);
+  let values = loop;
+  if (constant) values = repeatValueAcrossBatch(row);
+  else if (values === undefined || sequential || args.some(mayProduceLongValues)) values = rowByRow(columns, row);
+  return { type: traits.type, constant, sequential, quiet, columns, row, values };
 }
 
 /** Turns a row function that reads `columns` into a batch function. */
@@ -161,19 +131,6 @@ function rowByRow(columns: readonly number[], row: RowFunction): BatchFunction {
 /** Lifts a function without arguments. */
 export function liftNullary(traits: NodeTraits, fn: (context: EvaluationContext) => Datum): CompiledNode {
   return liftRows(traits, [], (_row, context) => fn(context));
-}
-
-/** Chooses between a loop and, for constant or sequential nodes, the row function. */
-function nodeWithBatchLoop(
-  traits: NodeTraits,
-  args: readonly CompiledNode[],
-  row: RowFunction,
-  loop: BatchFunction,
-): CompiledNode {
-  const shape = nodeMetadata(traits, args);
-  if (shape.constant) return createCompiledNode(shape, row, repeatValueAcrossBatch(row));
-  const isRowByRow = shape.sequential || args.some(mayProduceLongValues);
-  return createCompiledNode(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
 }
 
 /** Computed strings that may be this long are not materialized for a whole batch. */
@@ -207,7 +164,7 @@ export function vectorizeUnary(traits: NodeTraits, a: CompiledNode, scalar: Unar
     const x = arg(input, context);
     return x === null ? null : fn(context, x);
   };
-  return nodeWithBatchLoop(traits, [a], row, (batch, context) => {
+  return liftRows(traits, [a], row, (batch, context) => {
     const xs = a.values(batch, context);
     const result = new Array<Datum>(batch.length);
     for (let i = 0; i < result.length; i++) {
@@ -232,7 +189,7 @@ export function vectorizeBinary(
     const y = right(input, context);
     return x === null || y === null ? null : fn(context, x, y);
   };
-  return nodeWithBatchLoop(traits, [a, b], row, (batch, context) => {
+  return liftRows(traits, [a, b], row, (batch, context) => {
     // A constant operand raises its warnings first.
     const constants = b.constant ? b.values(batch, context) : undefined;
     const xs = a.values(batch, context);
@@ -261,7 +218,7 @@ export function vectorizeTernary(
     const z = c.row(input, context);
     return x === null || y === null || z === null ? null : fn(context, x, y, z);
   };
-  return nodeWithBatchLoop(traits, [a, b, c], row, (batch, context) => {
+  return liftRows(traits, [a, b, c], row, (batch, context) => {
     const xs = a.values(batch, context);
     const ys = b.values(batch, context);
     const zs = c.values(batch, context);
@@ -297,7 +254,7 @@ export function liftMany(
     }
     return sawNull && propagate ? null : fn(context, values);
   };
-  return nodeWithBatchLoop(traits, args, row, (batch, context) => {
+  return liftRows(traits, args, row, (batch, context) => {
     const inputs = args.map((arg) => arg.values(batch, context));
     const result = new Array<Datum>(batch.length);
     const values = new Array<Datum>(args.length);

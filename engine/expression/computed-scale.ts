@@ -10,7 +10,7 @@
 import { MAX_DECIMAL_SCALE } from '../types/decimal.ts';
 import { quotientScale } from '../types/decimal-division.ts';
 import { computedScaleOf, type FieldType, withoutComputedScale } from '../types/field-type.ts';
-import type { CallExpression, Expression } from './expression.ts';
+import { type CallExpression, callOf, type Expression } from './expression.ts';
 import { bigintType, withNullable } from './result-types.ts';
 
 /** The functions whose result has the fraction digits of one of their arguments. */
@@ -73,5 +73,5 @@ export function roundedToDeclaredScale(expression: Expression): Expression {
   const type = withoutComputedScale(expression.type);
   if (expression.kind === 'call' && SELF_ROUNDING_OPERATORS.has(expression.name)) return { ...expression, type };
   const digits: Expression = { kind: 'constant', value: type.scale, type: withNullable(bigintType(), false) };
-  return { kind: 'call', name: 'round', args: [expression, digits], type };
+  return callOf('round', [expression, digits], type);
 }

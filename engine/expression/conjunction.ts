@@ -6,8 +6,8 @@
 import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherValues, plainVector } from '../vector/row-store.ts';
 import { allRows, type CompiledPredicate, compilePredicate, type Selection } from './compile.ts';
-import { type Expression, operandsOf } from './expression.ts';
-import { booleanType, withNullable } from './result-types.ts';
+import { callOf, type Expression, operandsOf } from './expression.ts';
+import { booleanType } from './result-types.ts';
 
 export interface CompiledConjunction extends CompiledPredicate {
   /** The steps of `select` in order, for callers that decode columns only when a step needs them. */
@@ -37,7 +37,7 @@ function conjunction(conditions: readonly Expression[]): Expression {
   if (conditions.length === 1) return conditions[0]!;
   const middle = conditions.length >> 1;
   const args = [conjunction(conditions.slice(0, middle)), conjunction(conditions.slice(middle))];
-  return { kind: 'call', name: 'and', args, type: withNullable(booleanType(), true) };
+  return callOf('and', args, booleanType());
 }
 
 function applyPredicatesInOrder(

@@ -9,14 +9,20 @@
 
 import type { Collation } from '../charset/collation.ts';
 import type { DateTime } from '../types/date-time.ts';
-import type { Datum } from '../types/datum.ts';
+import type { Datum, NonNullDatum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Json } from '../types/json.ts';
-import type { CompiledNode } from './compiled-node.ts';
+import {
+  type BinaryScalar,
+  type CompiledNode,
+  type UnaryScalar,
+  vectorizeBinary,
+  vectorizeUnary,
+} from './compiled-node.ts';
 import type { EvaluationContext, SqlMode } from './evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from './expression.ts';
-import type { FunctionTraits } from './function-traits.ts';
+import { type FunctionTraits, IMMUTABLE } from './function-traits.ts';
 
 /** The session settings that binding an expression depends on. */
 export interface ResolveOptions {
@@ -57,7 +63,7 @@ export interface ValueByArgumentKind {
   readonly datetime: DateTime;
   readonly time: number;
   readonly json: Json;
-  readonly any: Exclude<Datum, null>;
+  readonly any: NonNullDatum;
 }
 
 export type ArgumentValues<K extends readonly ArgumentKind[]> = { [I in keyof K]: ValueByArgumentKind[K[I]] };
@@ -79,9 +85,49 @@ export interface ResultTypeInputs {
   readonly options: ResolveOptions;
 }
 
-export type ResultTypeRule = FieldType | ((request: ResultTypeInputs) => FieldType | ResolvedResultType);
+export type ResultTypeRule = FieldType | ((request: ResultTypeInputs) => FieldType);
 
 export type ScalarImplementation<K extends readonly ArgumentKind[]> = (
   context: EvaluationContext,
   ...values: ArgumentValues<K>
 ) => Datum;
+
+/** An immutable function that chooses its own casts. It returns NULL if an argument is NULL. */
+interface OverloadedSpec<Args, Body> {
+  resolve(args: Args, options: ResolveOptions): Expression;
+  /** Returns the implementation for the types of a resolved call. */
+  bind(call: CallExpression): Body;
+  /** The implementation can neither warn nor throw. */
+  readonly quiet?: boolean;
+}
+
+export function immutableUnary(name: string, spec: OverloadedSpec<Expression, UnaryScalar>): FunctionDefinition {
+  const { resolve, bind, quiet = false } = spec;
+  return {
+    name,
+    minArgs: 1,
+    maxArgs: 1,
+    traits: IMMUTABLE,
+    resolve: (args, options) => resolve(args[0]!, options),
+    compile: (call, args) => vectorizeUnary({ type: call.type, pure: true, quiet }, args[0]!, bind(call)),
+  };
+}
+
+type Operands = readonly [Expression, Expression];
+
+export function immutableBinary(name: string, spec: OverloadedSpec<Operands, BinaryScalar>): FunctionDefinition {
+  const { resolve, bind, quiet = false } = spec;
+  return {
+    name,
+    minArgs: 2,
+    maxArgs: 2,
+    traits: IMMUTABLE,
+    resolve: (args, options) => resolve(args as Operands, options),
+    compile: (call, args) => vectorizeBinary({ type: call.type, pure: true, quiet }, args[0]!, args[1]!, bind(call)),
+  };
+}
+
+/** Defines a function that returns its argument. */
+export function identityFunction(name: string): FunctionDefinition {
+  return { name, minArgs: 1, maxArgs: 1, traits: IMMUTABLE, resolve: ([arg]) => arg!, compile: (_call, [arg]) => arg! };
+}

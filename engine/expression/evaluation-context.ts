@@ -169,3 +169,9 @@ export interface SourcePositionWait {
   readonly timeoutSeconds: number;
   readonly channel: string | undefined;
 }
+
+/** Throws if the statement was interrupted, and returns a promise if it must yield. */
+export function yieldOrInterrupt(context: EvaluationContext): Promise<void> | undefined {
+  context.checkInterrupted();
+  return context.yieldIfDue?.();
+}

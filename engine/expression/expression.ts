@@ -89,3 +89,20 @@ export function operandsOf(name: string, expression: Expression, into: Expressio
   else for (const arg of expression.args) operandsOf(name, arg, into);
   return into;
 }
+
+export function callOf(name: string, args: readonly Expression[], type: FieldType): CallExpression {
+  return { kind: 'call', name, args, type };
+}
+
+export function isAnyNullable(args: readonly Expression[]): boolean {
+  return args.some((arg) => arg.type.nullable);
+}
+
+export function isHexLiteral(expression: Expression): boolean {
+  return expression.kind === 'constant' && expression.isHexLiteral === true;
+}
+
+/** Returns the text of an argument that is passed as a constant, such as a unit or a variable name. */
+export function constantText(expression: Expression | undefined, otherwise = ''): string {
+  return expression?.kind === 'constant' ? String(expression.value) : otherwise;
+}

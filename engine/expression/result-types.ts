@@ -1,19 +1,12 @@
 /** Constructors for the result types of expressions, and the display lengths of types. */
 
-import { defined } from '../../base/index.ts';
-import { findCharset } from '../charset/charset.ts';
-import type { Charset, Collation } from '../charset/collation.ts';
+import type { Collation } from '../charset/collation.ts';
 import { binaryCollation, findCollation } from '../charset/collations.ts';
-import type { FieldType, TypeClass, TypeName } from '../types/field-type.ts';
-import { withNullable } from '../types/field-types.ts';
+import type { FieldType } from '../types/field-type.ts';
+import { charsetOf, fieldTypes, TEXT_BYTES, textType, withNullable } from '../types/field-types.ts';
+import type { Expression } from './expression.ts';
 
 export { binaryCollation, withNullable };
-
-const binaryCharset = charsetOf(binaryCollation);
-
-export function charsetOf(collation: Collation): Charset {
-  return defined(findCharset(collation.charset), `collation ${collation.name} has a character set`);
-}
 
 /** Returns the `_bin` collation of the same character set. */
 export function binaryCollationOf(collation: Collation): Collation {
@@ -23,38 +16,17 @@ export function binaryCollationOf(collation: Collation): Collation {
 /** The scale of a DOUBLE or FLOAT without declared digits. */
 export const NOT_FIXED = 31;
 
-function makeFieldType(
-  name: TypeName,
-  typeClass: TypeClass,
-  length: number,
-  scale: number,
-  unsigned: boolean,
-): FieldType {
-  return {
-    name,
-    class: typeClass,
-    unsigned,
-    zerofill: false,
-    nullable: true,
-    length,
-    scale,
-    charset: binaryCharset,
-    collation: binaryCollation,
-    elements: [],
-  };
-}
-
-const BIGINT = makeFieldType('bigint', 'int', 20, 0, false);
-const BIGINT_UNSIGNED = makeFieldType('bigint', 'int', 20, 0, true);
-const BOOLEAN = makeFieldType('bigint', 'int', 1, 0, false);
-const DOUBLE = makeFieldType('double', 'real', 23, NOT_FIXED, false);
-const NULL = makeFieldType('null', 'null', 0, 0, false);
-const JSON_TYPE = makeFieldType('json', 'json', 4294967295, 0, false);
-const DATE = makeFieldType('date', 'datetime', 10, 0, false);
+const BIGINT = fieldTypes.bigint();
+const BIGINT_UNSIGNED = fieldTypes.bigint({ unsigned: true });
+const BOOLEAN = fieldTypes.bigint({ length: 1 });
+const DOUBLE = fieldTypes.double({ length: 23 });
+const NULL = fieldTypes.null();
+const JSON_TYPE = fieldTypes.json();
+const DATE = fieldTypes.date();
 
 export function bigintType(unsigned = false, length = 20): FieldType {
   if (length === 20) return unsigned ? BIGINT_UNSIGNED : BIGINT;
-  return makeFieldType('bigint', 'int', length, 0, unsigned);
+  return fieldTypes.bigint({ length, unsigned });
 }
 
 /** The result type of functions that return an integer of unknown size. Its length includes a sign. */
@@ -68,7 +40,7 @@ export function booleanType(): FieldType {
 }
 
 export function doubleType(scale = NOT_FIXED): FieldType {
-  return scale === NOT_FIXED ? DOUBLE : makeFieldType('double', 'real', 23, scale, false);
+  return scale === NOT_FIXED ? DOUBLE : fieldTypes.double({ length: 23, scale });
 }
 
 /** Widens FLOAT to DOUBLE, as arithmetic does. */
@@ -77,7 +49,7 @@ export function asDouble(type: FieldType): FieldType {
 }
 
 export function decimalType(precision: number, scale: number, unsigned = false): FieldType {
-  return makeFieldType('decimal', 'decimal', precision, scale, unsigned);
+  return fieldTypes.decimal(precision, scale, { unsigned });
 }
 
 export function nullType(): FieldType {
@@ -92,44 +64,25 @@ export function dateType(): FieldType {
   return DATE;
 }
 
-export function datetimeType(fsp: number): FieldType {
-  return makeFieldType('datetime', 'datetime', fsp === 0 ? 19 : 20 + fsp, fsp, false);
-}
+export const datetimeType = fieldTypes.datetime;
 
-export function timeType(fsp: number): FieldType {
-  return makeFieldType('time', 'time', fsp === 0 ? 10 : 11 + fsp, fsp, false);
-}
+export const timeType = fieldTypes.time;
 
 export function yearType(): FieldType {
-  return makeFieldType('year', 'int', 4, 0, true);
+  return { ...fieldTypes.year(), zerofill: false };
 }
 
-const MAX_VARCHAR_BYTES = 65_535;
-const MAX_MEDIUM_BYTES = 16_777_215;
 export const UNKNOWN_LENGTH = 4_294_967_295;
 
 /** Returns the type of a string of up to `length` characters, or of a binary string for the binary collation. */
 export function stringType(length: number, collation: Collation): FieldType {
-  const charset = charsetOf(collation);
-  const bytes = length * charset.maxBytes;
-  const binary = collation.charset === 'binary';
-  const name: TypeName =
-    bytes <= MAX_VARCHAR_BYTES
-      ? binary
-        ? 'varbinary'
-        : 'varchar'
-      : bytes <= MAX_MEDIUM_BYTES
-        ? binary
-          ? 'mediumblob'
-          : 'mediumtext'
-        : binary
-          ? 'longblob'
-          : 'longtext';
-  return {
-    ...makeFieldType(name, binary ? 'bytes' : 'string', Math.min(length, UNKNOWN_LENGTH), 0, false),
-    charset,
-    collation,
-  };
+  const bytes = length * charsetOf(collation).maxBytes;
+  const largeName = bytes <= TEXT_BYTES.medium ? 'mediumtext' : 'longtext';
+  return textType(bytes <= TEXT_BYTES.plain ? 'varchar' : largeName, Math.min(length, UNKNOWN_LENGTH), collation);
+}
+
+export function textConstant(value: string, collation: Collation): Expression {
+  return { kind: 'constant', value, type: stringType(value.length, collation) };
 }
 
 export function bytesType(length: number): FieldType {

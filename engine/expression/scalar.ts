@@ -5,6 +5,7 @@
 
 import { binaryStringOf, bytesOfBinaryString } from '../encoding/text-bytes.ts';
 import type { Datum } from '../types/datum.ts';
+import type { FieldType } from '../types/field-type.ts';
 import { castTo } from './cast/implicit-cast.ts';
 import { castToTextLossless } from './cast/lossless-cast.ts';
 import { aggregateCollations, type CollationDerivation } from './collation-aggregation.ts';
@@ -12,6 +13,7 @@ import {
   type CompiledNode,
   liftMany,
   liftNullary,
+  liftRows,
   vectorizeBinary,
   vectorizeTernary,
   vectorizeUnary,
@@ -19,14 +21,13 @@ import {
 import type {
   ArgumentKind,
   FunctionDefinition,
-  ResolvedResultType,
   ResolveOptions,
   ResultTypeRule,
   ScalarImplementation,
   ValueByArgumentKind,
 } from './definition.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import type { CallExpression, Expression } from './expression.ts';
+import { type CallExpression, callOf, type Expression, isAnyNullable } from './expression.ts';
 import type { FunctionTraits } from './function-traits.ts';
 import { withNullable } from './result-types.ts';
 
@@ -48,12 +49,8 @@ export interface ScalarFactorySpec<K extends readonly ArgumentKind[]> extends Om
 }
 
 /** The result rule of a function that returns NULL only if an argument is NULL. */
-export function nullableIfArgumentsNullable(type: ResolvedResultType['type']): ResultTypeRule {
-  return ({ args }) =>
-    withNullable(
-      type,
-      args.some((arg) => arg.type.nullable),
-    );
+export function nullableIfArgumentsNullable(type: FieldType): ResultTypeRule {
+  return ({ args }) => withNullable(type, isAnyNullable(args));
 }
 
 type AnyBody = (context: EvaluationContext, ...values: never[]) => Datum;
@@ -77,75 +74,84 @@ export function scalar<const K extends readonly ArgumentKind[]>(
   };
 }
 
-export interface VariadicSpec<K extends ArgumentKind> {
+export interface VariadicSpec<K extends ArgumentKind, Value> {
   readonly name: string;
   readonly minArgs: number;
   readonly maxArgs?: number;
   /** The kind of all arguments, or a function of their position. */
-  readonly kind: K | ((index: number, count: number) => K);
+  readonly kind: K | ((index: number) => K);
   readonly result: ResultTypeRule;
   readonly traits: FunctionTraits;
+  readonly evaluate: (context: EvaluationContext, values: Value[]) => Datum;
 }
 
 /** Defines a function with any number of arguments. It returns NULL if any argument is NULL. */
-export function variadic<K extends ArgumentKind>(
-  spec: VariadicSpec<K> & {
-    readonly evaluate: (context: EvaluationContext, values: ValueByArgumentKind[K][]) => Datum;
-  },
-): FunctionDefinition {
-  return defineVariadic(spec, 'propagate', () => spec.evaluate as ManyBody);
+export function variadic<K extends ArgumentKind>(spec: VariadicSpec<K, ValueByArgumentKind[K]>): FunctionDefinition {
+  return defineVariadic(spec, 'propagate');
 }
 
 /** Defines a function with any number of arguments, whose body receives the NULLs. */
 export function variadicWithNulls<K extends ArgumentKind>(
-  spec: VariadicSpec<K> &
-    (
-      | { readonly evaluate: (context: EvaluationContext, values: (ValueByArgumentKind[K] | null)[]) => Datum }
-      | {
-          readonly bind: (
-            call: CallExpression,
-          ) => (context: EvaluationContext, values: (ValueByArgumentKind[K] | null)[]) => Datum;
-        }
-    ),
+  spec: VariadicSpec<K, ValueByArgumentKind[K] | null>,
 ): FunctionDefinition {
-  return defineVariadic(spec, 'pass', (call) => ('bind' in spec ? spec.bind(call) : spec.evaluate) as ManyBody);
+  return defineVariadic(spec, 'pass');
 }
 
 type ManyBody = (context: EvaluationContext, values: Datum[]) => Datum;
 
-function defineVariadic<K extends ArgumentKind>(
-  spec: VariadicSpec<K>,
-  nullRule: 'propagate' | 'pass',
-  bodyOf: (call: CallExpression) => ManyBody,
-): FunctionDefinition {
-  const { name, traits } = spec;
+function defineVariadic(spec: VariadicSpec<ArgumentKind, never>, nullRule: 'propagate' | 'pass'): FunctionDefinition {
+  const { name, traits, kind } = spec;
   const pure = traits.volatility === 'immutable';
-  const kindOf = (index: number, count: number) =>
-    typeof spec.kind === 'function' ? spec.kind(index, count) : spec.kind;
+  const kindOf = typeof kind === 'function' ? kind : () => kind;
   return {
     name,
     minArgs: spec.minArgs,
     maxArgs: spec.maxArgs ?? Number.POSITIVE_INFINITY,
     traits,
-    resolve: (args, options) => resolveWithArgumentKinds(name, args, (i) => kindOf(i, args.length), spec, options),
+    resolve: (args, options) => resolveWithArgumentKinds(name, args, kindOf, spec, options),
     compile: (call, args) => {
-      const plain = bodyOf(call);
-      const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i, args.length) === 'text');
-      const body = textual ? bridgeMany(plain, (i, count) => kindOf(i, count) === 'text', call) : plain;
+      const plain = spec.evaluate as ManyBody;
+      const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i) === 'text');
+      const body = textual ? bridgeMany(plain, (i) => kindOf(i) === 'text', call) : plain;
       return liftMany({ type: call.type, pure }, args, nullRule, body);
     },
   };
 }
 
-function bridgeMany(body: ManyBody, isText: (index: number, count: number) => boolean, call: CallExpression): ManyBody {
+function bridgeMany(body: ManyBody, isText: (index: number) => boolean, call: CallExpression): ManyBody {
   const returnsBytes = call.type.class === 'bytes';
   return (context, values) => {
     for (let i = 0; i < values.length; i++) {
       const value = values[i]!;
-      if (value instanceof Uint8Array && isText(i, values.length)) values[i] = binaryStringOf(value);
+      if (value instanceof Uint8Array && isText(i)) values[i] = binaryStringOf(value);
     }
     const answer = body(context, values);
     return returnsBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
+  };
+}
+
+interface SequentialSpec extends Pick<ScalarSpec<readonly ArgumentKind[]>, 'name' | 'args' | 'optional' | 'traits'> {
+  readonly result: FieldType;
+  /** `argument` evaluates an argument, and returns undefined if it was omitted. */
+  readonly evaluate: (context: EvaluationContext, argument: (index: number) => Datum | undefined) => Datum;
+}
+
+/** Defines a function that waits or changes the session, and is therefore called for one row at a time. */
+export function sequential(spec: SequentialSpec): FunctionDefinition {
+  const { name, args: kinds, optional = 0, traits, result, evaluate } = spec;
+  return {
+    name,
+    minArgs: kinds.length - optional,
+    maxArgs: kinds.length,
+    traits,
+    resolve: (args, options) => {
+      const converted = args.map((arg, i) => castTo(arg, kinds[i]!, options.collationConnection));
+      return callOf(name, converted, result);
+    },
+    compile: ({ type }, args) =>
+      liftRows({ type, pure: false, sequential: true }, args, (row, context) =>
+        evaluate(context, (index) => args[index]?.row(row, context)),
+      ),
   };
 }
 
@@ -166,19 +172,8 @@ function resolveWithArgumentKinds(
       ? castToTextLossless(arg, shape.collation)
       : castTo(arg, kindOf(i), shape.collation),
   );
-  const answer = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
-  const { type, coercibility } = toResolvedResultType(answer);
-  return {
-    kind: 'call',
-    name,
-    args: converted,
-    type,
-    coercibility: coercibility ?? (texts.length > 0 ? shape.coercibility : undefined),
-  };
-}
-
-function toResolvedResultType(answer: ResolvedResultType['type'] | ResolvedResultType): ResolvedResultType {
-  return 'class' in answer ? { type: answer } : answer;
+  const type = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
+  return { kind: 'call', name, args: converted, type, coercibility: texts.length > 0 ? shape.coercibility : undefined };
 }
 
 /** Chooses the `lift` function for the argument count. The body sees byte arrays as binary strings. */
@@ -191,7 +186,7 @@ function vectorizeBody(
 ): CompiledNode {
   const traits = { type: call.type, pure };
   const textual = args.some((arg, i) => isText(i) && arg.type.class === 'bytes');
-  const body = textual ? adaptForBinaryStrings(original, isText, call.type.class === 'bytes') : original;
+  const body = textual ? adaptForBinaryStrings(original, isText, call) : original;
   switch (args.length) {
     case 0:
       return liftNullary(traits, body as (context: EvaluationContext) => Datum);
@@ -206,12 +201,7 @@ function vectorizeBody(
   }
 }
 
-function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, returnsBytes: boolean): AnyBody {
-  return (context, ...values) => {
-    const inputs = (values as Datum[]).map((value, i) =>
-      value instanceof Uint8Array && isText(i) ? binaryStringOf(value) : value,
-    );
-    const answer = body(context, ...(inputs as never[]));
-    return returnsBytes && typeof answer === 'string' ? bytesOfBinaryString(answer) : answer;
-  };
+function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, call: CallExpression): AnyBody {
+  const adapted = bridgeMany((context, values) => body(context, ...(values as never[])), isText, call);
+  return (context, ...values) => adapted(context, values);
 }

@@ -3,9 +3,9 @@
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
-import { castTo } from './cast/implicit-cast.ts';
+import { castTo, conversionNode } from './cast/implicit-cast.ts';
 import type { Expression } from './expression.ts';
-import { binaryCollation, booleanType, withNullable } from './result-types.ts';
+import { binaryCollation, booleanType } from './result-types.ts';
 
 export type Truth = 0 | 1 | null;
 
@@ -21,10 +21,8 @@ export function asTruthValue(expression: Expression): Expression {
     case 'enum':
     case 'set':
       return castTo(expression, 'int', binaryCollation);
-    case 'json': {
-      const type = withNullable(booleanType(), expression.type.nullable);
-      return { kind: 'call', name: 'json truth', args: [expression], type };
-    }
+    case 'json':
+      return conversionNode('json truth', expression, booleanType());
     default:
       return castTo(expression, 'real', binaryCollation);
   }

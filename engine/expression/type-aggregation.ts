@@ -10,8 +10,8 @@ import { castNode, castTo, castToText } from './cast/implicit-cast.ts';
 import { castToVector } from './cast/vector-cast.ts';
 import { aggregateCollations } from './collation-aggregation.ts';
 import { hasComputedScale, roundedToDeclaredScale } from './computed-scale.ts';
-import type { ResolveOptions } from './definition.ts';
-import type { Coercibility, Expression } from './expression.ts';
+import type { ResolvedResultType, ResolveOptions } from './definition.ts';
+import type { Expression } from './expression.ts';
 import { precisionOf } from './functions/arithmetic-types.ts';
 import { isNumeric, isTemporal } from './functions/type-groups.ts';
 import {
@@ -25,11 +25,6 @@ import {
   withNullable,
 } from './result-types.ts';
 
-export interface AggregatedType {
-  readonly type: FieldType;
-  readonly coercibility?: Coercibility | undefined;
-}
-
 /**
  * Returns the type that can hold all of `expressions`. Throws error 1267, 1270 or 1271 for an illegal mix of
  * collations.
@@ -38,7 +33,7 @@ export function aggregateTypes(
   expressions: readonly Expression[],
   operation: string,
   options: ResolveOptions,
-): AggregatedType {
+): ResolvedResultType {
   const values = expressions.filter((expression) => expression.type.class !== 'null');
   const nullable = expressions.some((expression) => expression.type.nullable || expression.type.class === 'null');
   if (values.length === 0) return { type: nullType() };

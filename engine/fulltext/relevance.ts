@@ -90,29 +90,20 @@ interface MatchResult {
   readonly words: Map<string, number>;
 }
 
-export class RelevanceScorer {
-  readonly #statistics: SearchStatistics;
+/** Returns the relevance, or 0 if the row does not match. */
+function rankOf(row: TokenizedRow, statistics: SearchStatistics): number {
+  const found = matchNodes(statistics.nodes, row);
+  if (!found.isFound) return 0;
+  let rank = Math.fround(found.shift);
+  for (const [name, count] of found.words) rank = Math.fround(rank + Math.fround(count * termWeight(name, statistics)));
+  return rank;
+}
 
-  constructor(figures: SearchStatistics) {
-    this.#statistics = figures;
-  }
-
-  /** Returns the relevance, or 0 if the row does not match. */
-  of(row: TokenizedRow): number {
-    const found = matchNodes(this.#statistics.nodes, row);
-    if (!found.isFound) return 0;
-    let rank = Math.fround(found.shift);
-    for (const [name, count] of found.words) rank = Math.fround(rank + Math.fround(count * this.#termWeight(name)));
-    return rank;
-  }
-
-  #termWeight(name: string): number {
-    const { documents, counts } = this.#statistics;
-    const having = counts[name] ?? 0;
-    if (having === 0) return 0;
-    const rarity = having === documents ? Math.log10(1.0001) : Math.log10(documents / having);
-    return rarity * rarity;
-  }
+function termWeight(name: string, { documents, counts }: SearchStatistics): number {
+  const having = counts[name] ?? 0;
+  if (having === 0) return 0;
+  const rarity = having === documents ? Math.log10(1.0001) : Math.log10(documents / having);
+  return rarity * rarity;
 }
 
 function matchNodes(nodes: readonly SearchNode[], row: TokenizedRow): MatchResult {
@@ -165,21 +156,20 @@ function matchNode(node: SearchNode, row: TokenizedRow): MatchResult {
   }
 }
 
+/** Returns the relevance of a row with these values in the searched columns. */
+type RelevanceScorer = (texts: readonly (string | null)[]) => number;
+
 const RELEVANCE_CACHE_SIZE = 8;
-const relevanceCache = new LruCache<string, { readonly relevance: RelevanceScorer; readonly words: FulltextTokenizer }>(
-  RELEVANCE_CACHE_SIZE,
-);
+const relevanceCache = new LruCache<string, RelevanceScorer>(RELEVANCE_CACHE_SIZE);
 
 /** Decodes the statistics from their parameter string. Recent ones are cached. */
-export function relevanceOf(text: string): { readonly relevance: RelevanceScorer; readonly words: FulltextTokenizer } {
+export function relevanceOf(text: string): RelevanceScorer {
   let found = relevanceCache.get(text);
   if (found === undefined) {
     const figures = JSON.parse(text) as SearchStatistics;
     const collation = findCollation(figures.collation) ?? defaultCollation;
-    found = {
-      relevance: new RelevanceScorer(figures),
-      words: tokenizerFor(collation, figures.parser, figures.hasStopwords),
-    };
+    const words = tokenizerFor(collation, figures.parser, figures.hasStopwords);
+    found = (texts) => rankOf(new TokenizedRow(texts, words), figures);
     relevanceCache.set(text, found);
   }
   return found;

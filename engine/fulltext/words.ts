@@ -5,6 +5,7 @@
 
 import type { Collation } from '../charset/collation.ts';
 import { legacyCollationVariant } from '../charset/collations.ts';
+import { characterCount } from '../types/field-types.ts';
 
 /** The parser of an index. Undefined means the built-in one. */
 export type WordParser = 'ngram' | undefined;
@@ -51,7 +52,7 @@ export class FulltextTokenizer {
   isIndexed(word: string): boolean {
     const lower = word.toLowerCase();
     if (this.parser === 'ngram') return this.hasStopwords || !STOPWORDS.some((stopword) => lower.includes(stopword));
-    const length = word.length <= MAX_LENGTH ? word.length : lengthOf(word);
+    const length = word.length <= MAX_LENGTH ? word.length : characterCount(word);
     return length >= MIN_LENGTH && length <= MAX_LENGTH && (this.hasStopwords || !stopwords.has(lower));
   }
 
@@ -75,12 +76,6 @@ export class FulltextTokenizer {
     }
     return key;
   }
-}
-
-function lengthOf(word: string): number {
-  let length = 0;
-  for (const _ of word) length++;
-  return length;
 }
 
 /** Returns every sequence of NGRAM_LENGTH characters that contains no white space. */

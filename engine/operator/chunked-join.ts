@@ -8,16 +8,15 @@
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { Datum } from '../types/datum.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { gatherBatch, nullVector, plainVector } from '../vector/row-store.ts';
+import { nullVector } from '../vector/row-store.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { JoinOptions } from './hash-join.ts';
-import { JoinHashTable } from './join-table.ts';
+import { isNullAware, JoinHashTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
-import { HashJoinProbe } from './probe.ts';
+import { HashJoinProbe, semiJoinOutput } from './probe.ts';
 
 export class ChunkedJoin implements Operator {
   readonly output: readonly FieldType[];
@@ -83,7 +82,6 @@ export class ChunkedJoin implements Operator {
     const { kind } = this.#options;
     const returnsPairs = kind === 'inner' || kind === 'left';
     const options: JoinOptions = { ...this.#options, kind: kind === 'left' ? 'inner' : kind };
-    const asksUnknown = kind === 'null-aware anti' || kind === 'mark';
     let start = 0;
     for (const rows = this.#leftBatchReader(); ; ) {
       const batch = await rows();
@@ -93,11 +91,11 @@ export class ChunkedJoin implements Operator {
       if (returnsPairs) {
         for (let pairs = probe.next(); pairs !== null; pairs = probe.next()) {
           if (pairs !== undefined) yield pairs;
-          await this.#yieldPoint();
+          await yieldOrInterrupt(this.#context);
         }
       } else {
-        while (!probe.settle()) await this.#yieldPoint();
-        if (asksUnknown) markUnknownMatches(probe, this.#unknownMatchRows.slice(start, batch.length));
+        while (!probe.settle()) await yieldOrInterrupt(this.#context);
+        if (isNullAware(kind)) markUnknownMatches(probe, this.#unknownMatchRows.slice(start, batch.length));
       }
       start += batch.length;
       this.#trackMemory();
@@ -108,14 +106,9 @@ export class ChunkedJoin implements Operator {
   #leftBatchReader(): () => Promise<Batch | null> {
     this.#left.open();
     return async () => {
-      await this.#yieldPoint();
+      await yieldOrInterrupt(this.#context);
       return this.#left.next();
     };
-  }
-
-  #yieldPoint(): Promise<void> | undefined {
-    this.#context.checkInterrupted();
-    return this.#context.yieldIfDue?.();
   }
 
   #trackMemory(): void {
@@ -135,29 +128,11 @@ export class ChunkedJoin implements Operator {
       const matched = this.#matchedLeftRows.slice(start, batch.length);
       const unknown = this.#unknownMatchRows.slice(start, batch.length);
       start += batch.length;
-      const answer =
-        kind === 'mark'
-          ? this.#withMatchColumn(batch, matched, unknown)
-          : this.#selectOutputRows(batch, matched, unknown);
-      if (answer.length > 0) yield answer;
+      const chosen = semiJoinOutput(kind, batch, matched, (row) => unknown[row] === 1, this.output);
+      if (chosen === undefined) continue;
+      const nulls = this.output.slice(chosen.columns.length).map((type) => nullVector(type, chosen.length));
+      yield { length: chosen.length, columns: [...chosen.columns, ...nulls] };
     }
-  }
-
-  #withMatchColumn(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
-    const marks = new Array<Datum>(batch.length);
-    for (let i = 0; i < marks.length; i++) marks[i] = matched[i] === 1 ? 1 : unknown[i] === 1 ? null : 0;
-    return { length: batch.length, columns: [...batch.columns, plainVector(this.output.at(-1)!, marks)] };
-  }
-
-  #selectOutputRows(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
-    const { kind } = this.#options;
-    const wanted = kind === 'semi' ? 1 : 0;
-    const rows: number[] = [];
-    for (let i = 0; i < batch.length; i++) if (matched[i] === wanted && unknown[i] !== 1) rows.push(i);
-    const chosen = gatherBatch(batch, rows);
-    if (kind !== 'left') return chosen;
-    const nulls = this.output.slice(batch.columns.length).map((type) => nullVector(type, rows.length));
-    return { length: rows.length, columns: [...chosen.columns, ...nulls] };
   }
 
   close(): ValueOrPromise<void> {

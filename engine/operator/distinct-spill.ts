@@ -7,7 +7,7 @@
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import { bigintType } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
@@ -91,8 +91,7 @@ export class DistinctSpill {
         const rows = { length: batch.length, columns: batch.columns.slice(0, -1) };
         this.#accumulator.add(rows, groups, this.#context);
         await deeper.follow(rows);
-        this.#context.checkInterrupted();
-        await this.#context.yieldIfDue?.();
+        await yieldOrInterrupt(this.#context);
       }
       await deeper.settle();
     } finally {

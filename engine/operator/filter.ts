@@ -5,7 +5,7 @@ import type { CompiledPredicate } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { gatherBatch } from '../vector/row-store.ts';
+import { selectRows } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 import { pullNextBatch } from './pull.ts';
 
@@ -19,12 +19,7 @@ export class Filter implements Operator {
     this.output = input.output;
     this.#input = input;
     this.#context = context;
-    this.#filterBatch = (batch) => {
-      if (batch === null) return null;
-      const rows = predicate.select(batch, context);
-      if (rows.length === 0) return undefined;
-      return rows.length === batch.length ? batch : gatherBatch(batch, rows);
-    };
+    this.#filterBatch = (batch) => batch && selectRows(batch, predicate.select(batch, context));
   }
 
   open(): ValueOrPromise<void> {

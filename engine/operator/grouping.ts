@@ -5,7 +5,6 @@
 
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { Datum } from '../types/datum.ts';
 import type { Batch } from '../vector/batch.ts';
 import { RowStore, valuesBytes } from '../vector/row-store.ts';
 import { CompositeKeyDictionary } from './key-numbers.ts';
@@ -45,25 +44,7 @@ export class Grouping {
   /** Returns the group of each row. After `close`, rows with new keys get −1. */
   assign(batch: Batch, context: EvaluationContext): Int32Array {
     const columns = this.#expressions.map((expression) => expression.evaluate(batch, context).values);
-    return this.#assignGroupIds(columns, batch.length);
-  }
-
-  /** Adds a group that has no rows. */
-  add(keys: readonly Datum[]): void {
-    this.#assignGroupIds(
-      keys.map((value) => [value]),
-      1,
-    );
-  }
-
-  /** Returns the rows whose keys appear for the first time, in order. */
-  newRows(batch: Batch, context: EvaluationContext): number[] {
-    const known = this.count;
-    return firstRowsOfNewGroups(this.assign(batch, context), known);
-  }
-
-  #assignGroupIds(columns: readonly (readonly Datum[])[], length: number): Int32Array {
-    const groups = this.#groupIds.assign(columns, length, !this.#rejectsNewGroups);
+    const groups = this.#groupIds.assign(columns, batch.length, !this.#rejectsNewGroups);
     if (this.#rejectsNewGroups) return groups;
     const rows = firstRowsOfNewGroups(groups, this.#groupCount);
     if (rows.length === 0) return groups;
@@ -74,10 +55,16 @@ export class Grouping {
     for (const column of values) this.#valueBytes += valuesBytes(column);
     return groups;
   }
+
+  /** Returns the rows whose keys appear for the first time, in order. */
+  newRows(batch: Batch, context: EvaluationContext): number[] {
+    const known = this.count;
+    return firstRowsOfNewGroups(this.assign(batch, context), known);
+  }
 }
 
 /** Returns the first row of each new group, given that `known` groups existed before. */
-function firstRowsOfNewGroups(groups: Int32Array, known: number): number[] {
+export function firstRowsOfNewGroups(groups: Int32Array, known: number): number[] {
   let next = known;
   const rows: number[] = [];
   for (let i = 0; i < groups.length; i++) {

@@ -17,14 +17,14 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression, CompiledPredicate } from '../expression/compile.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import { withNullable } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS } from '../vector/row-store.ts';
 import { ChunkedJoin } from './chunked-join.ts';
 import { HashSpill } from './hash-spill.ts';
-import { JoinHashTable } from './join-table.ts';
+import { isNullAware, JoinHashTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
 import { HashJoinProbe } from './probe.ts';
 import { drainBatches } from './pull.ts';
@@ -108,7 +108,7 @@ export class HashJoin implements Operator {
   /** If false, a spilled join is a `ChunkedJoin`. A NULL key of the null-aware kinds affects the rows of all partitions. */
   get #isPartitioned(): boolean {
     const { kind, leftKeys } = this.#options;
-    return leftKeys.length > 0 && kind !== 'null-aware anti' && kind !== 'mark' && this.#spillLevel < MAX_SPILL_LEVELS;
+    return leftKeys.length > 0 && !isNullAware(kind) && this.#spillLevel < MAX_SPILL_LEVELS;
   }
 
   /** Moves the hash table's rows and one more batch to disk. */
@@ -144,8 +144,7 @@ export class HashJoin implements Operator {
         const answer = this.#probe.next();
         if (answer) return answer;
         if (answer === null) this.#probe = undefined;
-        this.#context.checkInterrupted();
-        const pause = this.#context.yieldIfDue?.();
+        const pause = yieldOrInterrupt(this.#context);
         if (pause !== undefined) return pause.then(() => this.#nextJoinedBatch(table));
         if (answer === undefined) continue;
       }

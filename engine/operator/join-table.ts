@@ -11,7 +11,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import { batchBytes, gatherValues, plainVector, RowStore } from '../vector/row-store.ts';
-import type { JoinOptions } from './hash-join.ts';
+import type { JoinKind, JoinOptions } from './hash-join.ts';
 import { CompositeKeyDictionary } from './key-numbers.ts';
 
 /** The estimated heap size of one row's chain entry. */
@@ -22,6 +22,11 @@ type KeyFunction = (value: Datum) => GroupKey;
 interface NullKeyRow {
   readonly row: number;
   readonly parts: readonly (GroupKey | null)[];
+}
+
+/** Returns whether the join tells an unknown comparison from a false one. */
+export function isNullAware(kind: JoinKind): boolean {
+  return kind === 'null-aware anti' || kind === 'mark';
 }
 
 export class JoinHashTable {
@@ -105,7 +110,7 @@ export class JoinHashTable {
 
   #recordNullKeyRow(columns: readonly (readonly Datum[])[], index: number, row: number): void {
     this.#nextInChain[row] = -1;
-    if (this.#options.kind !== 'null-aware anti' && this.#options.kind !== 'mark') return;
+    if (!isNullAware(this.#options.kind)) return;
     const parts = columns.map((values, c) =>
       values[index] === null ? null : this.#rightKeyFunctions[c]!(values[index]!),
     );

@@ -98,12 +98,8 @@ export class JsonTable implements Operator {
 
   next(): Batch | null {
     const store = new RowStore(this.output);
-    let count = 0;
-    while (count < MAX_BATCH_ROWS && this.#rows?.next().done === false) {
-      store.appendRow(this.#row);
-      count++;
-    }
-    return count === 0 ? null : store.view();
+    while (store.length < MAX_BATCH_ROWS && this.#rows?.next().done === false) store.appendRow(this.#row);
+    return store.length === 0 ? null : store.view();
   }
 
   close(): void {

@@ -7,7 +7,7 @@
 import { assert } from '../../base/index.ts';
 import type { Collation } from '../charset/collation.ts';
 import { type Comparator, nullsFirst, sortComparatorOf } from '../expression/compare.ts';
-import type { DateTime } from '../types/date-time.ts';
+import { type DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -30,7 +30,6 @@ const DISTINCT_SORT_PREFIX_VALUES = 2 ** 53 / MAX_ROWS_PER_SORT;
 const MIN_RADIX_SORT_ROWS = 1024;
 
 const SECONDS_PER_DAY = 86_400;
-const MICROS_PER_SECOND = 1_000_000;
 /** Powers of ten up to here are exact doubles. */
 const MAX_EXACT_SCALE = 22;
 const POWERS_OF_TEN = Array.from({ length: MAX_EXACT_SCALE + 1 }, (_, i) => 10 ** i);

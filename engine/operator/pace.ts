@@ -6,7 +6,7 @@
 
 import { BatchSizer, chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledPredicate, Selection } from '../expression/compile.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { sliceBatch } from '../vector/row-store.ts';
@@ -37,8 +37,7 @@ export class TimeSlicer {
 
   /** Called between two batches, to yield if that is due. Throws if the statement was interrupted. */
   pause(): Promise<void> | undefined {
-    this.#context.checkInterrupted();
-    return this.#context.yieldIfDue?.();
+    return yieldOrInterrupt(this.#context);
   }
 
   /** Returns the same as `predicate.select`, but yields between small batches. */
@@ -58,19 +57,34 @@ export class TimeSlicer {
   }
 }
 
-/** An operator that splits its input into such small batches for its parent, preserving the order. */
-export class TimeSlicedOperator implements Operator {
+/** Splits the input into such small batches. */
+export function timeSliced(input: Operator, context: EvaluationContext): Operator {
+  return new SlicingOperator(input, new TimeSlicer(context));
+}
+
+/**
+ * Returns one row at a time, so that the parents finish each row before the next one is read. This is needed when a
+ * condition sets a user variable that the select list reads.
+ */
+export function oneRowAtATime(input: Operator): Operator {
+  return new SlicingOperator(input, { nextRows: () => 1, pause: () => undefined });
+}
+
+type Slicer = Pick<TimeSlicer, 'nextRows' | 'pause'>;
+
+/** An operator that splits the batches of its input, preserving the order. */
+class SlicingOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
-  readonly #slicer: TimeSlicer;
+  readonly #slicer: Slicer;
   /** The batch that is being split, and the position in it. */
   #unfinishedBatch: Batch | null = null;
   #nextRowIndex = 0;
 
-  constructor(input: Operator, context: EvaluationContext) {
+  constructor(input: Operator, slicer: Slicer) {
     this.output = input.output;
     this.#input = input;
-    this.#slicer = new TimeSlicer(context);
+    this.#slicer = slicer;
   }
 
   open(): ValueOrPromise<void> {

@@ -4,9 +4,9 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
-import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector } from '../vector/row-store.ts';
-import type { JoinOptions } from './hash-join.ts';
-import type { JoinHashTable } from './join-table.ts';
+import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector, selectRows } from '../vector/row-store.ts';
+import type { JoinKind, JoinOptions } from './hash-join.ts';
+import { isNullAware, type JoinHashTable } from './join-table.ts';
 import { TimeSlicer } from './pace.ts';
 
 /** Works in steps of about MAX_BATCH_ROWS candidate pairs. */
@@ -52,7 +52,10 @@ export class HashJoinProbe {
     if (this.#probeRowIndex < this.#batch.length) return this.#nextMatches() ?? undefined;
     if (this.#finished) return null;
     this.#finished = true;
-    return this.#finish();
+    if (this.#emitsJoinedRows) return null;
+    const { kind } = this.#options;
+    const isUnknown = isNullAware(kind) ? this.unknowns() : undefined;
+    return semiJoinOutput(kind, this.#batch, this.matched, isUnknown, this.#outputTypes) ?? null;
   }
 
   /** Runs one step without returning its matches. Returns true at the end. */
@@ -132,40 +135,6 @@ export class HashJoinProbe {
     return { length: lefts.length, columns: [...columns, ...right] };
   }
 
-  /** Returns the output of semi, anti and mark joins, which is known only after all pairs have been tested. */
-  #finish(): Batch | null {
-    switch (this.#options.kind) {
-      case 'inner':
-      case 'left':
-        return null;
-      case 'semi':
-        return this.#rowsWhere((row) => this.matched[row] === 1);
-      case 'anti':
-        return this.#rowsWhere((row) => this.matched[row] === 0);
-      case 'null-aware anti': {
-        const unknown = this.unknowns();
-        return this.#rowsWhere((row) => this.matched[row] === 0 && !unknown(row));
-      }
-      case 'mark':
-        return this.#withMatchColumn();
-    }
-  }
-
-  #rowsWhere(test: (row: number) => boolean): Batch | null {
-    const rows: number[] = [];
-    for (let i = 0; i < this.#batch.length; i++) if (test(i)) rows.push(i);
-    if (rows.length === 0) return null;
-    return rows.length === this.#batch.length ? this.#batch : gatherBatch(this.#batch, rows);
-  }
-
-  #withMatchColumn(): Batch {
-    const unknown = this.unknowns();
-    const marks = new Array<Datum>(this.#batch.length);
-    for (let i = 0; i < marks.length; i++) marks[i] = this.matched[i] === 1 ? 1 : unknown(i) ? null : 0;
-    const mark = plainVector(this.#outputTypes.at(-1)!, marks);
-    return { length: this.#batch.length, columns: [...this.#batch.columns, mark] };
-  }
-
   /**
    * Returns a test of whether an unmatched left row compares as unknown with some right row: a NULL on either side, and
    * no part unequal.
@@ -176,4 +145,26 @@ export class HashJoinProbe {
       residual === undefined ? true : residual.select(this.#joinedBatch([left], [right]), this.#context).length === 1,
     );
   }
+}
+
+/**
+ * Returns the output of semi, anti and mark joins, which is known only after all pairs have been tested. For a left
+ * join, returns the unmatched rows.
+ */
+export function semiJoinOutput(
+  kind: JoinKind,
+  batch: Batch,
+  matched: Uint8Array,
+  isUnknown: ((row: number) => boolean) | undefined,
+  output: readonly FieldType[],
+): Batch | undefined {
+  if (kind === 'mark') {
+    const marks = new Array<Datum>(batch.length);
+    for (let i = 0; i < marks.length; i++) marks[i] = matched[i] === 1 ? 1 : isUnknown?.(i) ? null : 0;
+    return { length: batch.length, columns: [...batch.columns, plainVector(output.at(-1)!, marks)] };
+  }
+  const wanted = kind === 'semi' ? 1 : 0;
+  const rows: number[] = [];
+  for (let i = 0; i < batch.length; i++) if (matched[i] === wanted && !isUnknown?.(i)) rows.push(i);
+  return selectRows(batch, rows);
 }

@@ -17,7 +17,7 @@ import { zeroGroupIds } from './hash-aggregation.ts';
 import type { Operator } from './operator.ts';
 import { SpillableRowBuffer } from './row-buffer.ts';
 import type { WindowOptions } from './window.ts';
-import type { CompiledWindowFunction } from './window-partition.ts';
+import { argumentsOf } from './window-partition.ts';
 
 const RANKINGS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank']);
 
@@ -177,14 +177,6 @@ export class RunningWindow implements Operator {
 function withResultColumns(batch: Batch, { functions }: WindowOptions, columns: readonly Datum[][]): Batch {
   const added = columns.map((values, f) => plainVector(functions[f]!.type, values.slice(0, batch.length)));
   return { length: batch.length, columns: [...batch.columns, ...added] };
-}
-
-/** Evaluates the arguments of an aggregate into a batch. */
-export function argumentsOf(each: CompiledWindowFunction, batch: Batch, context: EvaluationContext): Batch {
-  return {
-    length: batch.length,
-    columns: each.args.map((arg) => plainVector(arg.type, arg.evaluate(batch, context).values)),
-  };
 }
 
 /** Detects where the keys of sorted rows change, across batch boundaries. */

@@ -1,7 +1,6 @@
 /**
- * The operator for INTERSECT and EXCEPT, with ALL or DISTINCT. It counts the occurrences of each right row in a hash
- * table, and the left rows then consume those counts. Both inputs have the same column types. Rows that do not fit into
- * memory are spilled on both sides and processed afterwards.
+ * The hash-based operators for DISTINCT, INTERSECT and EXCEPT. Rows are compared with `=` for each column's type, with
+ * NULLs equal to each other. When memory is short, rows not seen yet are spilled and processed after the others.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -9,63 +8,53 @@ import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { gatherBatch } from '../vector/row-store.ts';
+import { selectRows } from '../vector/row-store.ts';
 import { columnExpressions } from './columns.ts';
-import { Grouping } from './grouping.ts';
+import { firstRowsOfNewGroups, Grouping } from './grouping.ts';
 import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { drainBatches, pullNextBatch } from './pull.ts';
+import { drainBatches, forEachSequentially, pullNextBatch } from './pull.ts';
 
-export interface SetOperationOptions {
-  readonly kind: 'intersect' | 'except';
-  readonly all: boolean;
-}
-
-export class SetOperation implements Operator {
+/** Filters the first input with a hash table of whole rows. All inputs have the same column types. */
+abstract class HashSetOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #left: Operator;
-  readonly #right: Operator;
-  readonly #options: SetOperationOptions;
-  readonly #context: EvaluationContext;
+  protected readonly inputs: readonly Operator[];
+  protected readonly context: EvaluationContext;
+  protected seen: Grouping;
   readonly #columns: readonly CompiledExpression[];
-  readonly #spillDepth: number;
-  #grouping: Grouping;
-  /** The number of right rows in each group. */
-  #rightRowCounts: number[] = [];
-  /** For DISTINCT, the groups that have already been returned. */
-  #returnedGroups = new Set<number>();
-  #spilledPartitions: HashSpill | undefined;
-  #isHashTableBuilt = false;
+  readonly #spillLevel: number;
+  #spill: HashSpill | undefined;
   #chargedBytes = 0;
 
-  constructor(left: Operator, right: Operator, options: SetOperationOptions, context: EvaluationContext, level = 0) {
-    this.output = left.output;
-    this.#left = left;
-    this.#right = right;
-    this.#options = options;
-    this.#context = context;
-    this.#columns = columnExpressions(left.output);
-    this.#spillDepth = level;
-    this.#grouping = new Grouping(this.#columns, false);
+  constructor(inputs: readonly Operator[], context: EvaluationContext, level: number) {
+    this.output = inputs[0]!.output;
+    this.inputs = inputs;
+    this.context = context;
+    this.#columns = columnExpressions(this.output);
+    this.#spillLevel = level;
+    this.seen = new Grouping(this.#columns, false);
   }
 
+  /** Returns the rows to emit, given their groups. The first `knownGroups` groups existed before this batch. */
+  protected abstract select(groups: Int32Array, knownGroups: number): number[];
+
+  /** Creates the operator for one spilled partition of the inputs. */
+  protected abstract forPartition(inputs: readonly Operator[], level: number): Operator;
+
   open(): ValueOrPromise<void> {
-    return chain(this.#releaseResources(), () => {
-      this.#isHashTableBuilt = false;
-      return chain(this.#right.open(), () => this.#left.open());
-    });
+    return chain(this.#releaseResources(), () =>
+      forEachSequentially(this.inputs.toReversed(), (input) => input.open()),
+    );
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#isHashTableBuilt) return this.#probe();
-    const counted = drainBatches(this.#right, this.#context, (batch) => {
-      const groups = this.#grouping.assign(batch, this.#context);
-      for (const group of groups) if (group >= 0) this.#rightRowCounts[group] = (this.#rightRowCounts[group] ?? 0) + 1;
-      return this.#spillOrChargeMemory(batch, groups, 'right');
-    });
-    return chain(counted, () => {
-      this.#isHashTableBuilt = true;
-      return this.#probe();
+    if (this.#spill?.isFinished === true) return this.#spill.next();
+    return pullNextBatch(this.inputs[0]!, this.context, (batch) => {
+      if (batch === null) return this.#nextSpilledBatch();
+      const knownGroups = this.seen.count;
+      const groups = this.seen.assign(batch, this.context);
+      const found = selectRows(batch, this.select(groups, knownGroups));
+      return chain(this.spillOrChargeMemory(batch, groups, 0), () => found);
     });
   }
 
@@ -73,37 +62,102 @@ export class SetOperation implements Operator {
    * Once spilling has begun, spills the rows without a group. Until then, charges the memory of new groups and starts
    * spilling if it is short.
    */
-  #spillOrChargeMemory(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
-    if (this.#spilledPartitions !== undefined)
-      return this.#spilledPartitions.add(batch, groups, side === 'left' ? 0 : 1);
-    const { bytes } = this.#grouping;
-    this.#context.memory.consume(bytes - this.#chargedBytes);
+  protected spillOrChargeMemory(batch: Batch, groups: Int32Array, input: number): ValueOrPromise<void> {
+    if (this.#spill !== undefined) return this.#spill.add(batch, groups, input);
+    const { bytes } = this.seen;
+    this.context.memory.consume(bytes - this.#chargedBytes);
     this.#chargedBytes = bytes;
-    if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
-    this.#grouping.close();
-    const input = { types: this.output, keys: this.#columns };
-    this.#spilledPartitions = new HashSpill(this.#context, this.#spillDepth, input, input);
-  }
-
-  #probe(): ValueOrPromise<Batch | null> {
-    if (this.#spilledPartitions?.isFinished === true) return this.#spilledPartitions.next();
-    return pullNextBatch(this.#left, this.#context, (batch) => {
-      if (batch === null) return this.#nextSpilledBatch();
-      const rows: number[] = [];
-      const groups = this.#grouping.assign(batch, this.#context);
-      for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#shouldEmit(groups[i]!)) rows.push(i);
-      const found = rows.length === 0 ? undefined : gatherBatch(batch, rows);
-      return chain(this.#spillOrChargeMemory(batch, groups, 'left'), () => found);
-    });
+    if (this.context.spill?.isDue('table', bytes, 0) !== true) return;
+    this.seen.close();
+    const keyed = this.inputs.map(() => ({ types: this.output, keys: this.#columns }));
+    this.#spill = new HashSpill(this.context, this.#spillLevel, ...keyed);
   }
 
   #nextSpilledBatch(): ValueOrPromise<Batch | null> {
-    if (this.#spilledPartitions === undefined) return null;
-    this.#clearGroups();
-    this.#spilledPartitions.finish(
-      (left, right) => new SetOperation(left, right, this.#options, this.#context, this.#spillDepth + 1),
-    );
-    return this.#spilledPartitions.next();
+    if (this.#spill === undefined) return null;
+    this.clearGroups();
+    this.#spill.finish((...parts) => this.forPartition(parts, this.#spillLevel + 1));
+    return this.#spill.next();
+  }
+
+  protected clearGroups(): void {
+    this.context.memory.release(this.#chargedBytes);
+    this.#chargedBytes = 0;
+    this.seen = new Grouping(this.#columns, false);
+  }
+
+  #releaseResources(): ValueOrPromise<void> {
+    this.clearGroups();
+    const spill = this.#spill;
+    this.#spill = undefined;
+    return spill?.close();
+  }
+
+  close(): ValueOrPromise<void> {
+    return chain(this.#releaseResources(), () => forEachSequentially(this.inputs, (input) => input.close()));
+  }
+}
+
+/** Returns the distinct rows in order of first appearance. */
+export class Distinct extends HashSetOperator {
+  constructor(input: Operator, context: EvaluationContext, level = 0) {
+    super([input], context, level);
+  }
+
+  protected select(groups: Int32Array, knownGroups: number): number[] {
+    return firstRowsOfNewGroups(groups, knownGroups);
+  }
+
+  protected forPartition([input]: readonly Operator[], level: number): Operator {
+    return new Distinct(input!, this.context, level);
+  }
+}
+
+export interface SetOperationOptions {
+  readonly kind: 'intersect' | 'except';
+  readonly all: boolean;
+}
+
+/** INTERSECT and EXCEPT count the occurrences of each right row, and the left rows then consume those counts. */
+export class SetOperation extends HashSetOperator {
+  readonly #options: SetOperationOptions;
+  /** The number of right rows in each group. */
+  #rightRowCounts: number[] = [];
+  /** For DISTINCT, the groups that have already been returned. */
+  #returnedGroups = new Set<number>();
+  #isHashTableBuilt = false;
+
+  constructor(left: Operator, right: Operator, options: SetOperationOptions, context: EvaluationContext, level = 0) {
+    super([left, right], context, level);
+    this.#options = options;
+  }
+
+  override open(): ValueOrPromise<void> {
+    this.#isHashTableBuilt = false;
+    return super.open();
+  }
+
+  override next(): ValueOrPromise<Batch | null> {
+    if (this.#isHashTableBuilt) return super.next();
+    const counted = drainBatches(this.inputs[1]!, this.context, (batch) => {
+      const groups = this.seen.assign(batch, this.context);
+      for (const group of groups) if (group >= 0) this.#rightRowCounts[group] = (this.#rightRowCounts[group] ?? 0) + 1;
+      return this.spillOrChargeMemory(batch, groups, 1);
+    });
+    return chain(counted, () => {
+      this.#isHashTableBuilt = true;
+      return super.next();
+    });
+  }
+
+  protected select(groups: Int32Array): number[] {
+    const rows: number[] = [];
+    for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#shouldEmit(groups[i]!)) rows.push(i);
+    return rows;
+  }
+
+  protected forPartition([left, right]: readonly Operator[], level: number): Operator {
+    return new SetOperation(left!, right!, this.#options, this.context, level);
   }
 
   #shouldEmit(group: number): boolean {
@@ -117,22 +171,9 @@ export class SetOperation implements Operator {
     return count > 0 === (this.#options.kind === 'intersect');
   }
 
-  #clearGroups(): void {
-    this.#context.memory.release(this.#chargedBytes);
-    this.#chargedBytes = 0;
-    this.#grouping = new Grouping(this.#columns, false);
+  protected override clearGroups(): void {
+    super.clearGroups();
     this.#rightRowCounts = [];
     this.#returnedGroups = new Set();
-  }
-
-  #releaseResources(): ValueOrPromise<void> {
-    this.#clearGroups();
-    const overflow = this.#spilledPartitions;
-    this.#spilledPartitions = undefined;
-    return overflow?.close();
-  }
-
-  close(): ValueOrPromise<void> {
-    return chain(this.#releaseResources(), () => chain(this.#left.close(), () => this.#right.close()));
   }
 }

@@ -8,7 +8,7 @@
 import { type BatchSource, chain, ExternalSort, type ValueOrPromise } from '../../base/index.ts';
 import { decodeBatch } from '../encoding/batch-codec.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
@@ -116,10 +116,7 @@ export class SortedRows {
       decode: (block) => decodeBatch(block, types),
       createFile: () => new BatchSpillFile(context.spill!),
       isContinuous: false,
-      yieldPoint: () => {
-        context.checkInterrupted();
-        return context.yieldIfDue?.();
-      },
+      yieldPoint: () => yieldOrInterrupt(context),
     });
     await this.#spilled.addRun(mergeRuns(this.#runs.splice(0), order, types));
     context.memory.release(this.#chargedBytes);

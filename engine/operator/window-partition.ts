@@ -9,12 +9,12 @@ import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import { type CompiledAggregate, compileAggregate } from '../expression/aggregate/compile-aggregate.ts';
 import { comparatorOf, nullsFirst } from '../expression/compare.ts';
 import { type CompiledExpression, compileExpression } from '../expression/compile.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { Frame, FrameBound, WindowDescriptor } from '../expression/window/window-function.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { plainVector, rowAt, sliceBatch } from '../vector/row-store.ts';
+import { rowAt, sliceBatch } from '../vector/row-store.ts';
 import { zeroGroupIds } from './hash-aggregation.ts';
 import { type SortItem, SortKeyAppender } from './sorted-rows.ts';
 
@@ -37,6 +37,11 @@ export function compileWindowFunction(descriptor: WindowDescriptor): CompiledWin
           orderBy: [],
         });
   return { name, type, args: args.map(compileExpression), aggregate: inner };
+}
+
+/** Evaluates the arguments of an aggregate into a batch. */
+export function argumentsOf(each: CompiledWindowFunction, batch: Batch, context: EvaluationContext): Batch {
+  return { length: batch.length, columns: each.args.map((arg) => arg.evaluate(batch, context)) };
 }
 
 export class Partition {
@@ -178,8 +183,7 @@ function fillColumnWithYields(
   const goOn = (): Promise<void> | undefined => {
     while (values.length < length) {
       if (values.push(valueAt(values.length)) % ROWS_PER_YIELD_CHECK !== 0) continue;
-      context.checkInterrupted();
-      const pause = context.yieldIfDue?.();
+      const pause = yieldOrInterrupt(context);
       if (pause !== undefined) return pause;
     }
     return undefined;
@@ -264,10 +268,7 @@ function aggregateOverFrames(
   partition: Partition,
   context: EvaluationContext,
 ): ValueOrPromise<Datum[]> {
-  const inputs: Batch = {
-    length: partition.length,
-    columns: each.args.map((arg) => plainVector(arg.type, arg.evaluate(partition.rows, context).values)),
-  };
+  const inputs = argumentsOf(each, partition.rows, context);
   let accumulator: Accumulator | undefined;
   let from = 0;
   let to = 0;

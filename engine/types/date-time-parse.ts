@@ -177,8 +177,6 @@ class DateTimeScanner {
       this.#readFraction();
       return false;
     }
-    if (compact && this.#currentCharCode() === 46 && field < DAY_FIELD + 1 && this.#fieldCount < 6)
-      return this.#skipSeparator(field);
     if (compact && isDigit(this.#currentCharCode())) return true;
     return this.#skipSeparator(field);
   }
@@ -221,14 +219,7 @@ class DateTimeScanner {
   }
 
   #buildDateTime(rules: DateRules): DateTime | undefined {
-    const [givenYear, month, day, hour, minute, second] = this.#fieldValues as [
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-    ];
+    const [givenYear = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = this.#fieldValues;
     const isZero = this.#fieldValues.every((part) => part === 0) && this.#microsecond === 0;
     let year = givenYear;
     if (this.#yearDigits === 2 && !isZero) year += year < 70 ? 2000 : 1900;

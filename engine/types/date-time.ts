@@ -241,6 +241,11 @@ export class DateTime {
     return new DateTime(date, seconds * MICROS_PER_SECOND + (low & 0xffffff));
   }
 
+  /** The inverse of `toPacked`. */
+  static unpack(packed: bigint): DateTime {
+    return DateTime.fromPacked(Number(packed >> 32n), Number(packed & 0xffff_ffffn));
+  }
+
   /** ((year·13+month)<<5 | day)<<17 | hour<<12 | minute<<6 | second, then <<24 | microseconds. */
   toPacked(): bigint {
     return (BigInt(this.packedHigh) << 32n) | BigInt(this.packedLow);
@@ -255,6 +260,12 @@ function packTimeOfDay(micros: number): number {
   const seconds = Math.floor(micros / MICROS_PER_SECOND);
   const minutes = Math.floor(seconds / 60);
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
+}
+
+/** Packs a TIME as MySQL does: hour << 12 | minute << 6 | second, then << 24 | microseconds, with the time's sign. */
+export function packTime(micros: number): bigint {
+  if (micros < 0) return -packTime(-micros);
+  return (BigInt(packTimeOfDay(micros)) << 24n) | BigInt(micros % MICROS_PER_SECOND);
 }
 
 /** Rounds half away from zero to `fsp` fraction digits. It also works for TIME values. */

@@ -24,6 +24,15 @@ import type { Json } from './json.ts';
 
 export type Datum = null | number | bigint | string | Uint8Array | Decimal | DateTime | Json;
 
+export type NonNullDatum = NonNullable<Datum>;
+
+/** A value of the class `int`. */
+export type Int = number | bigint;
+
+export const INT64_MAX = 2n ** 63n - 1n;
+export const INT64_MIN = -(2n ** 63n);
+export const UINT64_MAX = 2n ** 64n - 1n;
+
 /** Returns the canonical form of an integer: a number if it is a safe integer, and otherwise a bigint. */
 export function canonicalInt(value: bigint): number | bigint {
   return value >= -9007199254740991n && value <= 9007199254740991n ? Number(value) : value;

@@ -8,7 +8,7 @@ import type { FieldType, TypeClass, TypeName } from './field-type.ts';
 /** Fraction digits of a real without (M,D). */
 export const UNSPECIFIED_SCALE = 31;
 
-function charsetOf(collation: Collation): Charset {
+export function charsetOf(collation: Collation): Charset {
   const charset = findCharset(collation.charset);
   if (charset === undefined) throw new Error(`collation ${collation.name} has no character set`);
   return charset;
@@ -72,27 +72,19 @@ function integer(name: IntegerName, options: NumberOptions = {}): FieldType {
   });
 }
 
-function text(name: TypeName, length: number, collation: Collation): FieldType {
-  if (collation.charset === 'binary') return bytes(binaryTypeNameOf(name), length);
+/** The binary collation gives the corresponding binary type. */
+export function textType(name: TypeName, length: number, collation: Collation): FieldType {
+  if (collation.charset === 'binary') return bytes(BINARY_TYPE_NAMES[name] ?? 'blob', length);
   return makeFieldType(name, 'string', { length, collation, charset: charsetOf(collation) });
 }
 
-function binaryTypeNameOf(name: TypeName): TypeName {
-  switch (name) {
-    case 'char':
-      return 'binary';
-    case 'varchar':
-      return 'varbinary';
-    case 'tinytext':
-      return 'tinyblob';
-    case 'mediumtext':
-      return 'mediumblob';
-    case 'longtext':
-      return 'longblob';
-    default:
-      return 'blob';
-  }
-}
+const BINARY_TYPE_NAMES: Partial<Record<TypeName, TypeName>> = {
+  char: 'binary',
+  varchar: 'varbinary',
+  tinytext: 'tinyblob',
+  mediumtext: 'mediumblob',
+  longtext: 'longblob',
+};
 
 function bytes(name: TypeName, length: number): FieldType {
   return makeFieldType(name, 'bytes', { length });
@@ -135,12 +127,13 @@ export const fieldTypes = {
   timestamp: (fsp = 0) => temporal('timestamp', 'datetime', 19, fsp),
   time: (fsp = 0) => temporal('time', 'time', 10, fsp),
   /** Lengths are in characters. The binary collation gives the corresponding binary type. */
-  char: (length = 1, collation = defaultCollation) => text('char', length, collation),
-  varchar: (length: number, collation = defaultCollation) => text('varchar', length, collation),
-  tinytext: (collation = defaultCollation) => text('tinytext', textLength(TEXT_BYTES.tiny, collation), collation),
-  text: (collation = defaultCollation) => text('text', textLength(TEXT_BYTES.plain, collation), collation),
-  mediumtext: (collation = defaultCollation) => text('mediumtext', textLength(TEXT_BYTES.medium, collation), collation),
-  longtext: (collation = defaultCollation) => text('longtext', textLength(TEXT_BYTES.long, collation), collation),
+  char: (length = 1, collation = defaultCollation) => textType('char', length, collation),
+  varchar: (length: number, collation = defaultCollation) => textType('varchar', length, collation),
+  tinytext: (collation = defaultCollation) => textType('tinytext', textLength(TEXT_BYTES.tiny, collation), collation),
+  text: (collation = defaultCollation) => textType('text', textLength(TEXT_BYTES.plain, collation), collation),
+  mediumtext: (collation = defaultCollation) =>
+    textType('mediumtext', textLength(TEXT_BYTES.medium, collation), collation),
+  longtext: (collation = defaultCollation) => textType('longtext', textLength(TEXT_BYTES.long, collation), collation),
   /** Lengths are bytes. */
   binary: (length = 1) => bytes('binary', length),
   varbinary: (length: number) => bytes('varbinary', length),

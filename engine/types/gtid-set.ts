@@ -6,7 +6,7 @@
  * Since MySQL 8.4, a UUID may have tags, each with its own transaction numbers. A source is then written `uuid:tag`.
  */
 
-import { assert, ByteReader, ByteWriter } from '../../base/index.ts';
+import { appendTo, assert, ByteReader, ByteWriter } from '../../base/index.ts';
 
 /** An inclusive interval of transaction numbers. */
 type Interval = readonly [bigint, bigint];
@@ -53,7 +53,7 @@ export class GtidSet {
       let source = uuid;
       for (const item of items) {
         const run = parseInterval(item.replace(/\s+/g, ''));
-        if (run !== undefined) intervalsOf(found, source).push(run);
+        if (run !== undefined) appendTo(found, source, run);
         else if (TAG_PATTERN.test(item)) source = taggedSource(uuid, item);
         else return undefined;
       }
@@ -69,10 +69,10 @@ export class GtidSet {
     const hasTags = header >> 56n === TAGGED_ENCODING_MARKER;
     for (let sources = hasTags ? BigInt.asUintN(48, header >> 8n) : header; sources > 0n; sources--) {
       const uuid = sourceText(reader.bytes(SOURCE_UUID_BYTES));
-      const runs = intervalsOf(found, taggedSource(uuid, hasTags ? readGtidTag(reader) : ''));
+      const source = taggedSource(uuid, hasTags ? readGtidTag(reader) : '');
       for (let count = reader.u64le(); count > 0n; count--) {
         const first = reader.u64le();
-        runs.push([first, reader.u64le() - 1n]);
+        appendTo(found, source, [first, reader.u64le() - 1n]);
       }
     }
     return GtidSet.#from(found);
@@ -198,12 +198,6 @@ export function readGtidTag(reader: ByteReader): string {
     .toLowerCase();
   assert(tag === '' || TAG_PATTERN.test(tag), 'a GTID tag is an identifier of at most 32 characters');
   return tag;
-}
-
-function intervalsOf(found: Map<string, Interval[]>, source: string): Interval[] {
-  const runs = found.get(source) ?? [];
-  found.set(source, runs);
-  return runs;
 }
 
 export function sourceBytes(source: string): Buffer {

@@ -67,11 +67,11 @@ export class Json {
   }
 }
 
-export function isJsonArray(node: JsonNode): node is JsonArray {
+export function isJsonArray(node: JsonNode | undefined): node is JsonArray {
   return Array.isArray(node);
 }
 
-export function isJsonObject(node: JsonNode): node is JsonObject {
+export function isJsonObject(node: JsonNode | undefined): node is JsonObject {
   return node instanceof Map;
 }
 

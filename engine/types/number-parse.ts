@@ -3,7 +3,7 @@
  * longest prefix.
  */
 
-const DOUBLE_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
+export const DOUBLE_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
 const ONLY_SPACES = /^[ \t\n\v\f\r]*$/;
 
 export interface NumberPrefix<T> {

@@ -81,7 +81,5 @@ function positionalNotation(digits: string, exponent: number): string | undefine
 
 /** Formats DOUBLE(M,D) and FLOAT(M,D) with exactly `scale` fraction digits. */
 export function fixedPointText(value: number, scale: number): string {
-  const text =
-    Math.abs(value) < 1e21 ? value.toFixed(scale) : `${BigInt(value)}${scale > 0 ? `.${'0'.repeat(scale)}` : ''}`;
-  return text;
+  return Math.abs(value) < 1e21 ? value.toFixed(scale) : `${BigInt(value)}${scale > 0 ? `.${'0'.repeat(scale)}` : ''}`;
 }

@@ -4,6 +4,7 @@
  */
 
 import { partitionPoint } from '../../base/index.ts';
+import { MICROS_PER_SECOND } from './date-time.ts';
 
 export interface TimeZone {
   readonly name: string;
@@ -17,7 +18,6 @@ export interface TimeZone {
   repeatSecondsAt(utcMicros: number): number;
 }
 
-const MICROS_PER_SECOND = 1_000_000;
 const DAY_SECONDS = 86_400;
 const YEAR_SECONDS = 366 * DAY_SECONDS;
 const MAX_OFFSET_SECONDS = 14 * 3600;

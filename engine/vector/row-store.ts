@@ -90,6 +90,12 @@ export function gatherBatch(batch: Batch, rows: readonly number[]): Batch {
   };
 }
 
+/** Keeps the given rows, which must ascend. Returns the batch itself if they are all, and undefined if there are none. */
+export function selectRows(batch: Batch, rows: readonly number[]): Batch | undefined {
+  if (rows.length === 0) return undefined;
+  return rows.length === batch.length ? batch : gatherBatch(batch, rows);
+}
+
 export function sliceBatch(batch: Batch, start: number, end: number): Batch {
   return {
     length: end - start,

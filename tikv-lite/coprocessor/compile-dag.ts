@@ -19,6 +19,7 @@ import {
   HashAggregation,
   indexAppender,
   Limit,
+  NO_ROW,
   type Operator,
   type PackedRowsToColumns,
   Projection,
@@ -48,7 +49,6 @@ export interface CompiledDag {
 
 type Stage = (input: Operator, evaluation: EvaluationContext) => Operator;
 
-const NO_ROW: readonly never[] = [];
 const compiled = new WeakMap<DagRequest, CompiledDag>();
 
 export function compileDag(dag: DagRequest): CompiledDag {

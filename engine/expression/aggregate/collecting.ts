@@ -3,9 +3,9 @@
  * DISTINCT aggregates.
  */
 
-import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
+import { cooperativeSort } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { Json, type JsonNode, jsonObject, largeJsonObject } from '../../types/json.ts';
 import type { Batch } from '../../vector/batch.ts';
@@ -14,7 +14,7 @@ import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
 import { type Accumulator, type DistinctValues, NO_GROUP } from './accumulator.ts';
@@ -108,13 +108,6 @@ export class Distinct implements Accumulator, DistinctValues {
 /** Groups with at least this many items are sorted cooperatively. */
 export const MIN_COOPERATIVE_SORT_ITEMS = 2048;
 
-export function yieldPointOf(context: EvaluationContext): YieldPoint {
-  return () => {
-    context.checkInterrupted();
-    return context.yieldIfDue?.();
-  };
-}
-
 interface ConcatItem {
   readonly text: string;
   readonly keys: readonly Datum[];
@@ -147,7 +140,7 @@ export class GroupConcat implements Accumulator {
   readonly #concatenation: Concatenation;
   readonly #comparators: readonly Comparator[];
   readonly #groups: ConcatGroup[] = [];
-  #memoryBytes = 0;
+  heldBytes = 0;
 
   constructor(
     args: readonly CompiledExpression[],
@@ -158,10 +151,6 @@ export class GroupConcat implements Accumulator {
     this.#order = options.order;
     this.#concatenation = new Concatenation(args, options);
     this.#comparators = options.order.map((item) => nullsFirst(comparatorOf(item.expression.type)));
-  }
-
-  get heldBytes(): number {
-    return this.#memoryBytes;
   }
 
   reserve(count: number): void {
@@ -179,8 +168,7 @@ export class GroupConcat implements Accumulator {
       const collected = this.#groups[group]!;
       if (this.#order.length === 0 && collected.length > maxLength + this.#separator.length) continue;
       let text = '';
-      for (let c = 0; c < columns.length; c++)
-        text += this.#concatenation.textOf(c, columns[c]![i] as Exclude<Datum, null>);
+      for (let c = 0; c < columns.length; c++) text += this.#concatenation.textOf(c, columns[c]![i] as NonNullDatum);
       bytes += CONCAT_ITEM_BYTES + text.length;
       collected.length += text.length + this.#separator.length;
       collected.pieces.push({ text, keys: keys.map((values) => values[i]!) });
@@ -188,7 +176,7 @@ export class GroupConcat implements Accumulator {
     }
     if (bytes >= 0) context.memory.consume(bytes);
     else context.memory.release(-bytes);
-    this.#memoryBytes += bytes;
+    this.heldBytes += bytes;
   }
 
   /**
@@ -217,7 +205,7 @@ export class GroupConcat implements Accumulator {
     const collected = this.#groups[group]!;
     if (this.#order.length === 0 || collected.pieces.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
     const compare = (left: ConcatItem, right: ConcatItem): number => this.#compare(left, right);
-    return cooperativeSort(collected.pieces.toReversed(), yieldPointOf(context), compare).then((ordered) => {
+    return cooperativeSort(collected.pieces.toReversed(), () => yieldOrInterrupt(context), compare).then((ordered) => {
       collected.ordered = ordered;
     });
   }
@@ -243,21 +231,17 @@ const JSON_ITEM_BYTES = 120;
 /** JSON_ARRAYAGG, or JSON_OBJECTAGG if there is a key argument. */
 export class JsonAggregate implements Accumulator {
   readonly #args: readonly CompiledExpression[];
-  readonly #toNode: (value: Exclude<Datum, null>) => JsonNode;
-  readonly #keyText: (value: Exclude<Datum, null>) => string;
+  readonly #toNode: (value: NonNullDatum) => JsonNode;
+  readonly #keyText: (value: NonNullDatum) => string;
   readonly #items: [string, JsonNode][][] = [];
   /** The objects of large groups, built in advance by `finish`. */
   readonly #jsonObjectByGroup = new Map<number, JsonNode>();
-  #memoryBytes = 0;
+  heldBytes = 0;
 
   constructor(args: readonly CompiledExpression[], expressions: readonly Expression[]) {
     this.#args = args;
     this.#toNode = jsonNodeOf(expressions.at(-1)!);
     this.#keyText = textFunction(args[0]!.type);
-  }
-
-  get heldBytes(): number {
-    return this.#memoryBytes;
   }
 
   reserve(count: number): void {
@@ -270,7 +254,7 @@ export class JsonAggregate implements Accumulator {
     let bytes = 0;
     for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) bytes += JSON_ITEM_BYTES + datumBytes(values[i]!);
     context.memory.consume(bytes);
-    this.#memoryBytes += bytes;
+    this.heldBytes += bytes;
     for (let i = 0; i < groups.length; i++) {
       const group = groups[i]!;
       if (group < 0) continue;
@@ -289,7 +273,7 @@ export class JsonAggregate implements Accumulator {
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const items = this.#items[group]!;
     if (this.#args.length === 1 || items.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
-    return largeJsonObject(items, yieldPointOf(context)).then(
+    return largeJsonObject(items, () => yieldOrInterrupt(context)).then(
       (object) => void this.#jsonObjectByGroup.set(group, object),
     );
   }

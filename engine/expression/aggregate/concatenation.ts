@@ -2,7 +2,7 @@
 
 import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { reportDataError } from '../diagnostics.ts';
@@ -25,7 +25,7 @@ export function maxConcatLength(context: EvaluationContext): number {
 export class Concatenation {
   readonly #type: FieldType;
   readonly #separator: string;
-  readonly #argumentFormatters: readonly ((value: Exclude<Datum, null>) => string)[];
+  readonly #argumentFormatters: readonly ((value: NonNullDatum) => string)[];
   #maxLength: number | undefined;
   /** Warning 1260 reports a row number that counts the values of all groups so far. */
   #concatenatedRowCount = 0;
@@ -40,7 +40,7 @@ export class Concatenation {
   }
 
   /** Formats a value of the argument at this position. */
-  textOf(argument: number, value: Exclude<Datum, null>): string {
+  textOf(argument: number, value: NonNullDatum): string {
     return value instanceof Uint8Array && this.#type.class === 'bytes'
       ? binaryStringOf(value)
       : this.#argumentFormatters[argument]!(value);

@@ -6,8 +6,8 @@
 import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { fieldTypes, TEXT_BYTES } from '../../types/field-types.ts';
-import { castTo, castToText } from '../cast/implicit-cast.ts';
+import { charsetOf, fieldTypes, TEXT_BYTES } from '../../types/field-types.ts';
+import { castNode, castTo, castToText } from '../cast/implicit-cast.ts';
 import { isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { quotientType, roundedToDeclaredScale, withComputedScale } from '../computed-scale.ts';
@@ -19,7 +19,6 @@ import {
   bigintType,
   binaryCollation,
   bytesType,
-  charsetOf,
   decimalType,
   doubleType,
   jsonType,
@@ -95,13 +94,7 @@ export function isAggregateName(name: string): boolean {
 /** GROUP_CONCAT with ORDER BY or DISTINCT prints a BIT value as a number, because MySQL stores it as one for sorting. */
 function castBitToNumber(arg: Expression): Expression {
   if (arg.type.name !== 'bit') return arg;
-  const number: Expression = {
-    kind: 'call',
-    name: 'cast',
-    args: [arg],
-    type: withNullable(bigintType(true), arg.type.nullable),
-  };
-  return castTo(number, 'text', binaryCollation);
+  return castTo(castNode(arg, bigintType(true)), 'text', binaryCollation);
 }
 
 /** COUNT(*) is `count` without arguments. Throws SqlError 1305, 1582, 1267. */
@@ -136,13 +129,10 @@ export function resolveAggregate(
   };
 }
 
-interface AggregateSignature {
-  readonly args: readonly Expression[];
-  readonly type: FieldType;
-}
+type AggregateSignature = Pick<AggregateDescriptor, 'args' | 'type'>;
 
 function concatType(length: number, collation: Collation): FieldType {
-  if (length <= MAX_GROUP_CONCAT_VARCHAR) return withNullable(stringType(length, collation), true);
+  if (length <= MAX_GROUP_CONCAT_VARCHAR) return stringType(length, collation);
   const bytes = length * charsetOf(collation).maxBytes;
   if (bytes <= TEXT_BYTES.plain) return fieldTypes.text(collation);
   return bytes <= TEXT_BYTES.medium ? fieldTypes.mediumtext(collation) : fieldTypes.longtext(collation);
@@ -201,7 +191,7 @@ function minMaxSignature(arg: Expression): AggregateSignature {
     const text = castToText(arg, type.collation);
     return { args: [text], type: withNullable(text.type, true) };
   }
-  if (type.name === 'bit') return { args: [arg], type: withNullable(bigintType(true), true) };
+  if (type.name === 'bit') return { args: [arg], type: bigintType(true) };
   return { args: [arg], type: withNullable(type.name === 'year' ? { ...type, zerofill: false } : type, true) };
 }
 

@@ -7,9 +7,9 @@ import type { Batch } from '../../vector/batch.ts';
 import { datumBytes } from '../../vector/row-store.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
+import { type EvaluationContext, yieldOrInterrupt } from '../evaluation-context.ts';
 import type { Accumulator } from './accumulator.ts';
-import { MIN_COOPERATIVE_SORT_ITEMS, yieldPointOf } from './collecting.ts';
+import { MIN_COOPERATIVE_SORT_ITEMS } from './collecting.ts';
 
 /** Returns the least value that is greater than or equal to the given percentage of the values. */
 export class Percentile implements Accumulator {
@@ -52,7 +52,7 @@ export class Percentile implements Accumulator {
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const values = this.#groups[group]!;
     if (values.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
-    return cooperativeSort(values, yieldPointOf(context), this.#compare).then((sorted) => {
+    return cooperativeSort(values, () => yieldOrInterrupt(context), this.#compare).then((sorted) => {
       this.#sortedValuesByGroup.set(group, sorted);
     });
   }

@@ -13,43 +13,42 @@ import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type Accumulator, PerGroupTotals } from './accumulator.ts';
 
-/** COUNT(*). */
-export class CountRows implements Accumulator {
-  readonly #counts = new PerGroupTotals();
+/** The state of the aggregates whose result is a count. */
+abstract class Counter {
+  protected readonly counts = new PerGroupTotals();
 
   reserve(count: number): void {
-    this.#counts.reserve(count);
+    this.counts.reserve(count);
   }
 
+  result(group: number): Datum {
+    return this.counts.values[group]!;
+  }
+}
+
+/** COUNT(*). */
+export class CountRows extends Counter implements Accumulator {
   add(_batch: Batch, groups: Int32Array): void {
-    const counts = this.#counts.values;
+    const counts = this.counts.values;
     for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) counts[groups[i]!]!++;
   }
 
   addRows(count: number): void {
-    this.#counts.values[0]! += count;
-  }
-
-  result(group: number): Datum {
-    return this.#counts.values[group]!;
+    this.counts.values[0]! += count;
   }
 }
 
-export class Count implements Accumulator {
+export class Count extends Counter implements Accumulator {
   readonly #args: readonly CompiledExpression[];
-  readonly #counts = new PerGroupTotals();
 
   /** Counts the rows in which no argument is NULL. */
   constructor(args: readonly CompiledExpression[]) {
+    super();
     this.#args = args;
   }
 
-  reserve(count: number): void {
-    this.#counts.reserve(count);
-  }
-
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
-    const counts = this.#counts.values;
+    const counts = this.counts.values;
     const columns = this.#args.map((arg) => arg.evaluate(batch, context).values);
     if (columns.length === 1) {
       const values = columns[0]!;
@@ -60,34 +59,22 @@ export class Count implements Accumulator {
       }
     }
   }
-
-  result(group: number): Datum {
-    return this.#counts.values[group]!;
-  }
 }
 
 /** Adds up partial counts. */
-export class PartialCountMerger implements Accumulator {
+export class PartialCountMerger extends Counter implements Accumulator {
   readonly #arg: CompiledExpression;
-  readonly #counts = new PerGroupTotals();
 
   constructor(arg: CompiledExpression) {
+    super();
     this.#arg = arg;
-  }
-
-  reserve(count: number): void {
-    this.#counts.reserve(count);
   }
 
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
     const { values } = this.#arg.evaluate(batch, context);
     for (let i = 0; i < groups.length; i++) {
-      if (groups[i]! >= 0) this.#counts.values[groups[i]!]! += Number(values[i] ?? 0);
+      if (groups[i]! >= 0) this.counts.values[groups[i]!]! += Number(values[i] ?? 0);
     }
-  }
-
-  result(group: number): Datum {
-    return this.#counts.values[group]!;
   }
 }
 

@@ -6,7 +6,7 @@
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { PART_KINDS } from '../../geometry/shape.ts';
 import { readGeometry } from '../../geometry/wkb.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Assignment, AssignmentTarget } from './site.ts';
 
@@ -15,7 +15,7 @@ export function assignGeometry(from: FieldType): Assignment {
 }
 
 /** Accepts character strings too, because dumps write the bytes as ordinary string literals. */
-function bytesOf(value: Exclude<Datum, null>, from: FieldType): Uint8Array | undefined {
+function bytesOf(value: NonNullDatum, from: FieldType): Uint8Array | undefined {
   if (value instanceof Uint8Array) return value;
   return from.class === 'string' ? from.charset.encode(value as string) : undefined;
 }

@@ -1,20 +1,21 @@
 /** Assignment to integer, DECIMAL and floating-point columns, with MySQL's rounding, clamping and warnings. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { type DateTime, roundMicros, truncateMicros } from '../../types/date-time.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import type { DateTime } from '../../types/date-time.ts';
+import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../../types/field-types.ts';
 import type { Json } from '../../types/json.ts';
-import { restIsSpace } from '../../types/number-parse.ts';
+import { DOUBLE_PREFIX, restIsSpace } from '../../types/number-parse.ts';
 import { timeToNumber } from '../../types/time-value.ts';
-import { temporalToDecimal } from '../cast/cast.ts';
-import { REAL_PREFIX, roundHalfEven } from '../cast/number-text.ts';
+import { intOfBytes, temporalToDecimal } from '../cast/cast.ts';
+import { decimalOfJsonNumber } from '../cast/json-cast.ts';
+import { roundHalfEven } from '../cast/number-text.ts';
+import { fitTimeFraction } from '../cast/temporal-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Assignment, type AssignmentSite, formatValueForError, isStrict, noteTruncation, report } from './site.ts';
 
-type Value = Exclude<Datum, null>;
 const MAX_FLOAT = 3.4028234663852886e38;
 
 /** Returns the smallest and largest value of an integer type. */
@@ -31,7 +32,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
     report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return value < min ? min : max;
   };
-  if (isHexLiteral) return (value, site) => clamp(hexLiteralToInteger(value as Uint8Array), site);
+  if (isHexLiteral) return (value, site) => clamp(intOfBytes(value as Uint8Array), site);
   switch (from.class) {
     case 'int':
     case 'enum':
@@ -55,7 +56,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
     }
     // Rounding carries into the minutes: 10:10:59.5 becomes 101100.
     case 'time':
-      return (value, site) => clamp(timeToNumber(roundToWholeSeconds(value as number, site)), site);
+      return (value, site) => clamp(timeToNumber(fitTimeFraction(site.context, value as number, 0)), site);
     case 'datetime':
       if (from.name === 'date') return (value, site) => clamp((value as DateTime).toDateNumber(), site);
       return (value, site) => {
@@ -74,20 +75,10 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
   }
 }
 
-function roundToWholeSeconds(micros: number, { context }: AssignmentSite): number {
-  return context.sqlMode.timeTruncateFractional ? truncateMicros(micros, 0) : roundMicros(micros, 0);
-}
-
 /** Rounds half to even. A double beyond 64 bits becomes an integer outside the range of every column. */
 function integerOfReal(value: number): number | bigint {
   const whole = roundHalfEven(value);
   return Number.isSafeInteger(whole) ? whole + 0 : BigInt(whole);
-}
-
-export function hexLiteralToInteger(bytes: Uint8Array): number | bigint {
-  let value = 0n;
-  for (const byte of bytes) value = (value << 8n) | BigInt(byte);
-  return canonicalInt(value);
 }
 
 /** Reports error 1366 and returns `zero`, which is stored instead. */
@@ -97,7 +88,7 @@ function reportInvalidNumber(kind: string, text: string, site: AssignmentSite, z
 }
 
 /** Returns a function that converts numeric, temporal and JSON values to exact decimals. */
-function decimalConverter(from: FieldType): (value: Value, site: AssignmentSite) => Decimal {
+function decimalConverter(from: FieldType): (value: NonNullDatum, site: AssignmentSite) => Decimal {
   switch (from.class) {
     case 'decimal':
       return (value) => value as Decimal;
@@ -113,25 +104,11 @@ function decimalConverter(from: FieldType): (value: Value, site: AssignmentSite)
   }
 }
 
-function jsonNumber(value: Value, site: AssignmentSite): Decimal {
+function jsonNumber(value: NonNullDatum, site: AssignmentSite): Decimal {
   const { root } = value as Json;
-  if (root instanceof Decimal) return root;
-  switch (typeof root) {
-    case 'bigint':
-      return Decimal.fromInt(canonicalInt(root));
-    case 'number':
-      return Decimal.fromDouble(root);
-    case 'boolean':
-      return root ? Decimal.one : Decimal.zero;
-    case 'string': {
-      const isWhole = /^\s*[+-]?\d+$/.test(root);
-      const number = isWhole || site.column.type.class !== 'int' ? Decimal.parse(root.trimStart()) : undefined;
-      if (number !== undefined) return number;
-      break;
-    }
-    default:
-      break;
-  }
+  const isParsed = typeof root === 'string' && (site.column.type.class !== 'int' || /^\s*[+-]?\d+$/.test(root));
+  const number = isParsed ? Decimal.parse(root.trimStart()) : decimalOfJsonNumber(root);
+  if (number !== undefined) return number;
   const { name, type } = site.column;
   const target = type.class === 'int' ? 'INTEGER' : type.class === 'decimal' ? 'DECIMAL' : 'DOUBLE';
   report(site, sqlErrors.invalidJsonValueForCast(target, name, site.row));
@@ -156,7 +133,7 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
     }
     return rounded;
   };
-  if (isHexLiteral) return (value, site) => fit(Decimal.fromInt(hexLiteralToInteger(value as Uint8Array)), site);
+  if (isHexLiteral) return (value, site) => fit(Decimal.fromInt(intOfBytes(value as Uint8Array)), site);
   if (from.class === 'string' || from.class === 'bytes') {
     const text = textFunction(from);
     return (value, site) => {
@@ -192,7 +169,7 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
     }
     return to.name === 'float' ? Math.fround(rounded) : rounded;
   };
-  if (isHexLiteral) return (value, site) => fit(Number(hexLiteralToInteger(value as Uint8Array)), site);
+  if (isHexLiteral) return (value, site) => fit(Number(intOfBytes(value as Uint8Array)), site);
   switch (from.class) {
     case 'int':
     case 'enum':
@@ -228,7 +205,7 @@ function roundReal(value: number, scale: number): number {
 }
 
 function realOfText(text: string, site: AssignmentSite): number {
-  const match = REAL_PREFIX.exec(text);
+  const match = DOUBLE_PREFIX.exec(text);
   const value = match === null ? 0 : Number(match[0]);
   if (!Number.isFinite(value)) {
     report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));

@@ -2,17 +2,15 @@
 
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { DateTime } from '../../types/date-time.ts';
+import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
+import { intOfBytes } from '../cast/cast.ts';
 import { textFunction } from '../cast/text-of.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
-import { hexLiteralToInteger } from './assign-number.ts';
+import { currentLocalDate } from './assign-temporal.ts';
 import { type Assignment, type AssignmentSite, formatValueForError, report } from './site.ts';
-
-type Value = Exclude<Datum, null>;
 
 /** Strings are read as big-endian bit strings, and numbers as their two's complement. */
 export function assignBit(from: FieldType): Assignment {
@@ -29,16 +27,14 @@ export function assignBit(from: FieldType): Assignment {
   };
 }
 
-function bitValueConverter(from: FieldType): (value: Value) => bigint {
+function bitValueConverter(from: FieldType): (value: NonNullDatum) => bigint {
   if (from.class === 'string' || from.class === 'bytes' || from.class === 'json') {
     const text = textFunction(from);
     return (value) => {
       const bytes = value instanceof Uint8Array ? value : Buffer.from(text(value), 'utf8');
-      let bits = 0n;
       const first = bytes.findIndex((byte) => byte !== 0);
       // Nine significant bytes already overflow every BIT column.
-      for (const byte of first < 0 ? [] : bytes.subarray(first, first + 9)) bits = (bits << 8n) | BigInt(byte);
-      return bits;
+      return first < 0 ? 0n : BigInt(intOfBytes(bytes.subarray(first, first + 9)));
     };
   }
   return (value) => BigInt.asUintN(64, integerOf(value));
@@ -48,12 +44,12 @@ function bitValueConverter(from: FieldType): (value: Value) => bigint {
  * Converts a numeric or temporal value to an integer. Decimals are rounded half away from zero, and floats are
  * truncated.
  */
-function integerOf(value: Value): bigint {
+function integerOf(value: NonNullDatum): bigint {
   return value instanceof Decimal ? value.toBigInt() : truncateToInteger(value);
 }
 
 /** Like `integerOf`, but truncates decimals too. */
-function truncateToInteger(value: Value): bigint {
+function truncateToInteger(value: NonNullDatum): bigint {
   if (value instanceof Decimal) return value.truncate(0).toBigInt();
   if (value instanceof DateTime) return BigInt(value.toNumber());
   if (typeof value === 'bigint') return value;
@@ -73,10 +69,9 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
     case 'datetime':
       return (value, site) => yearInRange((value as DateTime).year, false, site) ?? 0;
     case 'time':
-      return (_value, site) => statementYear(site.context);
+      return (_value, site) => currentLocalDate(site.context).year;
     case 'bytes':
-      if (isHexLiteral)
-        return (value, site) => yearInRange(Number(hexLiteralToInteger(value as Uint8Array)), false, site) ?? 0;
+      if (isHexLiteral) return (value, site) => yearInRange(Number(intOfBytes(value as Uint8Array)), false, site) ?? 0;
       break;
     case 'int':
     case 'enum':
@@ -95,11 +90,6 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
   }
   const text = textFunction(from);
   return (value, site) => yearOfText(text(value), (given) => formatValueForError(value, given), site);
-}
-
-function statementYear(context: EvaluationContext): number {
-  const offset = context.timeZone.offsetSecondsAt(context.statementMicros) * MICROS_PER_SECOND;
-  return DateTime.fromEpochMicros(context.statementMicros + offset)?.year ?? 0;
 }
 
 /**
@@ -158,7 +148,7 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
 const REPLACEMENT_CHARACTER = '\ufffd';
 
 /** Converts the value to the column's character set, in which a character that the set lacks becomes a question mark. */
-function enumOrSetTextConverter(from: FieldType, to: FieldType): (value: Value) => string {
+function enumOrSetTextConverter(from: FieldType, to: FieldType): (value: NonNullDatum) => string {
   const { charset } = to;
   if (from.class === 'bytes') return (value) => charset.decode(value as Uint8Array) ?? REPLACEMENT_CHARACTER;
   const textOf = textFunction(from);

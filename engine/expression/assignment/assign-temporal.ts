@@ -3,7 +3,7 @@
 import { fromUtcOffsetToZone, instantOf, isInDstGap, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
+import { DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
 import {
   type DateRules,
   dateFollowsRules,
@@ -11,12 +11,12 @@ import {
   LENIENT_DATES,
   parseDateTime,
 } from '../../types/date-time-parse.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
 import { clampTime, type ParsedTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { splitDecimal, temporalOf } from '../cast/temporal-cast.ts';
+import { fitTimeFraction, splitDecimal, temporalOf } from '../cast/temporal-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import {
@@ -28,8 +28,6 @@ import {
   report,
   storableDateRules,
 } from './site.ts';
-
-type Value = Exclude<Datum, null>;
 
 /** Numbers at least this large are read as a date with a time. */
 const FIRST_DATETIME_NUMBER = 10_000_000_000;
@@ -55,41 +53,37 @@ function reportFault(fault: Fault, text: string, site: AssignmentSite): void {
 }
 
 export function assignDateTime(from: FieldType, to: FieldType): Assignment {
-  const finish = (value: DateTime, text: () => string, site: AssignmentSite): Datum =>
-    fitDateTime(value, to, text, site);
   switch (from.class) {
     case 'datetime':
-      return (value, site) => finish(value as DateTime, () => textFunction(from)(value), site);
+      return (value, site) => fitDateTime(value as DateTime, () => textFunction(from)(value), site);
     case 'time':
       return (value, site) => {
         const today = currentLocalDate(site.context);
-        return finish(today.plus(0, value as number) ?? today, () => textFunction(from)(value), site);
+        return fitDateTime(today.plus(0, value as number) ?? today, () => textFunction(from)(value), site);
       };
     case 'int':
     case 'real':
     case 'decimal': {
       const text = textFunction(from);
-      return (value, site) => fromNumber(decimalOf(value, from), text(value), finish, site);
+      return (value, site) => fromNumber(decimalOf(value, from), text(value), site);
     }
     case 'json':
       return (value, site) => {
         const temporal = temporalOf(value as Json);
-        if (temporal?.value instanceof DateTime) return finish(temporal.value, () => String(value), site);
+        if (temporal?.value instanceof DateTime) return fitDateTime(temporal.value, () => String(value), site);
         const { root } = value as Json;
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
-          return fromText(root, finish, site);
+          return fromText(root, site);
         }
         report(site, sqlErrors.invalidJsonValueForCast(to.name.toUpperCase(), site.column.name, site.row));
         return DateTime.zero;
       };
     default: {
       const text = textFunction(from);
-      return (value, site) => fromText(formatValueForError(value, text(value)), finish, site);
+      return (value, site) => fromText(formatValueForError(value, text(value)), site);
     }
   }
 }
-
-type DateTimeFitter = (value: DateTime, text: () => string, site: AssignmentSite) => Datum;
 
 /** The fields are listed explicitly, because an object spread costs more than parsing the date. */
 function dateParsingRules({ context: { sqlMode } }: AssignmentSite): DateRules {
@@ -97,7 +91,7 @@ function dateParsingRules({ context: { sqlMode } }: AssignmentSite): DateRules {
   return { zeroDate: true, zeroInDate: true, invalidDates, cutsFraction };
 }
 
-function fromText(text: string, finish: DateTimeFitter, site: AssignmentSite): Datum {
+function fromText(text: string, site: AssignmentSite): Datum {
   const parsed = parseDateTime(text, dateParsingRules(site));
   if (parsed === undefined) {
     reportFault(isWellFormedInvalidDate(text) ? 'out of range' : 'truncated', text, site);
@@ -107,7 +101,7 @@ function fromText(text: string, finish: DateTimeFitter, site: AssignmentSite): D
   if (parsed.offsetSeconds !== undefined)
     value = fromUtcOffsetToZone(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
   if (parsed.truncated) reportFault('truncated', text, site);
-  return finish(value, () => text, site);
+  return fitDateTime(value, () => text, site);
 }
 
 /** Returns whether a rejected string is well formed but not a valid calendar date. */
@@ -115,7 +109,7 @@ function isWellFormedInvalidDate(text: string): boolean {
   return /^0+$/.test(text) || parseDateTime(text, { ...LENIENT_DATES, invalidDates: true }) !== undefined;
 }
 
-function fromNumber(number: Decimal, text: string, finish: DateTimeFitter, site: AssignmentSite): Datum {
+function fromNumber(number: Decimal, text: string, site: AssignmentSite): Datum {
   const { whole, micros } = splitDecimal(site.context, number);
   const parsed = number.sign < 0 ? undefined : dateTimeFromNumber(whole, dateParsingRules(site));
   if (parsed === undefined) {
@@ -124,20 +118,21 @@ function fromNumber(number: Decimal, text: string, finish: DateTimeFitter, site:
   }
   if (micros > 0 && !parsed.hasTime && whole > 0) reportFault('truncated', text, site);
   const value = micros === 0 || !parsed.hasTime ? parsed.value : parsed.value.plus(0, micros);
-  return finish(value ?? parsed.value, () => text, site);
+  return fitDateTime(value ?? parsed.value, () => text, site);
 }
 
-function decimalOf(value: Value, from: FieldType): Decimal {
+function decimalOf(value: NonNullDatum, from: FieldType): Decimal {
   if (value instanceof Decimal) return value;
   return from.class === 'real' ? Decimal.fromDouble(value as number) : Decimal.fromInt(value as number | bigint);
 }
 
-function currentLocalDate(context: EvaluationContext): DateTime {
+export function currentLocalDate(context: EvaluationContext): DateTime {
   return (localTimeAt(context.statementMicros, context.timeZone) ?? DateTime.zero).dateOnly();
 }
 
 /** Rounds to the column's fraction, checks sql_mode's rules and the range of TIMESTAMP. */
-function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: AssignmentSite): Datum {
+function fitDateTime(value: DateTime, text: () => string, site: AssignmentSite): Datum {
+  const to = site.column.type;
   const { context } = site;
   const { sqlMode } = context;
   if (to.name !== 'date') context.usesTimeZone = true;
@@ -185,16 +180,16 @@ function fitTimestamp(value: DateTime, text: () => string, site: AssignmentSite)
   return localTimeAt(utc + value.microsecond, context.timeZone) ?? value;
 }
 
-export function assignTime(from: FieldType, to: FieldType): Assignment {
-  const finish = (micros: number, site: AssignmentSite): Datum =>
-    clampTime(
-      site.context.sqlMode.timeTruncateFractional ? truncateMicros(micros, to.scale) : roundMicros(micros, to.scale),
-    );
+function fitTime(micros: number, { context, column }: AssignmentSite): Datum {
+  return clampTime(fitTimeFraction(context, micros, column.type.scale));
+}
+
+export function assignTime(from: FieldType): Assignment {
   switch (from.class) {
     case 'time':
-      return (value, site) => finish(value as number, site);
+      return (value, site) => fitTime(value as number, site);
     case 'datetime':
-      return (value, site) => finish((value as DateTime).micros, site);
+      return (value, site) => fitTime((value as DateTime).micros, site);
     case 'int':
     case 'real':
     case 'decimal': {
@@ -206,18 +201,18 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
           note(site, faultError('truncated', text(value), site));
         }
         const signed = decimalOf(value, from).sign < 0 ? -micros : micros;
-        return storeTime(parsed && withMicros(parsed, signed), text(value), finish, site);
+        return storeTime(parsed && withMicros(parsed, signed), text(value), site);
       };
     }
     case 'json':
       return (value, site) => {
         const temporal = temporalOf(value as Json);
         if (temporal !== undefined) {
-          return finish(typeof temporal.value === 'number' ? temporal.value : temporal.value.micros, site);
+          return fitTime(typeof temporal.value === 'number' ? temporal.value : temporal.value.micros, site);
         }
         const { root } = value as Json;
         const text = typeof root === 'string' ? root : String(value);
-        return storeTime(parseTime(text, site.context.sqlMode.timeTruncateFractional), text, finish, site);
+        return storeTime(parseTime(text, site.context.sqlMode.timeTruncateFractional), text, site);
       };
     default: {
       const text = textFunction(from);
@@ -225,12 +220,8 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
         const given = text(value);
         if (given.trim() === '') return 0;
         if (/^\s*\d+-\d+-\d+\s+\d+:/.test(given)) note(site, faultError('truncated', given, site));
-        return storeTime(
-          parseTime(given, site.context.sqlMode.timeTruncateFractional),
-          formatValueForError(value, given),
-          finish,
-          site,
-        );
+        const parsed = parseTime(given, site.context.sqlMode.timeTruncateFractional);
+        return storeTime(parsed, formatValueForError(value, given), site);
       };
     }
   }
@@ -240,17 +231,12 @@ function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
   return parsed.outOfRange ? parsed : { ...parsed, value: parsed.value + micros };
 }
 
-function storeTime(
-  parsed: ParsedTime | undefined,
-  text: string,
-  finish: (micros: number, site: AssignmentSite) => Datum,
-  site: AssignmentSite,
-): Datum {
+function storeTime(parsed: ParsedTime | undefined, text: string, site: AssignmentSite): Datum {
   if (parsed === undefined) {
     reportFault(/^\s*-?\d/.test(text) ? 'out of range' : 'truncated', text, site);
     return 0;
   }
   if (parsed.outOfRange) reportFault('out of range', text, site);
   else if (parsed.truncated) reportFault('truncated', text, site);
-  return finish(parsed.value, site);
+  return fitTime(parsed.value, site);
 }

@@ -132,11 +132,8 @@ function truncateAndReport(value: string, kept: string, to: FieldType, site: Ass
 }
 
 function reportTooLong(site: AssignmentSite): void {
-  const { context, column, row } = site;
-  report(
-    site,
-    isStrict(context) ? sqlErrors.dataTooLong(column.name, row) : sqlErrors.warnDataTruncated(column.name, row),
-  );
+  const error = isStrict(site.context) ? sqlErrors.dataTooLong : sqlErrors.warnDataTruncated;
+  report(site, error(site.column.name, site.row));
 }
 
 export function assignBytes(from: FieldType, to: FieldType): Assignment {
@@ -144,7 +141,7 @@ export function assignBytes(from: FieldType, to: FieldType): Assignment {
   const text = textFunction(from);
   const bytesOf = (value: Parameters<Assignment>[0]): Uint8Array => {
     if (value instanceof Uint8Array) return value;
-    return from.class === 'string' ? from.charset.encode(value as string) : encodeText(text(value), from);
+    return isBitString(from) ? Buffer.from(text(value), 'latin1') : from.charset.encode(text(value));
   };
   return (value, site) => {
     let bytes =
@@ -160,8 +157,4 @@ export function assignBytes(from: FieldType, to: FieldType): Assignment {
     padded.set(bytes);
     return padded;
   };
-}
-
-function encodeText(text: string, from: FieldType): Uint8Array {
-  return isBitString(from) ? Buffer.from(text, 'latin1') : from.charset.encode(text);
 }

@@ -53,17 +53,6 @@ export function columnAssigner(
   };
 }
 
-/** Converts a single value. In a loop, use `columnAssigner` instead. */
-export function convertForStore(
-  value: Datum,
-  from: FieldType,
-  column: AssignmentTarget,
-  context: EvaluationContext,
-  row = 1,
-): Datum {
-  return columnAssigner(from, column)(context, value, row);
-}
-
 function assignment(from: FieldType, to: FieldType, options: AssignmentOptions): Assignment {
   if (to.vector !== undefined) return assignVector(from, to, options.notesPackedFloats === true);
   if (from.vector !== undefined && to.class !== 'bytes') {
@@ -86,7 +75,7 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
     case 'datetime':
       return assignDateTime(from, to);
     case 'time':
-      return assignTime(from, to);
+      return assignTime(from);
     case 'enum':
       return assignEnum(from, to);
     case 'set':

@@ -6,7 +6,7 @@
 import type { SqlError } from '../../errors/sql-error.ts';
 import { dataTruncatedNote } from '../../errors/sql-errors.ts';
 import type { DateRules } from '../../types/date-time-parse.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -25,7 +25,7 @@ export interface AssignmentSite {
   readonly row: number;
 }
 
-export type Assignment = (value: Exclude<Datum, null>, site: AssignmentSite) => Datum;
+export type Assignment = (value: NonNullDatum, site: AssignmentSite) => Datum;
 
 /** Throws the error in strict mode, and otherwise adds it as a warning. */
 export function report(site: AssignmentSite, error: SqlError): void {
@@ -61,7 +61,7 @@ export function isStrict(context: EvaluationContext): boolean {
  * Formats a value for a message. Unprintable bytes are shown as \xC3, and characters outside the Basic Multilingual
  * Plane as '?'. A string ends at its first NUL.
  */
-export function formatValueForError(value: Exclude<Datum, null>, text: string): string {
+export function formatValueForError(value: NonNullDatum, text: string): string {
   if (value instanceof Uint8Array) {
     return text.replace(
       /[^\x20-\x7e]/g,

@@ -9,18 +9,17 @@ import { vectorText } from '../../embedding/vector-value.ts';
 import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
 import { timeToNumber } from '../../types/time-value.ts';
 import { vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
+import { type FunctionDefinition, identityFunction, immutableUnary } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
-import { IMMUTABLE } from '../function-traits.ts';
+import { type CallExpression, type Expression, isHexLiteral } from '../expression.ts';
 import { compareJson } from '../json/compare-json.ts';
 import { printExpression } from '../print.ts';
 import { jsonConverter, jsonNodeOf, jsonToDecimal, jsonToReal } from './json-cast.ts';
@@ -38,7 +37,7 @@ import { datetimeConverter, timeConverter, yearConverter } from './temporal-cast
 import { textFunction } from './text-of.ts';
 import { vectorConverter } from './vector-cast.ts';
 
-export type Converter = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
+export type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
 const identity: Converter = (_context, value) => value;
 
@@ -69,16 +68,12 @@ export function converter(source: Expression, to: FieldType): Converter {
     case 'datetime':
       return datetimeConverter(from, to);
     case 'time':
-      return timeConverter(from, to);
+      return timeConverter(from);
     case 'json':
       return jsonConverter(source);
     default:
       return identity;
   }
-}
-
-function isHexLiteral(source: Expression): boolean {
-  return source.kind === 'constant' && source.isHexLiteral === true;
 }
 
 /** The functions that return one of their arguments. */
@@ -104,7 +99,7 @@ const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp
  * Returns true if MySQL converts the string to DOUBLE without a warning, or an error in strict mode, even if it is not a number. That
  * holds for TEXT and BLOB columns, MIN, MAX and some functions. The output column of an aggregate has the aggregate's name.
  */
-export function convertsWithoutWarning(source: Expression): boolean {
+function convertsWithoutWarning(source: Expression): boolean {
   if (source.kind === 'call' && BRANCHING_FUNCTIONS.has(source.name)) {
     return source.args.some((arg) => arg.kind === 'column' && arg.type.class === 'string');
   }
@@ -118,10 +113,10 @@ export function convertsWithoutWarning(source: Expression): boolean {
   );
 }
 
-/** Reads the last eight bytes of a binary string as a big-endian integer. */
-function intOfBytes(bytes: Uint8Array): number | bigint {
+/** Reads a binary string as a big-endian integer. */
+export function intOfBytes(bytes: Uint8Array): number | bigint {
   let value = 0n;
-  for (const byte of bytes.subarray(-8)) value = (value << 8n) | BigInt(byte);
+  for (const byte of bytes) value = (value << 8n) | BigInt(byte);
   return canonicalInt(value);
 }
 
@@ -161,7 +156,7 @@ function toInt(source: Expression, unsigned: boolean): Converter {
     default: {
       if (isHexLiteral(source)) {
         return (_context, value) => {
-          const int = intOfBytes(value as Uint8Array);
+          const int = intOfBytes((value as Uint8Array).subarray(-8));
           return unsigned ? int : asSigned(int);
         };
       }
@@ -169,10 +164,6 @@ function toInt(source: Expression, unsigned: boolean): Converter {
       return (context, value) => intOfText(context, text(value), unsigned);
     }
   }
-}
-
-export function isBeyondBigint(real: number): boolean {
-  return real >= 2 ** 63 || real < -(2 ** 63);
 }
 
 /**
@@ -184,7 +175,7 @@ function realToInt(source: Expression, unsigned: boolean): Converter {
   const warns = source.kind === 'column' && source.type.name === 'double';
   return (context, value) => {
     const real = value as number;
-    if (isBeyondBigint(real)) {
+    if (real >= 2 ** 63 || real < -(2 ** 63)) {
       if (isComputed) throw sqlErrors.dataOutOfRange('BIGINT', printExpression(source, true));
       if (warns) reportTruncated(context, 'INTEGER', textFunction(source.type)(real));
     }
@@ -208,6 +199,8 @@ function toDouble(source: Expression): Converter {
   const from = source.type;
   switch (from.class) {
     case 'int':
+    case 'enum':
+    case 'set':
       return (_context, value) => Number(value);
     case 'real':
       return identity;
@@ -218,13 +211,10 @@ function toDouble(source: Expression): Converter {
       const exact = temporalToDecimal(from);
       return (_context, value) => exact(value).toNumber();
     }
-    case 'enum':
-    case 'set':
-      return (_context, value) => Number(value);
     case 'json':
       return (context, value) => jsonToReal(context, value as Json);
     default: {
-      if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes(value as Uint8Array));
+      if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes((value as Uint8Array).subarray(-8)));
       const text = textFunction(from);
       if (convertsWithoutWarning(source)) return (_context, value) => parseRealWithoutWarning(text(value));
       return (context, value) => realOfText(context, text(value));
@@ -233,7 +223,7 @@ function toDouble(source: Expression): Converter {
 }
 
 /** Returns the conversion of a date or time to the number that its digits form. */
-export function temporalToDecimal(from: FieldType): (value: Exclude<Datum, null>) => Decimal {
+export function temporalToDecimal(from: FieldType): (value: NonNullDatum) => Decimal {
   const { scale } = from;
   if (from.class === 'time') {
     return (value) => {
@@ -268,7 +258,8 @@ function toDecimal(source: Expression): Converter {
     case 'json':
       return (context, value) => jsonToDecimal(context, value as Json, 'DECIMAL');
     default: {
-      if (isHexLiteral(source)) return (_context, value) => Decimal.fromInt(intOfBytes(value as Uint8Array));
+      if (isHexLiteral(source))
+        return (_context, value) => Decimal.fromInt(intOfBytes((value as Uint8Array).subarray(-8)));
       const text = textFunction(from);
       return (context, value) => decimalOfText(context, text(value));
     }
@@ -283,7 +274,7 @@ function toText(from: FieldType, to: FieldType): Converter {
   if (from.class === 'bytes' || isBitString(from)) {
     return (context, value) => {
       const bytes =
-        value instanceof Uint8Array ? value : bytesOfBinaryString(textFunction(from)(value as Exclude<Datum, null>));
+        value instanceof Uint8Array ? value : bytesOfBinaryString(textFunction(from)(value as NonNullDatum));
       const text = to.charset.decodeExactly(padToCodeUnits(bytes, to.charset));
       if (text !== undefined) return text;
       context.warnError(
@@ -308,11 +299,7 @@ function toBytes(from: FieldType): Converter {
 /** Defines an internal function that converts its argument to the result type of the call. */
 export function castDefinition(name: string, convert: (call: CallExpression) => Converter): FunctionDefinition {
   return {
-    name,
-    minArgs: 1,
-    maxArgs: 1,
-    traits: IMMUTABLE,
-    resolve: (args) => args[0]!,
+    ...identityFunction(name),
     compile: (call, args) => {
       const converted = convert(call);
       return vectorizeUnary({ type: call.type, pure: true, quiet: converted === identity }, args[0]!, converted);
@@ -332,25 +319,18 @@ export const toDecimalFunction = defineCast('to decimal');
  * Converts an operand of a comparison with JSON. Unlike CAST(… AS JSON), it turns a string into a JSON string instead
  * of parsing it.
  */
-export const toJsonFunction: FunctionDefinition = {
-  ...defineCast('to json'),
-  compile: (call, args) => {
+export const toJsonFunction = immutableUnary('to json', {
+  quiet: true,
+  resolve: (arg) => arg,
+  bind: (call) => {
     const node = jsonNodeOf(call.args[0]!);
-    return vectorizeUnary(
-      { type: call.type, pure: true, quiet: true },
-      args[0]!,
-      (_context, value: Exclude<Datum, null>) => {
-        return new Json(node(value));
-      },
-    );
+    return (_context, value: NonNullDatum) => new Json(node(value));
   },
-};
+});
 
 /** JSON as a condition: anything but the number 0 is true. */
-export const jsonTruthFunction: FunctionDefinition = {
-  ...defineCast('json truth'),
-  compile: (call, args) =>
-    vectorizeUnary({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, value: Json) =>
-      compareJson(value.root, 0n) === 0 ? 0 : 1,
-    ),
-};
+export const jsonTruthFunction = immutableUnary('json truth', {
+  quiet: true,
+  resolve: (arg) => arg,
+  bind: () => (_context, value: Json) => (compareJson(value.root, 0n) === 0 ? 0 : 1),
+});

@@ -6,8 +6,7 @@
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { type DateTime, roundMicros, truncateMicros } from '../../types/date-time.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { DateTime } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -18,7 +17,7 @@ import { isDateAddOrSub, isTemporalAddOrSub } from '../functions/arithmetic-type
 import { printExpression } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
-import { castDefinition, converter } from './cast.ts';
+import { type Converter, castDefinition, converter } from './cast.ts';
 import {
   castDateToNumber,
   castNode,
@@ -27,8 +26,7 @@ import {
   mapBranches,
   withDateOfToday,
 } from './implicit-cast.ts';
-
-type CastResultFitter = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
+import { fitTimeFraction } from './temporal-cast.ts';
 
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
@@ -83,7 +81,7 @@ export function resolveCollate(expression: Expression, collation: Collation): Ex
   } else if ((type.class === 'bytes' || type.class === 'null') && collation.charset !== 'binary') {
     throw sqlErrors.collationCharsetMismatch(collation.name, 'binary');
   }
-  return withCollation(expression, collation, 0);
+  return resolveConvertUsing(expression, collation, 0);
 }
 
 /** CONVERT(expression USING charset), with the charset's default collation. */
@@ -92,16 +90,12 @@ export function resolveConvertUsing(
   collation: Collation,
   coercibility: Coercibility = 2,
 ): Expression {
-  return withCollation(expression, collation, coercibility);
+  const type = stringType(lengthInCollation(expression.type, collation), collation);
+  return { kind: 'call', name: 'cast', args: [expression], type, coercibility };
 }
 
 function lengthInCollation(type: FieldType, collation: Collation): number {
   return collation.charset === 'binary' ? byteLength(type) : textLength(type);
-}
-
-function withCollation(expression: Expression, collation: Collation, coercibility: Coercibility): Expression {
-  const type = withNullable(stringType(lengthInCollation(expression.type, collation), collation), true);
-  return { kind: 'call', name: 'cast', args: [expression], type, coercibility };
 }
 
 function defineExplicitCast(name: string): FunctionDefinition {
@@ -115,7 +109,7 @@ function defineExplicitCast(name: string): FunctionDefinition {
   });
 }
 
-function resultFitter(call: CallExpression): CastResultFitter {
+function resultFitter(call: CallExpression): Converter {
   const { type } = call;
   switch (type.class) {
     case 'decimal':
@@ -128,18 +122,15 @@ function resultFitter(call: CallExpression): CastResultFitter {
       return (context, value) => {
         const date = enforceNoZeroInDate(context, value as DateTime);
         if (date === null || isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
-        return (cutsFraction(context) ? date.truncateTo(type.scale) : date.roundTo(type.scale)) ?? null;
+        return (
+          (context.sqlMode.timeTruncateFractional ? date.truncateTo(type.scale) : date.roundTo(type.scale)) ?? null
+        );
       };
     case 'time':
-      return (context, value) =>
-        cutsFraction(context) ? truncateMicros(value as number, type.scale) : roundMicros(value as number, type.scale);
+      return (context, value) => fitTimeFraction(context, value as number, type.scale);
     default:
       return (_context, value) => value;
   }
-}
-
-function cutsFraction({ sqlMode }: EvaluationContext): boolean {
-  return sqlMode.timeTruncateFractional;
 }
 
 /** Zero parts (2020-00-01) do not survive a cast under NO_ZERO_IN_DATE. */
@@ -154,7 +145,7 @@ export function isRejectedZeroDate({ sqlMode }: EvaluationContext, value: DateTi
   return from.name === 'timestamp' && sqlMode.noZeroDate && value.isZero;
 }
 
-function decimalFitter(call: CallExpression): CastResultFitter {
+function decimalFitter(call: CallExpression): Converter {
   const { length: precision, scale } = call.type;
   return (context, value) => {
     const rounded = (value as Decimal).round(scale);
@@ -168,7 +159,7 @@ function printCast(call: CallExpression): string {
   return `cast(${printExpression(call.args[0]!, true)} as decimal(${call.type.length},${call.type.scale}))`;
 }
 
-function stringTruncator(type: FieldType): CastResultFitter {
+function stringTruncator(type: FieldType): Converter {
   const { length } = type;
   return (context, value) => {
     if (length > context.maxAllowedPacket) return tooLongForPacket(context, 'cast_as_char');
@@ -179,7 +170,7 @@ function stringTruncator(type: FieldType): CastResultFitter {
   };
 }
 
-function fitBytes(type: FieldType): CastResultFitter {
+function fitBytes(type: FieldType): Converter {
   const { length } = type;
   return (context, value) => {
     if (length > context.maxAllowedPacket) return tooLongForPacket(context, 'cast_as_binary');

@@ -8,7 +8,7 @@ import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, callOf, constantText, type Expression } from '../expression.ts';
 import { isDateAddOrSub, isTemporalAddOrSub, isTimeAddOrSub, precisionOf } from '../functions/arithmetic-types.ts';
 import { isTemporal } from '../functions/type-groups.ts';
 import {
@@ -27,7 +27,7 @@ import {
 
 /** Returns a call of an internal conversion, which is NULL if its argument is. */
 export function conversionNode(name: string, expression: Expression, type: FieldType): CallExpression {
-  return { kind: 'call', name, args: [expression], type: withNullable(type, expression.type.nullable) };
+  return callOf(name, [expression], withNullable(type, expression.type.nullable));
 }
 
 /** Wraps the expression in a cast unconditionally. */
@@ -35,14 +35,9 @@ export function castNode(expression: Expression, type: FieldType): CallExpressio
   return conversionNode('cast', expression, type);
 }
 
-/** Unlike CAST(… AS DECIMAL), keeps the digits that the value has. */
-function toDecimalNode(expression: Expression, type: FieldType): Expression {
-  return conversionNode('to decimal', expression, type);
-}
-
 /** Converts a string that holds a date or time to the number formed by its digits. */
 export function castDateToNumber(expression: Expression): Expression {
-  return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(decimalType(20, 6), true) };
+  return callOf('number of date', [expression], decimalType(20, 6));
 }
 
 /**
@@ -51,12 +46,7 @@ export function castDateToNumber(expression: Expression): Expression {
  */
 export function withDateOfToday(expression: Expression): Expression {
   if (!isTimeAddOrSub(expression)) return expression;
-  return { kind: 'call', name: 'with date of today', args: [expression], type: expression.type };
-}
-
-/** Unlike CAST(… AS JSON), turns a string into a JSON string instead of parsing it. */
-function toJsonNode(expression: Expression): Expression {
-  return conversionNode('to json', expression, jsonType());
+  return callOf('with date of today', [expression], expression.type);
 }
 
 /** Casts an argument to the representation that a function expects. `collation` applies to the kind `text`. */
@@ -81,7 +71,8 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
       if (type.class === 'real') return expression;
       return castNode(expression, type.class === 'null' ? doubleType(0) : doubleType());
     case 'decimal':
-      return type.class === 'decimal' ? expression : toDecimalNode(expression, decimalTypeFor(type));
+      // Unlike CAST(… AS DECIMAL), this keeps the digits that the value has.
+      return type.class === 'decimal' ? expression : conversionNode('to decimal', expression, decimalTypeFor(type));
     case 'text':
       return castToText(expression, collation);
     case 'bytes':
@@ -95,7 +86,8 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
         return castTo(castNode(expression, datetimeType(fractionalSecondsPrecision(expression))), kind, collation);
       return castNode(expression, timeType(fractionalSecondsPrecision(expression)));
     case 'json':
-      return type.class === 'json' ? expression : toJsonNode(expression);
+      // Unlike CAST(… AS JSON), this turns a string into a JSON string instead of parsing it.
+      return type.class === 'json' ? expression : conversionNode('to json', expression, jsonType());
   }
 }
 
@@ -154,12 +146,7 @@ export function mapBranches(
   const isOwn = (typeClass: TypeClass): boolean =>
     isTemporal(typeClass) || (isEnumOrSet(typeClass) && !isTemporal(type.class));
   const args = choice.args.map((arg, i) => (isResultBranch(choice, i) ? convert(castOperand(arg, isOwn) ?? arg) : arg));
-  return {
-    kind: 'call',
-    name: choice.name,
-    args,
-    type: withNullable(type, choice.type.nullable || isTemporal(type.class)),
-  };
+  return callOf(choice.name, args, withNullable(type, choice.type.nullable || isTemporal(type.class)));
 }
 
 function isHex(expression: Expression): boolean {
@@ -220,7 +207,7 @@ export function fractionalSecondsPrecision(expression: Expression): number {
 /** DATE_ADD of a string shows six fraction digits or none. */
 function dateAddPrecision({ args }: CallExpression): number {
   const [date, amount, unit] = args as [Expression, Expression, Expression];
-  const name = unit.kind === 'constant' ? String(unit.value) : '';
+  const name = constantText(unit);
   const hasFraction =
     name.endsWith('microsecond') ||
     (name === 'second' && amount.type.scale > 0) ||

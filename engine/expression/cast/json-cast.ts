@@ -7,9 +7,8 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { geoJson } from '../../geometry/geojson.ts';
 import { readGeometry } from '../../geometry/wkb.ts';
 import type { DateTime } from '../../types/date-time.ts';
-import type { Datum } from '../../types/datum.ts';
+import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
-import type { FieldType } from '../../types/field-type.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { parseDoublePrefix } from '../../types/number-parse.ts';
 import { reportDataError } from '../diagnostics.ts';
@@ -18,8 +17,7 @@ import type { Expression } from '../expression.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 import { textFunction } from './text-of.ts';
 
-type Value = Exclude<Datum, null>;
-type Converter = (context: EvaluationContext, value: Value) => Datum;
+type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
 /** Implements CAST(value AS JSON): strings are parsed, and other values become JSON scalars. */
 export function jsonConverter(source: Expression): Converter {
@@ -36,7 +34,7 @@ export function jsonConverter(source: Expression): Converter {
  * Returns the conversion of a SQL value to a JSON value without parsing, as JSON_ARRAY, JSON_OBJECT and comparisons
  * with JSON use it.
  */
-export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
+export function jsonNodeOf(source: Expression): (value: NonNullDatum) => JsonNode {
   const from = source.type;
   switch (from.class) {
     case 'json':
@@ -62,18 +60,16 @@ export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
     case 'bytes':
       if (from.geometry !== undefined) return geoJsonOf;
       if (from.vector !== undefined) return (value) => JSON.parse(vectorText(value as Uint8Array)) as number[];
-      return (value) => ({ kind: 'opaque', fieldType: opaqueType(from), bytes: value as Uint8Array });
+      return (value) => ({ kind: 'opaque', fieldType: OPAQUE_TYPES[from.name] ?? 252, bytes: value as Uint8Array });
     case 'null':
       return () => null;
-    default: {
-      const text = textFunction(from);
-      return (value) => text(value);
-    }
+    default:
+      return textFunction(from);
   }
 }
 
 /** Converts a geometry as ST_AsGeoJSON does. */
-function geoJsonOf(value: Value): JsonNode {
+function geoJsonOf(value: NonNullDatum): JsonNode {
   const geometry = defined(readGeometry(value as Uint8Array), 'a geometry can be read');
   return geoJson(geometry.shape, Number.MAX_SAFE_INTEGER);
 }
@@ -116,48 +112,38 @@ function isBooleanCall(source: Expression): boolean {
   return source.kind === 'constant' ? source.isBooleanLiteral === true : source.isPredicate === true;
 }
 
-function opaqueType(type: FieldType): number {
-  switch (type.name) {
-    case 'binary':
-      return 254;
-    case 'varbinary':
-      return 15;
-    case 'tinyblob':
-      return 249;
-    case 'mediumblob':
-      return 250;
-    case 'longblob':
-      return 251;
-    default:
-      return 252;
-  }
-}
+/** MySQL's field type numbers of the binary strings other than BLOB. */
+const OPAQUE_TYPES: Readonly<Record<string, number>> = {
+  binary: 254,
+  varbinary: 15,
+  tinyblob: 249,
+  mediumblob: 250,
+  longblob: 251,
+};
 
 /** Reports error 3156, usually as a warning. `to` names the target type. */
 export function reportInvalidJsonCast(context: EvaluationContext, to: string): void {
   reportDataError(context, sqlErrors.invalidJsonValueForCast(to, '', 1));
 }
 
+/** Returns undefined unless the node is a number or a boolean. */
+export function decimalOfJsonNumber(node: JsonNode): Decimal | undefined {
+  if (typeof node === 'bigint') return Decimal.fromInt(canonicalInt(node));
+  if (typeof node === 'number') return Decimal.fromDouble(node);
+  if (typeof node === 'boolean') return node ? Decimal.one : Decimal.zero;
+  return node instanceof Decimal ? node : undefined;
+}
+
 /** Converts a JSON scalar to a decimal. `to` names the target type in the warning. */
-export function jsonToDecimal(context: EvaluationContext, value: Json, to: string): Decimal {
-  const { root } = value;
-  if (root instanceof Decimal) return root;
-  switch (typeof root) {
-    case 'bigint':
-      return Decimal.fromInt(Number.isSafeInteger(Number(root)) ? Number(root) : root);
-    case 'number':
-      return Decimal.fromDouble(root);
-    case 'boolean':
-      return Decimal.fromInt(root ? 1 : 0);
-    case 'string': {
-      const { value: number, length } = parseDecimalPrefix(root);
-      if (number === undefined || length < root.length) reportInvalidJsonCast(context, to);
-      return number ?? Decimal.zero;
-    }
-    default:
-      reportInvalidJsonCast(context, to);
-      return Decimal.zero;
+export function jsonToDecimal(context: EvaluationContext, { root }: Json, to: string): Decimal {
+  if (typeof root === 'string') {
+    const { value, length } = parseDecimalPrefix(root);
+    if (value === undefined || length < root.length) reportInvalidJsonCast(context, to);
+    return value ?? Decimal.zero;
   }
+  const number = decimalOfJsonNumber(root);
+  if (number === undefined) reportInvalidJsonCast(context, to);
+  return number ?? Decimal.zero;
 }
 
 export function jsonToReal(context: EvaluationContext, value: Json): number {

@@ -6,7 +6,7 @@
 import type { Collation } from '../../charset/collation.ts';
 import { formatBytesForError } from '../../charset/valid-prefix.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { castDefinition, converter } from './cast.ts';
 import { castToText } from './implicit-cast.ts';
@@ -21,7 +21,7 @@ export function castToTextLossless(expression: Expression, collation: Collation)
     collation.charset === 'binary' ||
     !(isTextual(typeClass) || typeClass === 'json') ||
     (collation.charset === 'utf8mb4' && typeClass !== 'bytes');
-  return cannotFail ? cast : { kind: 'call', name: FUNCTION_NAME, args: [expression], type: cast.type };
+  return cannotFail ? cast : callOf(FUNCTION_NAME, [expression], cast.type);
 }
 
 export const losslessCastFunction = castDefinition(FUNCTION_NAME, (call) => {

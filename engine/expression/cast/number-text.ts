@@ -3,17 +3,13 @@
  * trailing characters give a warning.
  */
 
-import { canonicalInt } from '../../types/datum.ts';
+import { canonicalInt, INT64_MAX, INT64_MIN, UINT64_MAX } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
+import { DOUBLE_PREFIX, restIsSpace } from '../../types/number-parse.ts';
 import { reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 
 const INT_PREFIX = /^[ \t\n\v\f\r]*([+-]?\d+)/;
-export const REAL_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
-const REST_IS_SPACE = /^[ \t\n\v\f\r]*$/;
-export const INT64_MAX = 9223372036854775807n;
-export const INT64_MIN = -9223372036854775808n;
-export const UINT64_MAX = 18446744073709551615n;
 const TWO_64 = 1n << 64n;
 
 /** Reinterprets a signed 64-bit integer as unsigned. */
@@ -26,6 +22,10 @@ export function asSigned(value: number | bigint): number | bigint {
   return value > INT64_MAX ? canonicalInt(BigInt(value) - TWO_64) : value;
 }
 
+function warnOfComplement(context: EvaluationContext, message: string): void {
+  context.warn({ level: 'Warning', errno: 1105, message });
+}
+
 /** CAST(text AS SIGNED | UNSIGNED). */
 export function intOfText(context: EvaluationContext, text: string, unsigned: boolean): number | bigint {
   const match = INT_PREFIX.exec(text);
@@ -33,28 +33,20 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
     reportTruncated(context, 'INTEGER', text);
     return 0;
   }
-  if (match[0].length !== text.length && !REST_IS_SPACE.test(text.slice(match[0].length))) {
+  if (!restIsSpace(text, match[0].length)) {
     reportTruncated(context, 'INTEGER', text);
   }
   const digits = match[1]!;
   if (digits.length <= 15) {
     const value = Number(digits) + 0;
     if (!unsigned || value >= 0) return value;
-    context.warn({
-      level: 'Warning',
-      errno: 1105,
-      message: 'Cast to unsigned converted negative integer to its positive complement',
-    });
+    warnOfComplement(context, 'Cast to unsigned converted negative integer to its positive complement');
     return asUnsigned(value);
   }
   // Parsing millions of digits would take seconds, and 21 digits are already out of range.
   const value = BigInt(digits.replace(/^([+-]?)0*(?=\d)/, '$1').slice(0, 22));
   if (!unsigned && value > INT64_MAX && value <= UINT64_MAX) {
-    context.warn({
-      level: 'Warning',
-      errno: 1105,
-      message: 'Cast to signed converted positive out-of-range integer to its negative complement',
-    });
+    warnOfComplement(context, 'Cast to signed converted positive out-of-range integer to its negative complement');
   }
   if (value > UINT64_MAX || value < INT64_MIN) {
     reportTruncated(context, 'INTEGER', text);
@@ -66,21 +58,15 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
 
 /** Parses the numeric prefix of a string without any warning. */
 export function parseRealWithoutWarning(text: string): number {
-  const value = Number(REAL_PREFIX.exec(text)?.[0] ?? 0);
+  const value = Number(DOUBLE_PREFIX.exec(text)?.[0] ?? 0);
   return Number.isFinite(value) ? value : Math.sign(value) * Number.MAX_VALUE;
 }
 
 /** Converts a string in a DOUBLE context. */
 export function realOfText(context: EvaluationContext, text: string): number {
-  const match = REAL_PREFIX.exec(text);
-  if (match === null) {
-    if (!REST_IS_SPACE.test(text)) reportTruncated(context, 'DOUBLE', text);
-    return 0;
-  }
-  if (match[0].length !== text.length && !REST_IS_SPACE.test(text.slice(match[0].length))) {
-    reportTruncated(context, 'DOUBLE', text);
-  }
-  const value = Number(match[0]);
+  const prefix = DOUBLE_PREFIX.exec(text)?.[0] ?? '';
+  if (!restIsSpace(text, prefix.length)) reportTruncated(context, 'DOUBLE', text);
+  const value = Number(prefix);
   if (Number.isFinite(value)) return value;
   reportTruncated(context, 'DOUBLE', text);
   return value > 0 ? Number.MAX_VALUE : -Number.MAX_VALUE;
@@ -88,7 +74,7 @@ export function realOfText(context: EvaluationContext, text: string): number {
 
 export function decimalOfText(context: EvaluationContext, text: string): Decimal {
   const { value, length } = parseDecimalPrefix(text);
-  if (value === undefined || !REST_IS_SPACE.test(text.slice(length))) reportTruncated(context, 'DECIMAL', text);
+  if (value === undefined || !restIsSpace(text, length)) reportTruncated(context, 'DECIMAL', text);
   return value ?? Decimal.zero;
 }
 

@@ -17,9 +17,9 @@ import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import { reportDataError } from '../diagnostics.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
@@ -107,7 +107,7 @@ export function castForTimeComparison(expression: Expression): Expression {
 
 /** Returns the date in a JSON value as a string of `type`, without quotes. It has a time only if the JSON value has one. */
 export function dateTextOfJson(expression: Expression, type: FieldType): Expression {
-  return { kind: 'call', name: 'date text of json', args: [expression], type: withNullable(type, true) };
+  return callOf('date text of json', [expression], withNullable(type, true));
 }
 
 /** Rounds a double to the number of decimals that both sides of a comparison declare. */
@@ -123,17 +123,16 @@ export function dateStringWithFallback(date: Expression, text: Expression): Expr
   return { ...text, kind: 'call', name: 'date or text', args: [date, text] };
 }
 
-function ofText(name: string, convert: (call: CallExpression) => (context: EvaluationContext, text: string) => Datum) {
+function ofText(name: string, body: (context: EvaluationContext, text: string) => Datum) {
   return castDefinition(name, (call): Converter => {
     const text = textFunction(call.args[0]!.type);
-    const body = convert(call);
     return (context, value) => body(context, text(value));
   });
 }
 
 const PLAIN_NUMBER = /^\s*[+-]?(?:\d{1,65}(?:\.\d{0,30})?|\.\d{1,30})\s*$/;
 
-const exactNumberFunction = ofText('exact number', () => (context, text) => {
+const exactNumberFunction = ofText('exact number', (context, text) => {
   return PLAIN_NUMBER.test(text) ? decimalOfText(context, text) : Decimal.fromDouble(realOfText(context, text));
 });
 
@@ -152,7 +151,7 @@ const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
 
 function defineStringToDateCast(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
   const isLiteral = name.endsWith('literal');
-  return ofText(name, () => (context, text) => {
+  return ofText(name, (context, text) => {
     const lenient = { ...lenientDatesIn(context.sqlMode), cutsFraction: context.sqlMode.timeTruncateFractional };
     const { noZeroDate, noZeroInDate } = context.sqlMode;
     const rules = { ...lenient, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
@@ -241,7 +240,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     const power = 10 ** call.type.scale;
     return (_context, value) => Math.round((value as number) * power) / power;
   }),
-  ofText('number of date', () => (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
+  ofText('number of date', (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
   castDefinition('date text of json', (call): Converter => {
     const toDateTime = converter(call.args[0]!, datetimeType(6));
     return (context, value) => {
@@ -252,7 +251,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       return (root as JsonTemporal).kind === 'date' ? date.toDateString() : date.toString(6);
     };
   }),
-  ofText('with date of today', () => (context, text) => {
+  ofText('with date of today', (context, text) => {
     const time = /^-?\d+:/.test(text) ? parseTime(text) : undefined;
     if (time === undefined) return text;
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
@@ -273,24 +272,20 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     };
   }),
   defineStringToDateCast('compared date', (context, text) => {
-    reportDataError(context, sqlErrors.truncatedWrongValue('date', text));
+    reportTruncated(context, 'date', text);
     return DateTime.zero;
   }),
   defineStringToDateCast('compared datetime', (context, text) => {
     reportDataError(context, sqlErrors.incorrectTemporal('datetime', text));
     return DateTime.zero;
   }),
-  defineStringToDateCast('date literal', (_context, text) => {
-    throw sqlErrors.wrongValue('DATE', text);
-  }),
-  defineStringToDateCast('datetime literal', (_context, text) => {
-    throw sqlErrors.wrongValue('DATETIME', text);
-  }),
-  defineStringToDateCast('timestamp literal', (_context, text) => {
-    throw sqlErrors.wrongValue('TIMESTAMP', text);
-  }),
+  ...['date', 'datetime', 'timestamp'].map((name) =>
+    defineStringToDateCast(`${name} literal`, (_context, text) => {
+      throw sqlErrors.wrongValue(name.toUpperCase(), text);
+    }),
+  ),
   // An invalid time compares as a string would, so letters sort after digits.
-  ofText('fixed time', () => (context, text) => {
+  ofText('fixed time', (context, text) => {
     const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
     if (parsed !== undefined) return parsed.value;
     return text < '-' ? -ABOVE_MAX_TIME_MICROS : ABOVE_MAX_TIME_MICROS;

@@ -2,21 +2,20 @@
 
 import { fromUtcOffsetToZone, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { DateTime } from '../../types/date-time.ts';
+import { DateTime, roundMicros, truncateMicros } from '../../types/date-time.ts';
 import { type DateRules, dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { reportDataError } from '../diagnostics.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { reportInvalidJsonCast } from './json-cast.ts';
 import { intOfDecimal, intOfReal } from './number-text.ts';
 import { textFunction } from './text-of.ts';
 
-type Value = Exclude<Datum, null>;
-type Converter = (context: EvaluationContext, value: Value) => Datum;
+type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
 /** Returns the rules for parsing dates from strings and numbers under the session's sql_mode. */
 function dateRules(context: EvaluationContext): DateRules {
@@ -35,8 +34,8 @@ function rulesAllowingZeroInDate(context: EvaluationContext): DateRules {
   return { ...dateRules(context), zeroInDate: true };
 }
 
-function reportIncorrectValue(context: EvaluationContext, kind: 'datetime' | 'time', text: string): null {
-  reportDataError(context, sqlErrors.incorrectTemporal(kind, text));
+function reportIncorrectValue(context: EvaluationContext, text: string): null {
+  reportDataError(context, sqlErrors.incorrectTemporal('datetime', text));
   return null;
 }
 
@@ -60,10 +59,7 @@ export function datetimeConverter(from: FieldType, to: FieldType): Converter {
       return convert(context, value);
     };
   }
-  return (context, value) => {
-    const full = convert(context, value) as DateTime | null;
-    return full === null ? null : full.dateOnly();
-  };
+  return (context, value) => (convert(context, value) as DateTime | null)?.dateOnly() ?? null;
 }
 
 /** A YEAR column converts to January 1 of that year. The result of a cast or of YEAR() converts as a plain number. */
@@ -116,10 +112,15 @@ export function temporalOf(value: Json): JsonTemporal | undefined {
 
 function numberToDateTime(context: EvaluationContext, number: number, micros: number, text: string): DateTime | null {
   const parsed = dateTimeFromNumber(number, dateRules(context));
-  if (parsed === undefined) return reportIncorrectValue(context, 'datetime', text);
+  if (parsed === undefined) return reportIncorrectValue(context, text);
   // A number without a time of day has no fraction of a second either.
   const { value, hasTime } = parsed;
   return micros > 0 && (hasTime || value.isZero) ? value.withMicros(value.micros + micros) : value;
+}
+
+/** Rounds a time to `fsp` fraction digits, or truncates it under TIME_TRUNCATE_FRACTIONAL. */
+export function fitTimeFraction({ sqlMode }: EvaluationContext, micros: number, fsp: number): number {
+  return sqlMode.timeTruncateFractional ? truncateMicros(micros, fsp) : roundMicros(micros, fsp);
 }
 
 /** Splits off the fraction as microseconds. It is rounded half up, or truncated under TIME_TRUNCATE_FRACTIONAL. */
@@ -143,8 +144,8 @@ export function textToDateTime(
   rules: DateRules = rulesAllowingZeroInDate(context),
 ): DateTime | null {
   const parsed = parseDateTime(text, rules);
-  if (parsed === undefined) return reportIncorrectValue(context, 'datetime', text);
-  if (parsed.truncated) reportDataError(context, sqlErrors.truncatedWrongValue('datetime', text));
+  if (parsed === undefined) return reportIncorrectValue(context, text);
+  if (parsed.truncated) reportTruncated(context, 'datetime', text);
   return parsed.offsetSeconds === undefined ? parsed.value : inSessionZone(context, parsed.value, parsed.offsetSeconds);
 }
 
@@ -156,7 +157,7 @@ function inSessionZone(context: EvaluationContext, value: DateTime, offsetSecond
   return fromUtcOffsetToZone(value, offsetSeconds, context.timeZone) ?? DateTime.zero;
 }
 
-export function timeConverter(from: FieldType, _to: FieldType): Converter {
+export function timeConverter(from: FieldType): Converter {
   switch (from.class) {
     case 'time':
       return (_context, value) => value;
@@ -193,7 +194,7 @@ function decimalToTime(context: EvaluationContext, value: Decimal): number | nul
 }
 
 function reportTruncatedValue(context: EvaluationContext, text: string): null {
-  reportDataError(context, sqlErrors.truncatedWrongValue('time', text));
+  reportTruncated(context, 'time', text);
   return null;
 }
 
@@ -210,7 +211,7 @@ export function textToTime(context: EvaluationContext, text: string): number | n
   }
   const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
   if (parsed === undefined) return reportTruncatedValue(context, text);
-  if (parsed.truncated || parsed.outOfRange) reportDataError(context, sqlErrors.truncatedWrongValue('time', text));
+  if (parsed.truncated || parsed.outOfRange) reportTruncated(context, 'time', text);
   return parsed.value;
 }
 
@@ -238,7 +239,7 @@ export function yearConverter(from: FieldType): Converter {
           reportDataError(context, sqlErrors.wrongValue('YEAR', digits));
           return null;
         }
-        if (rest.trim() !== '') reportDataError(context, sqlErrors.truncatedWrongValue('YEAR', digits));
+        if (rest.trim() !== '') reportTruncated(context, 'YEAR', digits);
         const year = Number(number);
         return year === 0 ? 2000 : yearOf(context, year);
       };
@@ -250,6 +251,6 @@ function yearOf(context: EvaluationContext, value: number | bigint): number | nu
   const year = Number(value);
   if (year === 0 || (year >= 1901 && year <= 2155)) return year;
   if (year > 0 && year < 100) return year + (year < 70 ? 2000 : 1900);
-  reportDataError(context, sqlErrors.truncatedWrongValue('YEAR', String(value)));
+  reportTruncated(context, 'YEAR', String(value));
   return null;
 }

@@ -3,14 +3,14 @@
 import { vectorText } from '../../embedding/vector-value.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { DateTime } from '../../types/date-time.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { NonNullDatum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { doubleCastText, fixedPointText, floatCastText } from '../../types/number-text.ts';
 import { timeText } from '../../types/time-value.ts';
 import { NOT_FIXED } from '../result-types.ts';
 
-export type ValueFormatter = (value: Exclude<Datum, null>) => string;
+export type ValueFormatter = (value: NonNullDatum) => string;
 
 /** Returns the function that formats non-null values of `type`. */
 export function textFunction(type: FieldType): ValueFormatter {

@@ -14,7 +14,7 @@ import type { DateTime } from '../../types/date-time.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import type { TimeZone } from '../../types/time-zone.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { DEPENDS_ON_SETTINGS } from '../function-traits.ts';
 import { datetimeType } from '../result-types.ts';
 import { castDefinition } from './cast.ts';
@@ -55,7 +55,7 @@ const TIMESTAMP_BOUND_KINDS = {
 
 /** Converts a local time to a TIMESTAMP that limits an index range. */
 export function localTimeToTimestampBound(kind: keyof typeof TIMESTAMP_BOUND_KINDS, local: Expression): Expression {
-  return { kind: 'call', name: `${kind} timestamp`, args: [local], type: fieldTypes.timestamp(6) };
+  return callOf(`${kind} timestamp`, [local], fieldTypes.timestamp(6));
 }
 
 export const timestampBoundFunctions: readonly FunctionDefinition[] = Object.entries(TIMESTAMP_BOUND_KINDS).map(

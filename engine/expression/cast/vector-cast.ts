@@ -2,12 +2,12 @@
 
 import { dimensionOf, parseVector, vectorOfBytes, vectorType } from '../../embedding/vector-value.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Expression } from '../expression.ts';
 import { castNode } from './implicit-cast.ts';
 
-type ToVector = (value: NonNullable<Datum>) => Uint8Array;
+type ToVector = (value: NonNullDatum) => Uint8Array;
 
 /** Matches a control character other than white space. */
 const CONTROL_CHARACTER_PATTERN = /[^\t\n\r -\uffff]/;
@@ -44,7 +44,7 @@ export function vectorConverter(from: FieldType, to: FieldType): ToVector {
 }
 
 /** Returns whether `value`, which was converted to `vector`, was a string of packed floats. */
-export function wasPackedFloatInput(value: NonNullable<Datum>, vector: Uint8Array): boolean {
+export function wasPackedFloatInput(value: NonNullDatum, vector: Uint8Array): boolean {
   return typeof value === 'string' ? CONTROL_CHARACTER_PATTERN.test(value) : value === vector;
 }
 

@@ -1,8 +1,9 @@
 /** Result type inference for the arithmetic operators, following MySQL's Item_num_op and related classes. */
 
 import type { FieldType } from '../../types/field-type.ts';
-import type { Expression } from '../expression.ts';
+import { type Expression, isHexLiteral } from '../expression.ts';
 import { bigintType, decimalType, doubleType, NOT_FIXED } from '../result-types.ts';
+import { isNumeric, isTemporal } from './type-groups.ts';
 
 export type NumericClass = 'int' | 'real' | 'decimal';
 
@@ -39,7 +40,7 @@ export function numericClassOf(expression: Expression): NumericClass {
     case 'time':
       return type.scale > 0 ? 'decimal' : 'int';
     case 'bytes':
-      return expression.kind === 'constant' && expression.isHexLiteral === true ? 'int' : 'real';
+      return isHexLiteral(expression) ? 'int' : 'real';
     default:
       return 'real';
   }
@@ -67,26 +68,14 @@ export function precisionOf(type: FieldType): { readonly integer: number; readon
   }
 }
 
-function integerDigits(type: FieldType): number {
-  switch (type.name) {
-    case 'tinyint':
-      return 3;
-    case 'smallint':
-      return 5;
-    case 'mediumint':
-      return type.unsigned ? 8 : 7;
-    case 'int':
-      return 10;
-    case 'year':
-      return 4;
-    case 'bit':
-      return Math.ceil((type.length * 30103) / 100000) + 1;
-    default: {
-      const most = type.unsigned ? 20 : 19;
-      // The display length of a signed type includes the sign.
-      return type.length > 0 ? Math.min(Math.max(type.length - (type.unsigned ? 0 : 1), 1), most) : most;
-    }
-  }
+const INTEGER_DIGITS: Readonly<Record<string, number>> = { tinyint: 3, smallint: 5, int: 10, year: 4 };
+
+function integerDigits({ name, length, unsigned }: FieldType): number {
+  if (name === 'mediumint') return unsigned ? 8 : 7;
+  if (name === 'bit') return Math.ceil((length * 30103) / 100000) + 1;
+  const most = unsigned ? 20 : 19;
+  // The display length of a signed type includes the sign.
+  return INTEGER_DIGITS[name] ?? (length > 0 ? Math.min(Math.max(length - (unsigned ? 0 : 1), 1), most) : most);
 }
 
 function cappedDecimalType(integer: number, scale: number, unsigned: boolean): FieldType {
@@ -106,18 +95,8 @@ function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldTy
 }
 
 function declaredDecimals(type: FieldType): number {
-  switch (type.class) {
-    case 'null':
-      return 0;
-    case 'int':
-    case 'real':
-    case 'decimal':
-    case 'datetime':
-    case 'time':
-      return type.scale;
-    default:
-      return NOT_FIXED;
-  }
+  if (type.class === 'null') return 0;
+  return isNumeric(type.class) || isTemporal(type.class) ? type.scale : NOT_FIXED;
 }
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';

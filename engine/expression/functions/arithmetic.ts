@@ -4,19 +4,23 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { canonicalInt } from '../../types/datum.ts';
+import { canonicalInt, INT64_MAX, INT64_MIN, type Int, UINT64_MAX } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
-import { type CompiledNode, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import type { BinaryScalar } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
-import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
+import {
+  type FunctionDefinition,
+  identityFunction,
+  immutableBinary,
+  immutableUnary,
+  type ResolveOptions,
+} from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
-import type { CallExpression, Expression } from '../expression.ts';
-import { IMMUTABLE } from '../function-traits.ts';
+import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { printExpression } from '../print.ts';
 import { asDouble, bigintType, binaryCollation, decimalType, textLength, withNullable } from '../result-types.ts';
 import {
@@ -27,8 +31,6 @@ import {
   numericClassOf,
   precisionOf,
 } from './arithmetic-types.ts';
-
-type Int = number | bigint;
 
 export function castNumeric(expression: Expression, to: NumericClass): Expression {
   return castTo(expression, to, binaryCollation);
@@ -59,18 +61,8 @@ function checkedDecimal(call: CallExpression, value: Decimal): Decimal {
   return value;
 }
 
-function defineArithmetic(
-  name: ArithmeticOperator,
-  compile: (call: CallExpression, a: CompiledNode, b: CompiledNode) => CompiledNode,
-): FunctionDefinition {
-  return {
-    name,
-    minArgs: 2,
-    maxArgs: 2,
-    traits: IMMUTABLE,
-    resolve: (args, options) => resolveArithmetic(name, args, options),
-    compile: (call, args) => compile(call, args[0]!, args[1]!),
-  };
+function defineArithmetic(name: ArithmeticOperator, bind: (call: CallExpression) => BinaryScalar): FunctionDefinition {
+  return immutableBinary(name, { resolve: (args, options) => resolveArithmetic(name, args, options), bind });
 }
 
 function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[], options: ResolveOptions): Expression {
@@ -82,12 +74,7 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   let type = arithmeticType(name, hexAware(left), hexAware(right), meeting, options.divPrecisionIncrement);
   if (name === '-' && options.sqlMode.noUnsignedSubtraction && type.class === 'int') type = bigintType();
   const nullable = left.type.nullable || right.type.nullable || name === '/' || name === '%';
-  return {
-    kind: 'call',
-    name,
-    args: [castNumeric(left, meeting), castNumeric(right, meeting)],
-    type: withNullable(type, nullable),
-  };
+  return callOf(name, [castNumeric(left, meeting), castNumeric(right, meeting)], withNullable(type, nullable));
 }
 
 function hexAware(expression: Expression) {
@@ -97,51 +84,6 @@ function hexAware(expression: Expression) {
   return bigintType(expression.isBitLiteral !== true);
 }
 
-/** Uses `inDoubles` while its result is a safe integer in the range of the type, and `exact` otherwise. */
-function compileIntOperation(
-  call: CallExpression,
-  a: CompiledNode,
-  b: CompiledNode,
-  inDoubles: (x: number, y: number) => number,
-  exact: (x: bigint, y: bigint) => bigint,
-): CompiledNode {
-  const lowest = call.type.unsigned ? 0 : Number.MIN_SAFE_INTEGER;
-  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: Int, y: Int) => {
-    if (typeof x === 'number' && typeof y === 'number') {
-      // Adding 0 turns −0 into 0.
-      const z = inDoubles(x, y) + 0;
-      if (z <= Number.MAX_SAFE_INTEGER && z >= lowest) return z;
-    }
-    return checkedInt(call, exact(BigInt(x), BigInt(y)));
-  });
-}
-
-function compileRealOperation(
-  call: CallExpression,
-  a: CompiledNode,
-  b: CompiledNode,
-  operate: (x: number, y: number) => number,
-): CompiledNode {
-  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: number, y: number) => {
-    const z = operate(x, y);
-    return Number.isFinite(z) ? z : checkedReal(call, z);
-  });
-}
-
-function compileDecimalOperation(
-  call: CallExpression,
-  a: CompiledNode,
-  b: CompiledNode,
-  operate: (x: Decimal, y: Decimal) => Decimal,
-): CompiledNode {
-  const { scale } = call.type;
-  const isRounded = !hasComputedScale(call) && call.args.some(hasComputedScale);
-  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: Decimal, y: Decimal) => {
-    const z = checkedDecimal(call, operate(x, y));
-    return z.scale < scale || isRounded ? z.round(scale) : z;
-  });
-}
-
 /** An operator on each representation of numbers. */
 interface Operation {
   readonly double: (x: number, y: number) => number;
@@ -149,12 +91,30 @@ interface Operation {
   readonly decimal: (x: Decimal, y: Decimal) => Decimal;
 }
 
-function defineOperation(name: ArithmeticOperator, { double, bigint, decimal }: Operation): FunctionDefinition {
-  return defineArithmetic(name, (call, a, b) => {
-    if (call.type.class === 'int') return compileIntOperation(call, a, b, double, bigint);
-    return call.type.class === 'real'
-      ? compileRealOperation(call, a, b, double)
-      : compileDecimalOperation(call, a, b, decimal);
+/** Uses doubles while the result is a safe integer in the range of the type, and bigints otherwise. */
+function intOperation(call: CallExpression, { double, bigint }: Operation): BinaryScalar {
+  const lowest = call.type.unsigned ? 0 : Number.MIN_SAFE_INTEGER;
+  return (_context, x: Int, y: Int) => {
+    if (typeof x === 'number' && typeof y === 'number') {
+      // Adding 0 turns −0 into 0.
+      const z = double(x, y) + 0;
+      if (z <= Number.MAX_SAFE_INTEGER && z >= lowest) return z;
+    }
+    return checkedInt(call, bigint(BigInt(x), BigInt(y)));
+  };
+}
+
+function defineOperation(name: ArithmeticOperator, operation: Operation): FunctionDefinition {
+  const { double, decimal } = operation;
+  return defineArithmetic(name, (call) => {
+    if (call.type.class === 'int') return intOperation(call, operation);
+    if (call.type.class === 'real') return (_context, x: number, y: number) => checkedReal(call, double(x, y));
+    const { scale } = call.type;
+    const isRounded = !hasComputedScale(call) && call.args.some(hasComputedScale);
+    return (_context, x: Decimal, y: Decimal) => {
+      const z = checkedDecimal(call, decimal(x, y));
+      return z.scale < scale || isRounded ? z.round(scale) : z;
+    };
   });
 }
 
@@ -162,39 +122,33 @@ const plus = defineOperation('+', { double: (x, y) => x + y, bigint: (x, y) => x
 const minus = defineOperation('-', { double: (x, y) => x - y, bigint: (x, y) => x - y, decimal: (x, y) => x.sub(y) });
 const times = defineOperation('*', { double: (x, y) => x * y, bigint: (x, y) => x * y, decimal: (x, y) => x.mul(y) });
 
-const divide = defineArithmetic('/', (call, a, b) => {
-  const traits = { type: call.type, pure: true };
+const divide = defineArithmetic('/', (call) => {
   if (call.type.class === 'real') {
-    return vectorizeBinary(traits, a, b, (context, x: number, y: number) =>
-      y === 0 ? divisionByZero(context) : checkedReal(call, x / y),
-    );
+    return (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : checkedReal(call, x / y));
   }
   const increment = call.type.scale - precisionOf(call.args[0]!.type).scale;
-  return vectorizeBinary(traits, a, b, (context, x: Decimal, y: Decimal) => {
+  return (context, x: Decimal, y: Decimal) => {
     if (y.coefficient === 0) return divisionByZero(context);
     return checkedDecimal(call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
-  });
+  };
 });
 
-const modulo = defineArithmetic('%', (call, a, b) => {
-  const traits = { type: call.type, pure: true };
+const modulo = defineArithmetic('%', (call) => {
   switch (call.type.class) {
     case 'int':
-      return vectorizeBinary(traits, a, b, (context, x: Int, y: Int) => {
+      return (context, x: Int, y: Int) => {
         if (y === 0) return divisionByZero(context);
         if (typeof x === 'number' && typeof y === 'number') return (x % y) + 0;
         return canonicalInt(BigInt(x) % BigInt(y));
-      });
+      };
     case 'real':
-      return vectorizeBinary(traits, a, b, (context, x: number, y: number) =>
-        y === 0 ? divisionByZero(context) : x % y,
-      );
+      return (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : x % y);
     default:
-      return vectorizeBinary(traits, a, b, (context, x: Decimal, y: Decimal) => {
+      return (context, x: Decimal, y: Decimal) => {
         const rest = x.mod(y);
         if (rest === undefined) return divisionByZero(context);
         return rest.scale < call.type.scale ? rest.round(call.type.scale) : rest;
-      });
+      };
   }
 });
 
@@ -203,26 +157,16 @@ function quotientLength(type: FieldType): number {
   return type.class === 'decimal' ? type.length - type.scale + (type.unsigned ? 0 : 1) : textLength(type);
 }
 
-const integerDivide: FunctionDefinition = {
-  name: 'div',
-  minArgs: 2,
-  maxArgs: 2,
-  traits: IMMUTABLE,
-  resolve: (args) => {
-    const [left, right] = args as [Expression, Expression];
+const integerDivide = immutableBinary('div', {
+  resolve: ([left, right]) => {
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
     const to: NumericClass = bothInts ? 'int' : 'decimal';
-    return {
-      kind: 'call',
-      name: 'div',
-      args: [castNumeric(left, to), castNumeric(right, to)],
-      type: bigintType(hexAware(left).unsigned || hexAware(right).unsigned, quotientLength(left.type)),
-    };
+    const type = bigintType(hexAware(left).unsigned || hexAware(right).unsigned, quotientLength(left.type));
+    return callOf('div', [castNumeric(left, to), castNumeric(right, to)], type);
   },
-  compile: (call, args) => {
-    const traits = { type: call.type, pure: true };
+  bind: (call) => {
     if (call.args[0]!.type.class === 'int') {
-      return vectorizeBinary(traits, args[0]!, args[1]!, (context, x: Int, y: Int) => {
+      return (context, x: Int, y: Int) => {
         if (y === 0) return divisionByZero(context);
         if (typeof x === 'number' && typeof y === 'number') {
           const quotient = Math.trunc(x / y) + 0;
@@ -230,30 +174,21 @@ const integerDivide: FunctionDefinition = {
           return exact < 0 && call.type.unsigned ? intOutOfRange(call) : exact;
         }
         return checkedInt(call, BigInt(x) / BigInt(y));
-      });
+      };
     }
-    return vectorizeBinary(traits, args[0]!, args[1]!, (context, x: Decimal, y: Decimal) => {
+    return (context, x: Decimal, y: Decimal) => {
       const quotient = x.intDiv(y);
       return quotient === undefined ? divisionByZero(context) : checkedInt(call, quotient);
-    });
+    };
   },
-};
+});
 
-const negate: FunctionDefinition = {
-  name: 'unary -',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: (args) => {
-    const arg = args[0]!;
+const negate = immutableUnary('unary -', {
+  resolve: (arg) => {
     const meeting = numericClassOf(arg);
     const { nullable } = arg.type;
-    const call = (to: NumericClass, type: Expression['type']): Expression => ({
-      kind: 'call',
-      name: 'unary -',
-      args: [castNumeric(arg, to)],
-      type: withNullable(type, nullable),
-    });
+    const call = (to: NumericClass, type: Expression['type']): Expression =>
+      callOf('unary -', [castNumeric(arg, to)], withNullable(type, nullable));
     if (arg.kind === 'constant' && meeting === 'int' && typeof arg.value === 'bigint' && arg.value > -INT64_MIN) {
       return call('decimal', decimalType(20, 0));
     }
@@ -268,29 +203,17 @@ const negate: FunctionDefinition = {
     const { integer, scale } = precisionOf(arg.type);
     return call('decimal', decimalType(integer + scale, scale));
   },
-  compile: (call, args) => {
-    const traits = { type: call.type, pure: true };
+  bind: (call) => {
     switch (call.type.class) {
       case 'int':
-        return vectorizeUnary(traits, args[0]!, (_context, x: Int) =>
-          typeof x === 'number' ? 0 - x : checkedInt(call, -x),
-        );
+        return (_context, x: Int) => (typeof x === 'number' ? 0 - x : checkedInt(call, -x));
       case 'real':
-        return vectorizeUnary(traits, args[0]!, (_context, x: number) => -x);
+        return (_context, x: number) => -x;
       default:
-        return vectorizeUnary(traits, args[0]!, (_context, x: Decimal) => x.negate());
+        return (_context, x: Decimal) => x.negate();
     }
   },
-};
-
-const unaryPlus: FunctionDefinition = {
-  name: 'unary +',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: (args) => args[0]!,
-  compile: (_call, args) => args[0]!,
-};
+});
 
 export const arithmeticFunctions: readonly FunctionDefinition[] = [
   plus,
@@ -300,6 +223,6 @@ export const arithmeticFunctions: readonly FunctionDefinition[] = [
   integerDivide,
   modulo,
   negate,
-  unaryPlus,
-  { ...modulo, name: 'mod', resolve: (args, options) => resolveArithmetic('%', args, options) },
+  identityFunction('unary +'),
+  { ...modulo, name: 'mod' },
 ];

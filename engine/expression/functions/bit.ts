@@ -1,15 +1,11 @@
 /** The bit operators | & ^ << >> ~ and BIT_COUNT. They work on BIGINT UNSIGNED, or bytewise on binary strings. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { canonicalInt } from '../../types/datum.ts';
+import { canonicalInt, type Int } from '../../types/datum.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
-import type { Expression } from '../expression.ts';
-import { IMMUTABLE } from '../function-traits.ts';
+import { type FunctionDefinition, immutableBinary, immutableUnary } from '../definition.ts';
+import { callOf, type Expression, isAnyNullable, isHexLiteral } from '../expression.ts';
 import { bigintType, binaryCollation, bytesType, withNullable } from '../result-types.ts';
-
-type Int = number | bigint;
 
 function unsigned64(value: Int): bigint {
   return BigInt.asUintN(64, BigInt(value));
@@ -17,7 +13,7 @@ function unsigned64(value: Int): bigint {
 
 /** Returns true for a binary string other than a hex literal. */
 function isByteOperand(expression: Expression): boolean {
-  return expression.type.class === 'bytes' && !(expression.kind === 'constant' && expression.isHexLiteral === true);
+  return expression.type.class === 'bytes' && !isHexLiteral(expression);
 }
 
 /** A hex literal is treated as a binary string if the other operand is one, and otherwise as a number. */
@@ -52,31 +48,26 @@ function defineBitFunction(
 ): FunctionDefinition {
   const { name } = operator;
   const ints = integerEvaluator(operator);
-  return {
-    name,
-    minArgs: 2,
-    maxArgs: 2,
-    traits: IMMUTABLE,
+  return immutableBinary(name, {
     resolve: (args) => {
-      const nullable = args.some((arg) => arg.type.nullable);
+      const nullable = isAnyNullable(args);
       const operands = onBytes(args);
       if (operands === undefined) {
-        return { kind: 'call', name, args: toInts(args), type: withNullable(bigintType(true, 21), nullable) };
+        return callOf(name, toInts(args), withNullable(bigintType(true, 21), nullable));
       }
       const type = bytesType(Math.max(...args.map((arg) => (arg.type.class === 'bytes' ? arg.type.length : 0))));
-      return { kind: 'call', name, args: operands, type: withNullable(type, nullable) };
+      return callOf(name, operands, withNullable(type, nullable));
     },
-    compile: (call, args) =>
-      vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, call.type.class === 'bytes' ? bytes : ints),
-  };
+    bind: (call) => (call.type.class === 'bytes' ? bytes : ints),
+  });
 }
 
 /** Defines one of the operators |, & and ^. */
-function defineBinaryOperator(operator: BitOperator, operate: (x: number, y: number) => number): FunctionDefinition {
+function defineBinaryOperator(operator: BitOperator): FunctionDefinition {
   return defineBitFunction(
     operator,
     (args) => (areByteOperands(args) ? args : undefined),
-    (_context, left, right: Uint8Array) => combineBytes(left, right, operate),
+    (_context, left, right: Uint8Array) => combineBytes(left, right, operator.small),
   );
 }
 
@@ -112,47 +103,29 @@ function shiftBytes(bytes: Uint8Array, count: bigint, sign: 1 | -1): Uint8Array 
   return shifted;
 }
 
-const invert: FunctionDefinition = {
-  name: '~',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: (args) => {
-    const arg = args[0]!;
-    if (isByteOperand(arg)) return { kind: 'call', name: '~', args, type: arg.type };
-    const type = withNullable(bigintType(true, 21), arg.type.nullable);
-    return { kind: 'call', name: '~', args: toInts(args), type };
+const invert = immutableUnary('~', {
+  quiet: true,
+  resolve: (arg) => {
+    if (isByteOperand(arg)) return callOf('~', [arg], arg.type);
+    return callOf('~', toInts([arg]), withNullable(bigintType(true, 21), arg.type.nullable));
   },
-  compile: (call, args) => {
-    const traits = { type: call.type, pure: true, quiet: true };
-    if (call.type.class === 'bytes') {
-      return vectorizeUnary(traits, args[0]!, (_context, bytes: Uint8Array) => bytes.map((byte) => ~byte & 255));
-    }
-    return vectorizeUnary(traits, args[0]!, (_context, x: Int) => canonicalInt(BigInt.asUintN(64, ~BigInt(x))));
-  },
-};
+  bind: (call) =>
+    call.type.class === 'bytes'
+      ? (_context, bytes: Uint8Array) => bytes.map((byte) => ~byte & 255)
+      : (_context, x: Int) => canonicalInt(BigInt.asUintN(64, ~BigInt(x))),
+});
 
-const bitCount: FunctionDefinition = {
-  name: 'bit_count',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: (args) => ({
-    kind: 'call',
-    name: 'bit_count',
-    args: isByteOperand(args[0]!) ? args : toInts(args),
-    type: withNullable(bigintType(false, 21), args[0]!.type.nullable),
-  }),
-  compile: (call, args) => {
-    const traits = { type: call.type, pure: true, quiet: true };
-    if (call.args[0]!.type.class === 'bytes') {
-      return vectorizeUnary(traits, args[0]!, (_context, bytes: Uint8Array) => {
-        return bytes.reduce((count, byte) => count + countSetBits(BigInt(byte)), 0);
-      });
-    }
-    return vectorizeUnary(traits, args[0]!, (_context, value: Int) => countSetBits(unsigned64(value)));
+const bitCount = immutableUnary('bit_count', {
+  quiet: true,
+  resolve: (arg) => {
+    const type = withNullable(bigintType(false, 21), arg.type.nullable);
+    return callOf('bit_count', isByteOperand(arg) ? [arg] : toInts([arg]), type);
   },
-};
+  bind: (call) =>
+    call.args[0]!.type.class === 'bytes'
+      ? (_context, bytes: Uint8Array) => bytes.reduce((count, byte) => count + countSetBits(BigInt(byte)), 0)
+      : (_context, value: Int) => countSetBits(unsigned64(value)),
+});
 
 function countSetBits(value: bigint): number {
   let bits = value;
@@ -169,9 +142,9 @@ function shiftCount(count: bigint): bigint {
 }
 
 export const bitFunctions: readonly FunctionDefinition[] = [
-  defineBinaryOperator({ name: '|', small: (x, y) => x | y, large: (x, y) => x | y }, (x, y) => x | y),
-  defineBinaryOperator({ name: '&', small: (x, y) => x & y, large: (x, y) => x & y }, (x, y) => x & y),
-  defineBinaryOperator({ name: '^', small: (x, y) => x ^ y, large: (x, y) => x ^ y }, (x, y) => x ^ y),
+  defineBinaryOperator({ name: '|', small: (x, y) => x | y, large: (x, y) => x | y }),
+  defineBinaryOperator({ name: '&', small: (x, y) => x & y, large: (x, y) => x & y }),
+  defineBinaryOperator({ name: '^', small: (x, y) => x ^ y, large: (x, y) => x ^ y }),
   shift({ name: '<<', small: () => -1, large: (x, y) => x << shiftCount(y) }, 1),
   shift({ name: '>>', small: (x, y) => (y > 30 ? 0 : x >> y), large: (x, y) => x >> shiftCount(y) }, -1),
   invert,

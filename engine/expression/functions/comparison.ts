@@ -38,7 +38,7 @@ import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftRows, vectorizeBinary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
-import type { CallExpression, ConstantExpression, Expression } from '../expression.ts';
+import { type CallExpression, type ConstantExpression, callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import {
   bigintType,
@@ -214,13 +214,8 @@ function castToComparableTypes(
     return castOperandsTo('datetime', dates, operation, options, strict);
   }
   const required = strict ? lenientDatesIn(options.sqlMode) : undefined;
-  return castOperandsTo(
-    besideYear ? 'year' : comparisonTypeOf(left, right, required),
-    args,
-    operation,
-    options,
-    strict,
-  );
+  const meeting = besideYear ? 'year' : comparisonTypeOf(left, right, required);
+  return castOperandsTo(meeting, args, operation, options, strict);
 }
 
 function isFixedValue(expression: Expression): boolean {
@@ -291,7 +286,7 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
 
 function widerComparisonType(left: ComparisonType, right: ComparisonType): ComparisonType {
   if (left === 'json' || right === 'json') return 'json';
-  if (left === 'text' || right === 'text') return left === right ? 'text' : 'real';
+  if (left === 'text' || right === 'text') return 'real';
   if (left === 'real' || right === 'real') return 'real';
   if (left === 'datetime' || right === 'datetime') return 'datetime';
   return left === 'decimal' || right === 'decimal' ? 'decimal' : left;
@@ -331,7 +326,7 @@ export function compareExpressions(
 ): Expression {
   const args = castToComparableTypes([left, right], name, options, strict);
   const nullable = name !== '<=>' && (left.type.nullable || right.type.nullable);
-  return { kind: 'call', name, args, type: withNullable(booleanType(), nullable) };
+  return callOf(name, args, withNullable(booleanType(), nullable));
 }
 
 function isNumberLike(call: CallExpression): boolean {
@@ -367,15 +362,7 @@ function compileNullSafe(call: CallExpression, a: CompiledNode, b: CompiledNode)
 }
 
 function makeCallExpression(name: string, args: readonly Expression[]): Expression {
-  return {
-    kind: 'call',
-    name,
-    args,
-    type: withNullable(
-      booleanType(),
-      args.some((arg) => arg.type.nullable),
-    ),
-  };
+  return callOf(name, args, withNullable(booleanType(), isAnyNullable(args)));
 }
 
 /** `value BETWEEN low AND high`: two comparisons on one common representation of all three. */
@@ -429,39 +416,6 @@ const inList: FunctionDefinition = {
   },
   compile: compileIn,
 };
-
-/**
- * Binds a row comparison `(a, b) op (c, d)`. The ordering operators compare lexicographically. Both rows must have the
- * same length.
- */
-export function compareRows(
-  name: ComparisonOperator,
-  left: readonly Expression[],
-  right: readonly Expression[],
-  options: ResolveOptions,
-): Expression {
-  const compareAt = (operator: ComparisonOperator, i: number) =>
-    compareExpressions(operator, left[i]!, right[i]!, options);
-  if (left.length === 1) return compareAt(name, 0);
-  switch (name) {
-    case '=':
-    case '<=>':
-      return makeCallExpression(
-        'and',
-        left.map((_, i) => compareAt(name, i)),
-      );
-    case '<>':
-      return makeCallExpression(
-        'or',
-        left.map((_, i) => compareAt('<>', i)),
-      );
-    default: {
-      const strict = name[0] as '<' | '>';
-      const rest = compareRows(name, left.slice(1), right.slice(1), options);
-      return makeCallExpression('or', [compareAt(strict, 0), makeCallExpression('and', [compareAt('=', 0), rest])]);
-    }
-  }
-}
 
 export const comparisonFunctions: readonly FunctionDefinition[] = [
   ...COMPARISONS.map(defineComparison),

@@ -3,6 +3,7 @@
  * GREATEST, LEAST and INTERVAL.
  */
 
+import { compareStrings } from '../../../base/index.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -12,7 +13,7 @@ import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, binaryCollation, dateType, datetimeType, withNullable } from '../result-types.ts';
 import { asTruthValue, truthOf } from '../truth.ts';
@@ -21,23 +22,15 @@ import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
 import { compareExpressions } from './comparison.ts';
 import { isNumeric } from './type-groups.ts';
 
-interface ControlSpec {
-  readonly name: string;
-  readonly minArgs: number;
-  readonly maxArgs: number;
-  readonly resolve: FunctionDefinition['resolve'];
+interface ControlSpec extends Omit<FunctionDefinition, 'traits' | 'compile'> {
   readonly row: (call: CallExpression, args: readonly CompiledNode[]) => RowFunction;
 }
 
-function defineControlFlow(spec: ControlSpec): FunctionDefinition {
-  const { name, minArgs, maxArgs, resolve } = spec;
+function defineControlFlow({ row, ...definition }: ControlSpec): FunctionDefinition {
   return {
-    name,
-    minArgs,
-    maxArgs,
+    ...definition,
     traits: IMMUTABLE,
-    resolve,
-    compile: (call, args) => liftRows({ type: call.type, pure: true, quiet: true }, args, spec.row(call, args)),
+    compile: (call, args) => liftRows({ type: call.type, pure: true, quiet: true }, args, row(call, args)),
   };
 }
 
@@ -51,35 +44,29 @@ function withoutYearZerofill(type: FieldType): FieldType {
   return type.name === 'year' ? { ...type, zerofill: false } : type;
 }
 
-/** Builds a call whose value arguments are cast to their common type. */
-function aggregatedCall(
-  name: string,
-  before: readonly Expression[],
-  values: readonly Expression[],
-  options: ResolveOptions,
-  nullable?: boolean,
-): Expression {
-  const { type: common, coercibility } = aggregateTypes(values, name, options);
-  const type = name === 'if' ? withoutYearZerofill(common) : withBitAsNumber(common);
-  return {
-    kind: 'call',
-    name,
-    args: [...before, ...values.map((value) => castToAggregated(value, type, { keepDigits: name === 'if' }))],
-    type: nullable === undefined ? type : withNullable(type, nullable),
-    coercibility,
-  };
-}
-
 /** WHERE compares a JSON value with 0. IF and CASE convert it to a number, so that JSON's false is false. */
 function branchCondition(condition: Expression): Expression {
   return condition.type.class === 'json' ? castTo(condition, 'real', binaryCollation) : asTruthValue(condition);
+}
+
+/** Binds IF or CASE, whose arguments are (condition, value) pairs and an optional ELSE value. */
+function resolveBranches(name: 'if' | 'case', given: readonly Expression[], options: ResolveOptions): Expression {
+  const isValue = (index: number): boolean => index % 2 === 1 || index + 1 === given.length;
+  const values = given.filter((_, i) => isValue(i));
+  const { type: common, coercibility } = aggregateTypes(values, name, options);
+  const type = withoutYearZerofill(common);
+  const args = given.map((arg, i) =>
+    isValue(i) ? castToAggregated(arg, type, { keepDigits: true }) : branchCondition(arg),
+  );
+  const hasElse = given.length % 2 === 1;
+  return { kind: 'call', name, args, type: hasElse ? type : withNullable(type, true), coercibility };
 }
 
 const ifFunction = defineControlFlow({
   name: 'if',
   minArgs: 3,
   maxArgs: 3,
-  resolve: ([condition, ...values], options) => aggregatedCall('if', [branchCondition(condition!)], values, options),
+  resolve: (args, options) => resolveBranches('if', args, options),
   row: (_call, args) => {
     const [condition, then, otherwise] = args as [CompiledNode, CompiledNode, CompiledNode];
     const truth = truthOf(condition.type);
@@ -92,14 +79,13 @@ function firstNonNull(name: string, minArgs: number, maxArgs: number): FunctionD
     name,
     minArgs,
     maxArgs,
-    resolve: (args, options) =>
-      aggregatedCall(
-        name,
-        [],
-        args,
-        options,
-        args.every((arg) => arg.type.nullable || arg.type.class === 'null'),
-      ),
+    resolve: (values, options) => {
+      const { type: common, coercibility } = aggregateTypes(values, name, options);
+      const type = withBitAsNumber(common);
+      const args = values.map((value) => castToAggregated(value, type));
+      const nullable = values.every((value) => value.type.nullable || value.type.class === 'null');
+      return { kind: 'call', name, args, type: withNullable(type, nullable), coercibility };
+    },
     row: (call, args) => {
       const scale = call.type.class === 'decimal' ? call.type.scale : 0;
       return (row, context) => {
@@ -141,19 +127,7 @@ const caseFunction = defineControlFlow({
   name: 'case',
   minArgs: 2,
   maxArgs: Number.POSITIVE_INFINITY,
-  resolve: (args, options) => {
-    const hasElse = args.length % 2 === 1;
-    const conditions = args.filter((_, i) => i % 2 === 0 && i + 1 < args.length).map(branchCondition);
-    const values = args.filter((_, i) => i % 2 === 1 || i + 1 === args.length);
-    const { type: common, coercibility } = aggregateTypes(values, 'case', options);
-    const type = withoutYearZerofill(common);
-    const merged: Expression[] = [];
-    values.forEach((value, i) => {
-      if (i < conditions.length) merged.push(conditions[i]!);
-      merged.push(castToAggregated(value, type, { keepDigits: true }));
-    });
-    return { kind: 'call', name: 'case', args: merged, type: hasElse ? type : withNullable(type, true), coercibility };
-  },
+  resolve: (args, options) => resolveBranches('case', args, options),
   row: (_call, args) => {
     const branches = Math.floor(args.length / 2);
     const otherwise = args.length % 2 === 1 ? args.at(-1)! : undefined;
@@ -206,8 +180,7 @@ function commonDateType(args: readonly Expression[]): FieldType | undefined {
 
 /** GREATEST and LEAST compare JSON values by their text, so 9 is greater than 10. */
 function compareTexts(left: Datum, right: Datum): number {
-  const [a, b] = [String(left), String(right)];
-  return a < b ? -1 : a > b ? 1 : 0;
+  return compareStrings(String(left), String(right));
 }
 
 function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
@@ -224,7 +197,7 @@ function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): Functi
       const call: Expression = { kind: 'call', name, args: converted, type, coercibility };
       if (date === undefined) return call;
       const dates = args.map((arg) => castNode(arg, date));
-      return dateStringWithFallback({ kind: 'call', name, args: dates, type: withNullable(date, true) }, call);
+      return dateStringWithFallback(callOf(name, dates, withNullable(date, true)), call);
     },
     compile: (call, args) => {
       const compare = call.type.class === 'json' ? compareTexts : comparatorOf(call.type);
@@ -249,12 +222,8 @@ const intervalFunction: FunctionDefinition = {
   traits: IMMUTABLE,
   resolve: (args) => {
     const meeting = args.map(numericClassOf).reduce(commonNumericClass);
-    return {
-      kind: 'call',
-      name: 'interval',
-      args: args.map((arg) => castTo(arg, meeting, binaryCollation)),
-      type: withNullable(bigintType(false, 2), false),
-    };
+    const numbers = args.map((arg) => castTo(arg, meeting, binaryCollation));
+    return callOf('interval', numbers, withNullable(bigintType(false, 2), false));
   },
   compile: (call, args) => {
     const compare = comparatorOf(call.args[0]!.type);

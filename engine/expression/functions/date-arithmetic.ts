@@ -3,7 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_DAY, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { canonicalInt, type Datum, type Int } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, timeText } from '../../types/time-value.ts';
@@ -18,10 +18,10 @@ import {
 import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
 import { vectorizeBinary } from '../compiled-node.ts';
-import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
-import { reportDataError } from '../diagnostics.ts';
+import { type FunctionDefinition, immutableBinary, type ResolveOptions } from '../definition.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, callOf, constantText, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import {
   bigintType,
@@ -29,6 +29,7 @@ import {
   datetimeType,
   decimalType,
   stringType,
+  textConstant,
   timeType,
   widestIntegerType,
   withNullable,
@@ -44,15 +45,13 @@ import {
   secondsInterval,
   simpleInterval,
 } from '../temporal/interval.ts';
-import { isTemporal } from './type-groups.ts';
-
-type Int = number | bigint;
+import { isNumeric, isTemporal } from './type-groups.ts';
 
 /** The functions that add an interval to a date, or subtract one. */
 export const DATE_ADD_SIGNS: Readonly<Record<string, 1 | -1>> = { date_add: 1, adddate: 1, date_sub: -1, subdate: -1 };
 
 function unitOf(expression: Expression | undefined): string {
-  return expression?.kind === 'constant' ? String(expression.value).toLowerCase() : 'day';
+  return constantText(expression, 'day').toLowerCase();
 }
 
 function castIntervalAmount(amount: Expression, unit: string, options: ResolveOptions): Expression {
@@ -100,12 +99,8 @@ function defineDateAdd(name: string, sign: 1 | -1): FunctionDefinition {
         type.class === 'string'
           ? castDateOperandToString(value, type)
           : castTo(value, type.class as 'datetime' | 'time', options.collationConnection);
-      const unitConstant: Expression = {
-        kind: 'constant',
-        value: unit,
-        type: stringType(unit.length, options.collationConnection),
-      };
-      return { kind: 'call', name, args: [operand, castIntervalAmount(amount, unit, options), unitConstant], type };
+      const unitConstant = textConstant(unit, options.collationConnection);
+      return callOf(name, [operand, castIntervalAmount(amount, unit, options), unitConstant], type);
     },
     compile: (call, args) => {
       const body = dateAddEvaluator(call, sign);
@@ -189,33 +184,19 @@ const timestampDiff = scalar({
   name: 'timestampdiff',
   traits: IMMUTABLE,
   args: ['any', 'datetime', 'datetime'],
-  result: withNullable(bigintType(false, 21), true),
+  result: bigintType(false, 21),
   bind: (call) => {
-    const unit = unitOf(call.args[0]);
+    const unit = simpleInterval(unitOf(call.args[0]), 1);
+    const unitMicros = BigInt(unit.days * MICROS_PER_DAY + unit.micros);
     return (_context, _unit, from, to) => {
       if (from.hasZeroPart || to.hasZeroPart) return null;
-      if (unit === 'month' || unit === 'quarter' || unit === 'year') {
-        const months = monthDifference(from, to);
-        return Math.trunc(months / (unit === 'month' ? 1 : unit === 'quarter' ? 3 : 12)) + 0;
-      }
+      if (unit.months > 0) return Math.trunc(monthDifference(from, to) / unit.months) + 0;
       const days = to.dayNumber - from.dayNumber;
-      if (unit === 'microsecond') {
-        return canonicalInt(BigInt(days) * BigInt(MICROS_PER_DAY) + BigInt(to.micros - from.micros));
-      }
       const micros = BigInt(days) * BigInt(MICROS_PER_DAY) + BigInt(to.micros - from.micros);
-      const seconds = Number(micros / BigInt(MICROS_PER_SECOND));
-      return Math.trunc(seconds / SECONDS_PER_UNIT[unit]!) + 0;
+      return canonicalInt(micros / unitMicros);
     };
   },
 });
-
-const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {
-  second: 1,
-  minute: 60,
-  hour: 3600,
-  day: 86_400,
-  week: 604_800,
-};
 
 /** TIMESTAMPADD(unit, amount, value) is DATE_ADD with its arguments reordered. */
 const timestampAdd: FunctionDefinition = {
@@ -237,8 +218,7 @@ function temporalArgument(arg: Expression, options: ResolveOptions): Expression 
   const { class: typeClass } = arg.type;
   if (typeClass === 'datetime' || typeClass === 'time') return arg;
   if (typeClass === 'string' || typeClass === 'bytes') return castTo(arg, 'text', options.collationConnection);
-  const isNumber = typeClass === 'int' || typeClass === 'decimal' || typeClass === 'real';
-  const mayHaveDate = isNumber && (typeClass === 'real' || arg.type.length >= MIN_DATETIME_NUMBER_DIGITS);
+  const mayHaveDate = isNumeric(typeClass) && (typeClass === 'real' || arg.type.length >= MIN_DATETIME_NUMBER_DIGITS);
   return castTo(arg, mayHaveDate ? 'decimal' : 'time', options.collationConnection);
 }
 
@@ -253,77 +233,49 @@ function temporalOfNumber(context: EvaluationContext, value: Decimal): DateTime 
   return (hasDate ? numberToDateTime : numberToTime)(context, value) as DateTime | number | null;
 }
 
-const timeDiff: FunctionDefinition = {
-  name: 'timediff',
-  minArgs: 2,
-  maxArgs: 2,
-  traits: IMMUTABLE,
-  resolve: (args, options) => ({
-    kind: 'call',
-    name: 'timediff',
-    args: args.map((arg) => temporalArgument(arg, options)),
-    type: withNullable(timeType(Math.max(...args.map(fractionalSecondsPrecision))), true),
-  }),
-  compile: (call, args) =>
-    vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, y: Datum) => {
-      const left = temporalOf(context, x);
-      const right = temporalOf(context, y);
-      if (left === null || right === null) return null;
-      if (typeof left === 'number' && typeof right === 'number') return clampToTimeRange(context, left - right);
-      if (typeof left === 'number' || typeof right === 'number') return null;
-      return clampToTimeRange(
-        context,
-        (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros,
-      );
-    }),
-};
+const timeDiff = immutableBinary('timediff', {
+  resolve: (args, options) => {
+    const operands = args.map((arg) => temporalArgument(arg, options));
+    return callOf('timediff', operands, timeType(Math.max(...args.map(fractionalSecondsPrecision))));
+  },
+  bind: () => (context, x: Datum, y: Datum) => {
+    const left = temporalOf(context, x);
+    const right = temporalOf(context, y);
+    if (left === null || right === null) return null;
+    if (typeof left === 'number' && typeof right === 'number') return clampToTimeRange(context, left - right);
+    if (typeof left === 'number' || typeof right === 'number') return null;
+    return clampToTimeRange(context, (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros);
+  },
+});
 
 function clampToTimeRange(context: EvaluationContext, micros: number): number {
   const value = clampTime(micros);
-  if (value !== micros)
-    reportDataError(
-      context,
-      sqlErrors.truncatedWrongValue('time', timeText(micros, micros % MICROS_PER_SECOND === 0 ? 0 : 6)),
-    );
+  if (value !== micros) reportTruncated(context, 'time', timeText(micros, micros % MICROS_PER_SECOND === 0 ? 0 : 6));
   return value;
 }
 
 /** ADDTIME and SUBTIME. */
 function defineAddTime(name: string, sign: 1 | -1): FunctionDefinition {
-  return {
-    name,
-    minArgs: 2,
-    maxArgs: 2,
-    traits: IMMUTABLE,
+  return immutableBinary(name, {
     resolve: ([value, amount], options) => {
-      const operand = temporalArgument(value!, options);
-      const scale = Math.max(fractionalSecondsPrecision(value!), fractionalSecondsPrecision(amount!));
-      const type =
-        operand.type.class === 'string' || !isTemporal(value!.type.class)
-          ? stringType(29, options.collationConnection)
-          : operand.type.class === 'time'
-            ? timeType(scale)
-            : datetimeType(scale);
-      return {
-        kind: 'call',
-        name,
-        args: [operand, castTo(amount!, 'time', options.collationConnection)],
-        type: withNullable(type, true),
-      };
+      const operand = temporalArgument(value, options);
+      const scale = Math.max(fractionalSecondsPrecision(value), fractionalSecondsPrecision(amount));
+      const temporalType = operand.type.class === 'time' ? timeType(scale) : datetimeType(scale);
+      const type = isTemporal(value.type.class) ? temporalType : stringType(29, options.collationConnection);
+      return callOf(name, [operand, castTo(amount, 'time', options.collationConnection)], type);
     },
-    compile: (call, args) =>
-      vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, micros: number) => {
-        const value = temporalOf(context, x);
-        if (value === null) return null;
-        const sum =
-          typeof value === 'number'
-            ? clampToTimeRange(context, value + sign * micros)
-            : plusTime(context, value, sign * micros);
-        if (sum === null || call.type.class !== 'string') return sum;
-        if (typeof sum !== 'number') return dateTimeText(sum);
-        return timeText(sum, sum % MICROS_PER_SECOND === 0 ? 0 : 6);
-      }),
-  };
+    bind: (call) => (context, x: Datum, micros: number) => {
+      const value = temporalOf(context, x);
+      if (value === null) return null;
+      const sum =
+        typeof value === 'number'
+          ? clampToTimeRange(context, value + sign * micros)
+          : plusTime(context, value, sign * micros);
+      if (sum === null || call.type.class !== 'string') return sum;
+      if (typeof sum !== 'number') return dateTimeText(sum);
+      return timeText(sum, sum % MICROS_PER_SECOND === 0 ? 0 : 6);
+    },
+  });
 }
 
 function monthsOfPeriod(period: number): number {
@@ -346,7 +298,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
     name: 'datediff',
     traits: IMMUTABLE,
     args: ['datetime', 'datetime'],
-    result: withNullable(bigintType(false, 9), true),
+    result: bigintType(false, 9),
     evaluate: (_context, left, right) => dayDifference(left, right),
   }),
   timeDiff,

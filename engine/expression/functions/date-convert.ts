@@ -13,11 +13,11 @@ import { fixedTimeZone, type TimeZone } from '../../types/time-zone.ts';
 import { isRejectedZeroDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision, numericFractionOf } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
-import { liftNullary, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import { constantNode, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
-import { reportDataError } from '../diagnostics.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { DEPENDS_ON_SETTINGS, IMMUTABLE, STABLE } from '../function-traits.ts';
 import {
   bigintType,
@@ -64,8 +64,8 @@ function formattedLength(format: string): number {
 function formatResultType({ originals, options }: ResultTypeInputs): FieldType {
   const format = originals.at(-1)!;
   if (format.kind === 'constant' && typeof format.value === 'string')
-    return withNullable(stringType(formattedLength(format.value), options.collationConnection), true);
-  return withNullable(stringType(Math.min(textLength(format.type) * 10, 16_383), options.collationConnection), true);
+    return stringType(formattedLength(format.value), options.collationConnection);
+  return stringType(Math.min(textLength(format.type) * 10, 16_383), options.collationConnection);
 }
 
 const dateFormat = scalar({
@@ -105,7 +105,7 @@ const strToDate = scalar({
       return null;
     };
     if (parsed === undefined) return fail();
-    if (parsed.rest !== '') reportDataError(context, sqlErrors.truncatedWrongValue(call.type.class, text));
+    if (parsed.rest !== '') reportTruncated(context, call.type.class, text);
     if (call.type.class === 'time') return microsOfFields(parsed.fields) ?? fail();
     const { allowInvalidDates, noZeroDate, noZeroInDate } = context.sqlMode;
     const value = dateTimeOfFields(parsed.fields, allowInvalidDates);
@@ -130,12 +130,12 @@ const fromUnixTime: FunctionDefinition = {
   resolve: ([seconds, format], options) => {
     const args = [castTo(seconds!, 'decimal', options.collationConnection)];
     if (format === undefined) {
-      const type = withNullable(datetimeType(numericFractionOf(seconds!)), true);
-      return { kind: 'call', name: 'from_unixtime', args, type };
+      const type = datetimeType(numericFractionOf(seconds!));
+      return callOf('from_unixtime', args, type);
     }
     args.push(castTo(format, 'text', options.collationConnection));
-    const type = withNullable(stringType(textLength(format.type) * 10, options.collationConnection), true);
-    return { kind: 'call', name: 'from_unixtime', args, type };
+    const type = stringType(textLength(format.type) * 10, options.collationConnection);
+    return callOf('from_unixtime', args, type);
   },
   compile: (call, args) => {
     const traits = { type: call.type, pure: true };
@@ -170,25 +170,17 @@ const unixTimestamp: FunctionDefinition = {
   traits: STABLE,
   resolve: ([value], options) => {
     if (value === undefined) {
-      return { kind: 'call', name: 'unix_timestamp', args: [], type: withNullable(widestIntegerType(), false) };
+      return callOf('unix_timestamp', [], withNullable(widestIntegerType(), false));
     }
     const fsp = fractionalSecondsPrecision(value);
     const type = fsp === 0 ? widestIntegerType() : decimalType(11 + fsp, fsp);
-    return {
-      kind: 'call',
-      name: 'unix_timestamp',
-      args: [castTo(value, 'datetime', options.collationConnection), value],
-      type: withNullable(type, value.type.nullable),
-    };
+    const args = [castTo(value, 'datetime', options.collationConnection), value];
+    return callOf('unix_timestamp', args, withNullable(type, value.type.nullable));
   },
   compile: (call, args) => {
     const traits = { type: call.type, pure: true };
-    if (args.length === 0) {
-      const node = liftNullary({ ...traits, pure: false }, (context) =>
-        Math.floor(context.statementMicros / MICROS_PER_SECOND),
-      );
-      return { ...node, constant: true };
-    }
+    if (args.length === 0)
+      return constantNode(call.type, (_row, context) => Math.floor(context.statementMicros / MICROS_PER_SECOND), false);
     const { row } = args[0]!;
     return liftRows(traits, [args[0]!, args[1]!], (input, context) => {
       if (args[1]!.row(input, context) === null) return null;
@@ -208,7 +200,7 @@ const makeDate = scalar({
   name: 'makedate',
   traits: IMMUTABLE,
   args: ['int', 'int'],
-  result: withNullable(dateType(), true),
+  result: dateType(),
   evaluate: (_context, yearArgument, days) => {
     let year = Number(yearArgument);
     if (year < 0 || year > 9999 || days <= 0) return null;
@@ -221,7 +213,7 @@ const makeTime = scalar({
   name: 'maketime',
   traits: IMMUTABLE,
   args: ['int', 'int', 'decimal'],
-  result: ({ originals }) => withNullable(timeType(numericFractionOf(originals[2]!)), true),
+  result: ({ originals }) => timeType(numericFractionOf(originals[2]!)),
   evaluate: (context, hour, minute, second) => {
     const rounded = context.sqlMode.timeTruncateFractional ? second.truncate(6) : second.round(6);
     const seconds = rounded.mul(Decimal.fromInt(MICROS_PER_SECOND)).toNumber();
@@ -230,7 +222,7 @@ const makeTime = scalar({
     const magnitude = (Math.abs(hours) * 3600 + Number(minute) * 60) * MICROS_PER_SECOND + seconds;
     const value = hours < 0 ? 0 - magnitude : magnitude;
     if (magnitude > MAX_TIME_MICROS) {
-      reportDataError(context, sqlErrors.truncatedWrongValue('time', timeText(value, 0)));
+      reportTruncated(context, 'time', timeText(value, 0));
     }
     return clampTime(value);
   },
@@ -240,7 +232,7 @@ const fromDays = scalar({
   name: 'from_days',
   traits: IMMUTABLE,
   args: ['int'],
-  result: withNullable(dateType(), true),
+  result: dateType(),
   evaluate: (_context, days) => (days <= 365 ? DateTime.zero : (DateTime.fromDayNumber(Number(days)) ?? null)),
 });
 
@@ -248,13 +240,13 @@ const secToTime = scalar({
   name: 'sec_to_time',
   traits: IMMUTABLE,
   args: ['decimal'],
-  result: ({ originals }) => withNullable(timeType(numericFractionOf(originals[0]!)), true),
+  result: ({ originals }) => timeType(numericFractionOf(originals[0]!)),
   bind: (call) => (context, seconds) => {
     const { scale } = call.type;
     const rounded = context.sqlMode.timeTruncateFractional ? seconds.truncate(scale) : seconds.round(scale);
     const micros = rounded.mul(Decimal.fromInt(MICROS_PER_SECOND)).toNumber();
     const value = clampTime(micros);
-    if (value !== micros) reportDataError(context, sqlErrors.truncatedWrongValue('time', seconds.toString()));
+    if (value !== micros) reportTruncated(context, 'time', seconds.toString());
     return value;
   },
 });
@@ -263,7 +255,7 @@ const timeToSec = scalar({
   name: 'time_to_sec',
   traits: IMMUTABLE,
   args: ['time'],
-  result: withNullable(bigintType(false, 10), true),
+  result: bigintType(false, 10),
   evaluate: (_context, micros) => Math.trunc(micros / MICROS_PER_SECOND) + 0,
 });
 
@@ -273,7 +265,7 @@ const timestamp = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'time'],
   optional: 1,
-  result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionalSecondsPrecision))), true),
+  result: ({ originals }) => datetimeType(Math.max(...originals.map(fractionalSecondsPrecision))),
   bind: (call) => (context: EvaluationContext, value: DateTime, micros?: number) => {
     if (isRejectedZeroDate(context, value, call.args[0]!.type)) return null;
     return micros === undefined ? value : plusTime(context, value, micros);
@@ -298,7 +290,7 @@ const convertTz = scalar({
   name: 'convert_tz',
   args: ['datetime', 'text', 'text'],
   traits: DEPENDS_ON_SETTINGS,
-  result: ({ originals }) => withNullable(datetimeType(fractionalSecondsPrecision(originals[0]!)), true),
+  result: ({ originals }) => datetimeType(fractionalSecondsPrecision(originals[0]!)),
   evaluate: (context, value, fromName, toName) => {
     const from = zoneNamed(context, fromName);
     const to = zoneNamed(context, toName);
@@ -324,7 +316,7 @@ const getFormat = scalar({
   name: 'get_format',
   traits: IMMUTABLE,
   args: ['text', 'text'],
-  result: ({ options }) => withNullable(stringType(17, options.collationConnection), true),
+  result: ({ options }) => stringType(17, options.collationConnection),
   evaluate: (_context, kind, region) => {
     const formats = GET_FORMAT_STRINGS[region.toLowerCase()];
     if (formats === undefined) return null;

@@ -9,23 +9,29 @@ import {
   MICROS_PER_SECOND,
   truncateMicros,
 } from '../../types/date-time.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, Int } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
+import { timeToNumber } from '../../types/time-value.ts';
 import { enforceNoZeroInDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime, statementDateTime } from '../cast/temporal-cast.ts';
 import { liftNullary } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultTypeRule } from '../definition.ts';
+import { type FunctionDefinition, immutableBinary, type ResultTypeRule } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, constantText } from '../expression.ts';
 import { IMMUTABLE, STABLE, VOLATILE } from '../function-traits.ts';
-import { bigintType, dateType, datetimeType, stringType, timeType, withNullable } from '../result-types.ts';
+import {
+  bigintType,
+  dateType,
+  datetimeType,
+  stringType,
+  textConstant,
+  timeType,
+  withNullable,
+} from '../result-types.ts';
 import { scalar } from '../scalar.ts';
-import { hasMicroseconds } from '../temporal/interval.ts';
 import { timeNamesIn } from '../temporal/names.ts';
 import { weekFlags, weekOf, yearWeekFlags } from '../temporal/week.ts';
-
-type Int = number | bigint;
 
 /** Defines a current-time function. Its only argument is the fractional seconds precision. */
 function defineCurrentTimeFunction(
@@ -42,7 +48,7 @@ function defineCurrentTimeFunction(
     resolve: ([digits]) => {
       const fsp = digits?.kind === 'constant' ? Number(digits.value ?? 0) : 0;
       if (fsp > 6) throw sqlErrors.tooBigPrecision(fsp, name, 6);
-      return { kind: 'call', name, args: [], type: withNullable(typeOf(fsp), false) };
+      return callOf(name, [], withNullable(typeOf(fsp), false));
     },
     compile: (call) => {
       const { scale } = call.type;
@@ -57,7 +63,8 @@ function utcDateTime(context: EvaluationContext): DateTime {
 }
 
 const now = (context: EvaluationContext, fsp: number) => statementDateTime(context).truncateTo(fsp);
-const dateResultType = () => dateType();
+const today = (context: EvaluationContext) => statementDateTime(context).dateOnly();
+const currentTime = (context: EvaluationContext, fsp: number) => now(context, fsp).micros;
 
 /** Defines a function that extracts a value from a date or datetime. */
 function datePart(
@@ -69,7 +76,7 @@ function datePart(
     name,
     traits: IMMUTABLE,
     args: ['datetime'],
-    result: typeof result === 'function' ? result : withNullable(result, true),
+    result,
     evaluate: (context, value) => evaluate(value, context),
   });
 }
@@ -84,7 +91,7 @@ function dateName(
     traits: IMMUTABLE,
     args: ['datetime', 'text'],
     optional: 1,
-    result: ({ options }) => withNullable(stringType(9, options.collationConnection), true),
+    result: ({ options }) => stringType(9, options.collationConnection),
     evaluate: (context, value: DateTime, locale?: string) => nameOf(value, locale ?? context.timeLocale) ?? null,
   });
   return {
@@ -93,10 +100,7 @@ function dateName(
     resolve: (args, options) => {
       const { timeLocale: value, collationConnection } = options;
       if (value === undefined) return definition.resolve(args, options);
-      return definition.resolve(
-        [...args, { kind: 'constant', value, type: stringType(value.length, collationConnection) }],
-        options,
-      );
+      return definition.resolve([...args, textConstant(value, collationConnection)], options);
     },
   };
 }
@@ -106,14 +110,14 @@ function timePart(name: string, length: number, evaluate: (magnitude: number) =>
     name,
     traits: IMMUTABLE,
     args: ['time'],
-    result: withNullable(bigintType(false, length), true),
+    result: bigintType(false, length),
     evaluate: (_context, micros) => evaluate(Math.abs(micros)),
   });
 }
 
-/** Wraps `evaluate` to return NULL for dates with zero parts. */
-function nullIfZeroInDate(evaluate: (value: DateTime, context: EvaluationContext) => Datum): typeof evaluate {
-  return (value, context) => (value.hasZeroPart ? null : evaluate(value, context));
+/** Defines an integer function that returns NULL for dates with zero parts. */
+function calendarPart(name: string, length: number, evaluate: (value: DateTime) => number): FunctionDefinition {
+  return datePart(name, integerResultType(length), (value) => (value.hasZeroPart ? null : evaluate(value)));
 }
 
 const integerResultType = (length: number) => bigintType(false, length);
@@ -128,7 +132,7 @@ function withWeekMode(definition: FunctionDefinition): FunctionDefinition {
       const number = castTo(mode, 'int', options.collationConnection);
       const type = withNullable(number.type, false);
       const args = [number, { kind: 'constant', value: 0, type } as const];
-      return definition.resolve([date!, { kind: 'call', name: 'ifnull', args, type }], options);
+      return definition.resolve([date!, callOf('ifnull', args, type)], options);
     },
   };
 }
@@ -138,7 +142,7 @@ const week = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
-  result: withNullable(integerResultType(3), true),
+  result: integerResultType(3),
   evaluate: (context: EvaluationContext, value: DateTime, mode?: Int) =>
     value.hasZeroPart
       ? null
@@ -154,7 +158,7 @@ const yearWeek = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
-  result: withNullable(integerResultType(7), true),
+  result: integerResultType(7),
   evaluate: (_context: EvaluationContext, value: DateTime, mode: Int = 0) => {
     if (value.hasZeroPart) return null;
     const { year, week: number } = weekOf(value, yearWeekFlags(Number(mode) & 7));
@@ -162,136 +166,63 @@ const yearWeek = scalar({
   },
 });
 
-/** The display length of EXTRACT's result for each unit, including a sign. */
-const EXTRACT_RESULT_LENGTHS: Readonly<Record<string, number>> = {
-  year: 5,
-  quarter: 2,
-  month: 3,
-  week: 3,
-  day: 3,
-  hour: 4,
-  minute: 3,
-  second: 3,
-  microsecond: 7,
-  year_month: 7,
-  day_hour: 9,
-  day_minute: 11,
-  day_second: 13,
-  day_microsecond: 20,
-  hour_minute: 6,
-  hour_second: 8,
-  hour_microsecond: 14,
-  minute_second: 5,
-  minute_microsecond: 11,
-  second_microsecond: 9,
+const hourOf = (micros: number): number => Math.floor(micros / MICROS_PER_HOUR);
+const minuteOf = (micros: number): number => Math.floor(micros / MICROS_PER_MINUTE) % 60;
+const secondOf = (micros: number): number => Math.floor(micros / MICROS_PER_SECOND) % 60;
+const microsecondOf = (micros: number): number => micros % MICROS_PER_SECOND;
+const hourToMinute = (micros: number): number => hourOf(micros) * 100 + minuteOf(micros);
+const hourToMicrosecond = (micros: number): number => timeToNumber(micros) * MICROS_PER_SECOND + microsecondOf(micros);
+
+/** The result of EXTRACT is the sum of a unit's date digits and time digits. */
+interface ExtractUnit {
+  /** The display length, including a sign. */
+  readonly length: number;
+  readonly date?: (value: DateTime) => number | null;
+  readonly time?: (micros: number) => number;
+}
+
+const EXTRACT_UNITS: Readonly<Record<string, ExtractUnit>> = {
+  year: { length: 5, date: ({ year }) => year },
+  quarter: { length: 2, date: ({ month }) => Math.ceil(month / 3) },
+  month: { length: 3, date: ({ month }) => month },
+  week: { length: 3, date: (value) => (value.hasZeroPart ? null : weekOf(value, weekFlags(0)).week) },
+  day: { length: 3, date: ({ day }) => day },
+  hour: { length: 4, time: hourOf },
+  minute: { length: 3, time: minuteOf },
+  second: { length: 3, time: secondOf },
+  microsecond: { length: 7, time: microsecondOf },
+  year_month: { length: 7, date: ({ year, month }) => year * 100 + month },
+  day_hour: { length: 9, date: ({ day }) => day * 100, time: hourOf },
+  day_minute: { length: 11, date: ({ day }) => day * 1e4, time: hourToMinute },
+  day_second: { length: 13, date: ({ day }) => day * 1e6, time: timeToNumber },
+  day_microsecond: { length: 20, date: ({ day }) => day * 1e12, time: hourToMicrosecond },
+  hour_minute: { length: 6, time: hourToMinute },
+  hour_second: { length: 8, time: timeToNumber },
+  hour_microsecond: { length: 14, time: hourToMicrosecond },
+  minute_second: { length: 5, time: (micros) => timeToNumber(micros % MICROS_PER_HOUR) },
+  minute_microsecond: { length: 11, time: (micros) => hourToMicrosecond(micros % MICROS_PER_HOUR) },
+  second_microsecond: { length: 9, time: (micros) => micros % MICROS_PER_MINUTE },
 };
 
 /** EXTRACT(unit FROM value). The unit is passed as a constant first argument. */
-const extract: FunctionDefinition = {
-  ...scalar({
-    name: 'extract',
-    traits: IMMUTABLE,
-    args: ['any', 'any'],
-    result: withNullable(integerResultType(21), true),
-    bind: (call) => {
-      const [unit, value] = call.args as [Expression, Expression];
-      const name = unit.kind === 'constant' ? String(unit.value) : '';
-      if (value.type.class === 'time') {
-        return (_context, _unit, micros) => {
-          const magnitude = extractTimePart(name, Math.abs(micros as number));
-          return (micros as number) < 0 ? 0 - magnitude : magnitude;
-        };
-      }
-      return (_context, _unit, at) => extractDate(name, at as DateTime);
-    },
-  }),
+const extract = immutableBinary('extract', {
   resolve: ([unit, value], options) => {
-    const name = unit!.kind === 'constant' ? String(unit!.value) : '';
-    const isClock = /^(hour|minute|second|microsecond)/.test(name);
-    const isDay = name.startsWith('day');
-    const { class: typeClass } = value!.type;
-    const asTime = isClock || (isDay && name !== 'day' && typeClass === 'time');
-    const converted = castTo(
-      value!,
-      asTime && typeClass !== 'datetime' ? 'time' : 'datetime',
-      options.collationConnection,
-    );
-    return {
-      kind: 'call',
-      name: 'extract',
-      args: [unit!, converted],
-      type: withNullable(integerResultType(EXTRACT_RESULT_LENGTHS[name] ?? 21), true),
+    const { length = 21, date, time } = EXTRACT_UNITS[constantText(unit)] ?? {};
+    const { class: typeClass } = value.type;
+    const asTime = time !== undefined && (date === undefined ? typeClass !== 'datetime' : typeClass === 'time');
+    const converted = castTo(value, asTime ? 'time' : 'datetime', options.collationConnection);
+    return callOf('extract', [unit, converted], integerResultType(length));
+  },
+  bind: ({ args: [unit, value] }) => {
+    const { date = () => 0, time = () => 0 } = EXTRACT_UNITS[constantText(unit)] ?? {};
+    if (value!.type.class === 'time')
+      return (_context, _unit, micros: number) => (micros < 0 ? 0 - time(-micros) : time(Math.abs(micros)));
+    return (_context, _unit, at: DateTime) => {
+      const digits = date(at);
+      return digits === null ? null : digits + time(at.micros);
     };
   },
-};
-
-function extractDate(unit: string, value: DateTime): number | null {
-  switch (unit) {
-    case 'year':
-      return value.year;
-    case 'year_month':
-      return value.year * 100 + value.month;
-    case 'quarter':
-      return Math.ceil(value.month / 3);
-    case 'month':
-      return value.month;
-    case 'week':
-      return value.hasZeroPart ? null : weekOf(value, weekFlags(0)).week;
-    case 'day':
-      return value.day;
-    default: {
-      const clockValue = extractTimePart(unit, value.micros);
-      return unit.startsWith('day_') ? value.day * dayMultiplier(unit) + clockValue : clockValue;
-    }
-  }
-}
-
-/** Returns the multiplier of the day in the result of a DAY_… unit. */
-function dayMultiplier(unit: string): number {
-  switch (unit) {
-    case 'day_hour':
-      return 100;
-    case 'day_minute':
-      return 10_000;
-    case 'day_second':
-      return 1_000_000;
-    default:
-      return 1_000_000_000_000;
-  }
-}
-
-function extractTimePart(unit: string, micros: number): number {
-  const hour = Math.floor(micros / MICROS_PER_HOUR);
-  const minute = Math.floor(micros / MICROS_PER_MINUTE) % 60;
-  const second = Math.floor(micros / MICROS_PER_SECOND) % 60;
-  const fraction = micros % MICROS_PER_SECOND;
-  const seconds = hour * 10_000 + minute * 100 + second;
-  switch (unit) {
-    case 'hour':
-    case 'day_hour':
-      return hour;
-    case 'minute':
-      return minute;
-    case 'second':
-      return second;
-    case 'microsecond':
-      return fraction;
-    case 'hour_minute':
-    case 'day_minute':
-      return hour * 100 + minute;
-    case 'hour_second':
-    case 'day_second':
-      return seconds;
-    case 'minute_second':
-      return minute * 100 + second;
-    case 'minute_microsecond':
-      return (minute * 100 + second) * MICROS_PER_SECOND + fraction;
-    case 'second_microsecond':
-      return second * MICROS_PER_SECOND + fraction;
-    default:
-      return hasMicroseconds(unit) ? seconds * MICROS_PER_SECOND + fraction : 0;
-  }
-}
+});
 
 export const datePartFunctions: readonly FunctionDefinition[] = [
   defineCurrentTimeFunction('now', datetimeType, now),
@@ -304,29 +235,19 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
     (context, fsp) => localDateTime(context, context.currentMicros()).truncateTo(fsp),
     false,
   ),
-  defineCurrentTimeFunction('curdate', dateResultType, (context) => statementDateTime(context).dateOnly()),
-  defineCurrentTimeFunction('current_date', dateResultType, (context) => statementDateTime(context).dateOnly()),
-  defineCurrentTimeFunction('curtime', timeType, (context, fsp) =>
-    truncateMicros(statementDateTime(context).micros, fsp),
-  ),
-  defineCurrentTimeFunction('current_time', timeType, (context, fsp) =>
-    truncateMicros(statementDateTime(context).micros, fsp),
-  ),
+  defineCurrentTimeFunction('curdate', dateType, today),
+  defineCurrentTimeFunction('current_date', dateType, today),
+  defineCurrentTimeFunction('curtime', timeType, currentTime),
+  defineCurrentTimeFunction('current_time', timeType, currentTime),
   defineCurrentTimeFunction('utc_timestamp', datetimeType, (context, fsp) => utcDateTime(context).truncateTo(fsp)),
-  defineCurrentTimeFunction('utc_date', dateResultType, (context) => utcDateTime(context).dateOnly()),
+  defineCurrentTimeFunction('utc_date', dateType, (context) => utcDateTime(context).dateOnly()),
   defineCurrentTimeFunction('utc_time', timeType, (context, fsp) => truncateMicros(utcDateTime(context).micros, fsp)),
-  scalar({
-    name: 'date',
-    traits: IMMUTABLE,
-    args: ['datetime'],
-    result: withNullable(dateType(), true),
-    evaluate: (context, value) => enforceNoZeroInDate(context, value)?.dateOnly() ?? null,
-  }),
+  datePart('date', dateType(), (value, context) => enforceNoZeroInDate(context, value)?.dateOnly() ?? null),
   scalar({
     name: 'time',
     traits: IMMUTABLE,
     args: ['time'],
-    result: ({ originals }) => withNullable(timeType(fractionalSecondsPrecision(originals[0]!)), true),
+    result: ({ originals }) => timeType(fractionalSecondsPrecision(originals[0]!)),
     evaluate: (_context, value) => value,
   }),
   datePart('year', integerResultType(5), (value) => value.year),
@@ -334,49 +255,23 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
   datePart('month', integerResultType(3), (value) => value.month),
   datePart('day', integerResultType(3), (value) => value.day),
   datePart('dayofmonth', integerResultType(3), (value) => value.day),
-  datePart(
-    'dayofweek',
-    integerResultType(2),
-    nullIfZeroInDate((value) => ((value.weekday + 1) % 7) + 1),
-  ),
-  datePart(
-    'weekday',
-    integerResultType(2),
-    nullIfZeroInDate((value) => value.weekday),
-  ),
-  datePart(
-    'dayofyear',
-    integerResultType(4),
-    nullIfZeroInDate((value) => value.dayOfYear),
-  ),
+  calendarPart('dayofweek', 2, (value) => ((value.weekday + 1) % 7) + 1),
+  calendarPart('weekday', 2, (value) => value.weekday),
+  calendarPart('dayofyear', 4, (value) => value.dayOfYear),
   dateName('dayname', (value, locale) => (value.hasZeroPart ? undefined : timeNamesIn(locale).days[value.weekday])),
   dateName('monthname', (value, locale) => timeNamesIn(locale).months[value.month - 1]),
-  datePart(
-    'to_days',
-    integerResultType(8),
-    nullIfZeroInDate((value) => value.dayNumber),
-  ),
-  datePart(
-    'to_seconds',
-    integerResultType(21),
-    nullIfZeroInDate((value) => value.dayNumber * 86_400 + Math.floor(value.micros / MICROS_PER_SECOND)),
-  ),
+  calendarPart('to_days', 8, (value) => value.dayNumber),
+  calendarPart('to_seconds', 21, (value) => value.dayNumber * 86_400 + Math.floor(value.micros / MICROS_PER_SECOND)),
   datePart('last_day', dateType(), (value) => {
     if (value.month === 0) return null;
     return DateTime.of(value.year, value.month, daysInMonth(value.year, value.month));
   }),
   withWeekMode(week),
-  scalar({
-    name: 'weekofyear',
-    traits: IMMUTABLE,
-    args: ['datetime'],
-    result: withNullable(integerResultType(3), true),
-    evaluate: (_context, value) => (value.hasZeroPart ? null : weekOf(value, weekFlags(3)).week),
-  }),
+  calendarPart('weekofyear', 3, (value) => weekOf(value, weekFlags(3)).week),
   withWeekMode(yearWeek),
-  timePart('hour', 4, (micros) => Math.floor(micros / MICROS_PER_HOUR)),
-  timePart('minute', 3, (micros) => Math.floor(micros / MICROS_PER_MINUTE) % 60),
-  timePart('second', 3, (micros) => Math.floor(micros / MICROS_PER_SECOND) % 60),
-  timePart('microsecond', 21, (micros) => micros % MICROS_PER_SECOND),
+  timePart('hour', 4, hourOf),
+  timePart('minute', 3, minuteOf),
+  timePart('second', 3, secondOf),
+  timePart('microsecond', 21, microsecondOf),
   extract,
 ];

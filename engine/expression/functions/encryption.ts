@@ -8,6 +8,7 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { callOf } from '../expression.ts';
 import { DEPENDS_ON_SETTINGS, GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import type { CipherRequest, KeyDerivation } from '../host-codecs.ts';
 import { bigintType, binaryCollation, byteLength, bytesType, withNullable } from '../result-types.ts';
@@ -74,7 +75,7 @@ function aes(
     resolve: (args) => {
       const converted = args.map((arg) => castTo(arg, 'bytes', binaryCollation));
       const length = (Math.floor(byteLength(args[0]!.type) / AES_BLOCK_BYTES) + 1) * AES_BLOCK_BYTES;
-      return { kind: 'call', name, args: converted, type: withNullable(bytesType(length), true) };
+      return callOf(name, converted, bytesType(length));
     },
     compile: (call, args) =>
       liftMany({ type: call.type, pure: true }, args, 'pass', (context, values) => {
@@ -133,7 +134,7 @@ export const encryptionFunctions: readonly FunctionDefinition[] = [
     name: 'uncompress',
     traits: IMMUTABLE,
     args: ['bytes'],
-    result: withNullable(bytesType(16_777_216), true),
+    result: bytesType(16_777_216),
     evaluate: uncompress,
   }),
   scalar({

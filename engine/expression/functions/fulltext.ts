@@ -3,11 +3,13 @@
  * from the full-text index statistics, which it receives as a serialized argument.
  */
 
-import { relevanceOf, TokenizedRow } from '../../fulltext/relevance.ts';
+import { relevanceOf } from '../../fulltext/relevance.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import { callOf } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
+import { memoizeLast } from '../memoize-last.ts';
 import { doubleType } from '../result-types.ts';
 
 export const MATCH = 'match against';
@@ -17,22 +19,17 @@ export const matchFunction: FunctionDefinition = {
   minArgs: 2,
   maxArgs: 17,
   traits: IMMUTABLE,
-  resolve: (args, options) => ({
-    kind: 'call',
-    name: MATCH,
-    args: args.map((arg) => castTo(arg, 'text', options.collationConnection)),
-    type: { ...doubleType(), nullable: false },
-  }),
+  resolve: (args, options) =>
+    callOf(
+      MATCH,
+      args.map((arg) => castTo(arg, 'text', options.collationConnection)),
+      { ...doubleType(), nullable: false },
+    ),
   compile: (call, args) => {
-    let last: string | undefined;
-    let search: ReturnType<typeof relevanceOf> | undefined;
+    const scorerOf = memoizeLast(relevanceOf);
     return liftMany({ type: call.type, pure: true, quiet: true }, args, 'pass', (_context, [figures, ...texts]) => {
       if (typeof figures !== 'string') return 0;
-      if (search === undefined || figures !== last) {
-        search = relevanceOf(figures);
-        last = figures;
-      }
-      return search.relevance.of(new TokenizedRow(texts as (string | null)[], search.words));
+      return scorerOf(figures)(texts as (string | null)[]);
     });
   },
 };

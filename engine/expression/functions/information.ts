@@ -11,10 +11,10 @@ import { converter } from '../cast/cast.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { coercibilityOf, jsonCollation } from '../collation-aggregation.ts';
-import { liftMany, liftNullary, liftRows } from '../compiled-node.ts';
-import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { constantNode, liftMany, liftNullary, liftRows } from '../compiled-node.ts';
+import { type FunctionDefinition, identityFunction, type ResolveOptions } from '../definition.ts';
+import type { EvaluationContext, SessionFunctions } from '../evaluation-context.ts';
+import { callOf, constantText, type Expression } from '../expression.ts';
 import {
   BLOCKING_TRAITS,
   DEPENDS_ON_SETTINGS,
@@ -24,8 +24,8 @@ import {
   STABLE,
   WRITES_SESSION,
 } from '../function-traits.ts';
-import { bigintType, binaryCollation, stringType, withNullable } from '../result-types.ts';
-import { scalar } from '../scalar.ts';
+import { bigintType, binaryCollation, stringType, textConstant, withNullable } from '../result-types.ts';
+import { scalar, sequential } from '../scalar.ts';
 
 /** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
 const READS_PREVIOUS_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
@@ -33,31 +33,20 @@ const READS_PREVIOUS_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions:
 /** The collation of the names that CHARSET() and COLLATION() return. */
 const NAME_COLLATION = defined(findCollation('utf8mb3_general_ci'), 'utf8mb3_general_ci exists');
 
-interface SessionFunctionSpec {
-  readonly name: string;
-  readonly traits?: FunctionTraits;
-  readonly type: (options: ResolveOptions) => FieldType;
-  readonly evaluate: (context: EvaluationContext) => Datum;
-}
-
 /** Defines a function without arguments whose value is fixed within one execution. */
-function sessionFunction(spec: SessionFunctionSpec): FunctionDefinition {
+function sessionFunction(
+  name: string,
+  traits: FunctionTraits,
+  typeOf: (options: ResolveOptions) => FieldType,
+  evaluate: (session: SessionFunctions) => Datum,
+): FunctionDefinition {
   return {
-    name: spec.name,
+    name,
     minArgs: 0,
     maxArgs: 0,
-    traits: spec.traits ?? STABLE,
-    resolve: (_args, options) => ({
-      kind: 'call',
-      name: spec.name,
-      args: [],
-      type: spec.type(options),
-      coercibility: 3,
-    }),
-    compile: (call) => {
-      const node = liftNullary({ type: call.type, pure: false, quiet: true }, spec.evaluate);
-      return { ...node, constant: true };
-    },
+    traits,
+    resolve: (args, options) => ({ kind: 'call', name, args, type: typeOf(options), coercibility: 3 }),
+    compile: (call) => constantNode(call.type, (_row, context) => evaluate(context.session)),
   };
 }
 
@@ -71,26 +60,18 @@ function stringResultType(length: number, nullable = false) {
 const signedResultType = () => withNullable(bigintType(false, 21), false);
 const unsignedResultType = () => withNullable(bigintType(true, 21), false);
 
-function defineUserFunction(name: string): FunctionDefinition {
-  return sessionFunction({ name, type: stringResultType(288), evaluate: (context) => context.session.user() });
-}
-
-function defineDatabaseFunction(name: string): FunctionDefinition {
-  return sessionFunction({ name, type: stringResultType(34, true), evaluate: (context) => context.session.database() });
-}
-
 /** LAST_INSERT_ID() returns the session's value, and LAST_INSERT_ID(n) sets it. */
 const lastInsertId: FunctionDefinition = {
   name: 'last_insert_id',
   minArgs: 0,
   maxArgs: 1,
   traits: READS_SESSION,
-  resolve: (args) => ({
-    kind: 'call',
-    name: 'last_insert_id',
-    args: args.map((arg) => castTo(arg, 'int', binaryCollation)),
-    type: withNullable(bigintType(true, 21), args.length > 0),
-  }),
+  resolve: (args) =>
+    callOf(
+      'last_insert_id',
+      args.map((arg) => castTo(arg, 'int', binaryCollation)),
+      withNullable(bigintType(true, 21), args.length > 0),
+    ),
   compile: (call, args) => {
     const traits = { type: call.type, pure: false };
     if (args.length === 0) return liftNullary(traits, (context) => context.session.lastInsertId());
@@ -129,26 +110,19 @@ function collationOf({ kind, type }: Expression): Collation {
 }
 
 /** BENCHMARK(n, expression) evaluates the expression n times and returns 0. */
-const benchmark: FunctionDefinition = {
+const benchmark = sequential({
   name: 'benchmark',
-  minArgs: 2,
-  maxArgs: 2,
   traits: { ...BLOCKING_TRAITS, runsOn: 'anywhere', duration: 'unbounded' },
-  resolve: ([count, expression]) => ({
-    kind: 'call',
-    name: 'benchmark',
-    args: [castTo(count!, 'int', binaryCollation), expression!],
-    type: { ...signedResultType(), length: 1, nullable: true },
-  }),
-  compile: (call, [count, expression]) =>
-    liftRows({ type: call.type, pure: false, sequential: true }, [count!, expression!], (row, context) => {
-      const times = Number(count!.row(row, context) ?? 0);
-      const evaluate = (): void => void expression!.row(row, context);
-      if (context.session.repeat === undefined) repeat(times, evaluate, context);
-      else context.session.repeat(times, evaluate);
-      return 0;
-    }),
-};
+  args: ['int', 'any'],
+  result: bigintType(false, 1),
+  evaluate: (context, argument) => {
+    const times = Number(argument(0) ?? 0);
+    const evaluate = (): void => void argument(1);
+    if (context.session.repeat === undefined) repeat(times, evaluate, context);
+    else context.session.repeat(times, evaluate);
+    return 0;
+  },
+});
 
 function repeat(times: number, action: () => void, context: EvaluationContext): void {
   for (let i = 0; i < times; i++) {
@@ -158,41 +132,24 @@ function repeat(times: number, action: () => void, context: EvaluationContext): 
 }
 
 /** SLEEP(seconds). The session does the waiting. */
-const sleep: FunctionDefinition = {
+const sleep = sequential({
   name: 'sleep',
-  minArgs: 1,
-  maxArgs: 1,
   traits: BLOCKING_TRAITS,
-  resolve: ([seconds]) => ({
-    kind: 'call',
-    name: 'sleep',
-    args: [castTo(seconds!, 'real', binaryCollation)],
-    type: signedResultType(),
-  }),
-  compile: (call, args) =>
-    liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
-      const seconds = args[0]!.row(row, context);
-      if (seconds === null || (seconds as number) < 0) throw sqlErrors.wrongArguments('sleep.');
-      return context.session.sleep(seconds as number);
-    }),
-};
-
-/** Returns the variable name, which is the constant first argument of the call. */
-function variableNameOf(call: CallExpression): string {
-  const [name] = call.args;
-  return name?.kind === 'constant' ? String(name.value) : '';
-}
-
-function nameConstant(name: string, options: ResolveOptions): Expression {
-  return { kind: 'constant', value: name, type: stringType(name.length, options.collationConnection) };
-}
+  args: ['real'],
+  result: signedResultType(),
+  evaluate: (context, argument) => {
+    const seconds = argument(0) as number | null;
+    if (seconds === null || seconds < 0) throw sqlErrors.wrongArguments('sleep.');
+    return context.session.sleep(seconds);
+  },
+});
 
 /** Binds `@name`. `type` is the type of its current value, and later values are converted to it. */
 export function resolveUserVariable(name: string, type: FieldType, options: ResolveOptions): Expression {
   return {
     kind: 'call',
     name: '@',
-    args: [nameConstant(name, options)],
+    args: [textConstant(name, options.collationConnection)],
     type: withNullable(widestTypeOfClass(type), true),
     coercibility: 2,
   };
@@ -218,7 +175,7 @@ function widestTypeOfClass(type: FieldType): FieldType {
 
 /** `@name := value`. */
 export function resolveAssignment(name: string, value: Expression, options: ResolveOptions): Expression {
-  return setVariable(nameConstant(name, options), value, options);
+  return setVariable(textConstant(name, options.collationConnection), value, options);
 }
 
 function setVariable(name: Expression, value: Expression, options: ResolveOptions): Expression {
@@ -249,7 +206,7 @@ const getUserVariable: FunctionDefinition = {
   traits: READS_SESSION,
   resolve: (args) => args[0]!,
   compile: (call) => {
-    const name = variableNameOf(call);
+    const name = constantText(call.args[0]);
     return liftRows({ type: call.type, pure: false, sequential: true }, [], (_row, context) => {
       const { value, type } = context.session.userVariable(name);
       if (value === null || type.class === call.type.class) return value;
@@ -265,7 +222,7 @@ const setUserVariable: FunctionDefinition = {
   traits: WRITES_SESSION,
   resolve: ([name, value], options) => setVariable(name!, value!, options),
   compile: (call, [, source]) => {
-    const name = variableNameOf(call);
+    const name = constantText(call.args[0]);
     const { type } = source!;
     return liftRows({ type: call.type, pure: false, sequential: true }, [source!], (row, context) => {
       const value = source!.row(row, context);
@@ -276,14 +233,7 @@ const setUserVariable: FunctionDefinition = {
 };
 
 /** Outside an aggregation, ANY_VALUE returns its argument. */
-const anyValue: FunctionDefinition = {
-  name: 'any_value',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: ([arg]) => arg!,
-  compile: (_call, [arg]) => arg!,
-};
+const anyValue = identityFunction('any_value');
 
 /** NAME_CONST(name, value) returns the value. The planner uses the name as the column name. */
 const nameConst: FunctionDefinition = {
@@ -299,21 +249,14 @@ const nameConst: FunctionDefinition = {
 };
 
 export const informationFunctions: readonly FunctionDefinition[] = [
-  defineDatabaseFunction('database'),
-  defineDatabaseFunction('schema'),
-  defineUserFunction('user'),
-  defineUserFunction('session_user'),
-  defineUserFunction('system_user'),
-  sessionFunction({
-    name: 'current_user',
-    type: stringResultType(288),
-    evaluate: (context) => context.session.currentUser(),
-  }),
-  sessionFunction({
-    name: 'current_role',
-    type: stringResultType(288),
-    evaluate: (context) => context.session.currentRole(),
-  }),
+  ...['database', 'schema'].map((name) =>
+    sessionFunction(name, STABLE, stringResultType(34, true), (session) => session.database()),
+  ),
+  ...['user', 'session_user', 'system_user'].map((name) =>
+    sessionFunction(name, STABLE, stringResultType(288), (session) => session.user()),
+  ),
+  sessionFunction('current_user', STABLE, stringResultType(288), (session) => session.currentUser()),
+  sessionFunction('current_role', STABLE, stringResultType(288), (session) => session.currentRole()),
   scalar({
     name: 'statement_digest_text',
     args: ['text'],
@@ -331,41 +274,17 @@ export const informationFunctions: readonly FunctionDefinition[] = [
       return shown === undefined ? null : Buffer.from(context.digest('sha256', Buffer.from(shown))).toString('hex');
     },
   }),
-  sessionFunction({ name: 'version', type: stringResultType(60), evaluate: (context) => context.session.version() }),
-  sessionFunction({
-    name: 'connection_id',
-    type: unsignedResultType,
-    evaluate: (context) => context.session.connectionId(),
-  }),
-  sessionFunction({
-    name: 'ps_current_thread_id',
-    traits: DEPENDS_ON_SETTINGS,
-    type: unsignedResultType,
-    evaluate: (context) => context.session.connectionId(),
-  }),
-  sessionFunction({
-    name: 'row_count',
-    traits: READS_PREVIOUS_STATEMENT,
-    type: signedResultType,
-    evaluate: (context) => context.session.rowCount(),
-  }),
-  sessionFunction({
-    name: 'found_rows',
-    traits: READS_PREVIOUS_STATEMENT,
-    type: signedResultType,
-    evaluate: (context) => context.session.foundRows(),
-  }),
-  sessionFunction({ name: 'icu_version', type: stringResultType(60), evaluate: () => '77.1' }),
+  sessionFunction('version', STABLE, stringResultType(60), (session) => session.version()),
+  sessionFunction('connection_id', STABLE, unsignedResultType, (session) => session.connectionId()),
+  sessionFunction('ps_current_thread_id', DEPENDS_ON_SETTINGS, unsignedResultType, (session) => session.connectionId()),
+  sessionFunction('row_count', READS_PREVIOUS_STATEMENT, signedResultType, (session) => session.rowCount()),
+  sessionFunction('found_rows', READS_PREVIOUS_STATEMENT, signedResultType, (session) => session.foundRows()),
+  sessionFunction('icu_version', STABLE, stringResultType(60), () => '77.1'),
   anyValue,
   nameConst,
   lastInsertId,
   // The binder uses this form of LAST_INSERT_ID() in the conditions of a statement that does not set the value.
-  sessionFunction({
-    name: 'last insert id',
-    traits: READS_PREVIOUS_STATEMENT,
-    type: unsignedResultType,
-    evaluate: (context) => context.session.lastInsertId(),
-  }),
+  sessionFunction('last insert id', READS_PREVIOUS_STATEMENT, unsignedResultType, (session) => session.lastInsertId()),
   typeProperty('charset', 64, (arg) => collationOf(arg).charset),
   typeProperty('collation', 64, (arg) => collationOf(arg).name),
   typeProperty('coercibility', 0, coercibilityOf),

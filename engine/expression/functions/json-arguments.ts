@@ -1,18 +1,10 @@
-/**
- * Argument handling for JSON functions. A function declares the role of each argument, and `readerOf` converts the
- * values to documents, paths or JSON values according to their SQL types. SQL NULL is `undefined` here, because `null`
- * is the JSON null.
- */
-
-import { defined } from '../../../base/index.ts';
-import { findCollation } from '../../charset/collations.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
-import { coercibilityOf } from '../collation-aggregation.ts';
+import { coercibilityOf, jsonCollation } from '../collation-aggregation.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -20,9 +12,7 @@ import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { type JsonPath, parseJsonPath } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
-
-/** The collation of all strings that JSON functions return. */
-export const jsonTextCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
+import { jsonType, stringType } from '../result-types.ts';
 
 /**
  * A 'document' is JSON or a string to be parsed. A 'value' is any SQL value, converted to a JSON scalar. A 'key' is
@@ -65,9 +55,10 @@ export interface JsonFunctionSpec {
   readonly minArgs: number;
   readonly maxArgs?: number;
   readonly role: (index: number, count: number) => JsonArgumentRole;
+  /** Returns the result type, or throws if the arguments are invalid. */
   readonly result: (args: readonly Expression[]) => ResolvedResultType;
-  /** Whether any NULL argument makes the result NULL. Otherwise the body receives the NULLs. */
-  readonly nullPropagates: boolean;
+  /** The body receives NULL arguments. Otherwise any NULL argument makes the result NULL. */
+  readonly acceptsNull?: boolean;
   readonly evaluate: (args: JsonArguments, context: EvaluationContext, call: CallExpression) => Datum;
 }
 
@@ -83,7 +74,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
       const converted = args.map((arg, i) => {
         const role = spec.role(i, args.length);
         const isText = role === 'path' || role === 'text' || (role === 'key' && arg.type.class !== 'bytes');
-        return isText && arg.type.class !== 'null' ? castToText(arg, jsonTextCollation) : arg;
+        return isText && arg.type.class !== 'null' ? castToText(arg, jsonCollation) : arg;
       });
       return { kind: 'call', name, args: converted, type, coercibility };
     },
@@ -95,7 +86,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
         for (let i = 0; i < values.length; i++) {
           const value = values[i] as Datum;
           if (value !== null || refusals[i]) read[i] = readers[i]?.(value, context);
-          else if (spec.nullPropagates) return null;
+          else if (spec.acceptsNull !== true) return null;
         }
         const given = new JsonArguments();
         given.values = read;
@@ -127,7 +118,7 @@ function readerOf(argument: Expression, role: JsonArgumentRole, position: number
     case 'document':
       return documentReader(argument, position, call.name);
     case 'path':
-      return pathReader();
+      return memoizeLastParse(parseJsonPath);
     case 'value':
       return jsonNodeOf(argument) as Reader;
     case 'text':
@@ -164,10 +155,6 @@ function documentReader(argument: Expression, position: number, functionName: st
   }
 }
 
-function pathReader(): Reader {
-  return memoizeLastParse(parseJsonPath);
-}
-
 /** Caches the last parsed string, because consecutive rows often have the same one. */
 function memoizeLastParse<T extends JsonArgument>(parse: (text: string, context: EvaluationContext) => T): Reader {
   let text: string | undefined;
@@ -184,4 +171,21 @@ function memoizeLastParse<T extends JsonArgument>(parse: (text: string, context:
 /** Wraps a node as a JSON result. Undefined becomes SQL NULL. */
 export function answer(node: JsonNode | undefined): Datum {
   return node === undefined ? null : new Json(node);
+}
+
+export const JSON_RESULT = (): ResolvedResultType => ({ type: jsonType() });
+
+export function jsonTextResult(length: number): ResolvedResultType {
+  return { type: stringType(length, jsonCollation), coercibility: 4 };
+}
+
+/** Defines a function of one argument. */
+export function unaryJsonFunction(
+  name: string,
+  role: JsonArgumentRole,
+  result: JsonFunctionSpec['result'],
+  body: (node: JsonNode) => Datum,
+): FunctionDefinition {
+  const evaluate = (args: JsonArguments): Datum => body(args.node(0) as JsonNode);
+  return jsonFunction({ name, minArgs: 1, maxArgs: 1, role: () => role, result, evaluate });
 }

@@ -6,7 +6,7 @@ import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
 import { mysqlJsonSize } from '../../encoding/json-mysql-binary.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { Datum } from '../../types/datum.ts';
+import { type Datum, INT64_MAX } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import {
   isJsonArray,
@@ -18,34 +18,28 @@ import {
 } from '../../types/json.ts';
 import { jsonText, opaqueText, temporalText } from '../../types/json-text.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
-import { type CompiledNode, vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
-import type { Expression } from '../expression.ts';
+import { type FunctionDefinition, immutableUnary, type ResolvedResultType } from '../definition.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { type JsonPath, locateJson, selectJson, selectOne } from '../json/json-path.ts';
 import { parseJsonText, tryParseJson } from '../json/parse-json.ts';
 import { prettyJson } from '../json/pretty-json.ts';
 import { containsJson, isMemberOf, jsonDepth, jsonLength, overlapsJson, searchStrings } from '../json/search-json.ts';
-import { jsonType, stringType, textLength, UNKNOWN_LENGTH, widestIntegerType } from '../result-types.ts';
+import { textLength, UNKNOWN_LENGTH, widestIntegerType } from '../result-types.ts';
 import {
   answer,
+  JSON_RESULT,
   type JsonArgumentRole,
   type JsonArguments,
   jsonFunction,
-  jsonTextCollation,
+  jsonTextResult,
   refuseNonText,
+  unaryJsonFunction,
 } from './json-arguments.ts';
 import { jsonValue } from './json-value.ts';
 import { likeMatcher } from './like.ts';
 
-const JSON_RESULT = (): ResolvedResultType => ({ type: jsonType() });
 const BIGINT_RESULT = (): ResolvedResultType => ({ type: widestIntegerType() });
-const BOOLEAN_RESULT = (): ResolvedResultType => ({ type: widestIntegerType() });
 const TYPE_NAME_LENGTH = 17;
-const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
-
-function textResult(length: number): ResolvedResultType {
-  return { type: stringType(length, jsonTextCollation), coercibility: 4 };
-}
 
 const documentAndPathRoles = (index: number): JsonArgumentRole => (index === 0 ? 'document' : 'path');
 const jsonContainsArgumentRole = (index: number): JsonArgumentRole => (index < 2 ? 'document' : 'path');
@@ -76,48 +70,27 @@ const jsonExtract = jsonFunction({
   minArgs: 2,
   role: documentAndPathRoles,
   result: JSON_RESULT,
-  nullPropagates: true,
   evaluate: extract,
 });
 
-/** Text in double quotes is read as a JSON string; other text stays as it is. */
-const jsonUnquote = jsonFunction({
-  name: 'json_unquote',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'value',
-  result: ([arg]) => textResult(arg === undefined ? 0 : textLength(arg.type)),
-  nullPropagates: true,
-  evaluate: (args) => unquotedText(args.node(0) as JsonNode),
-});
+const unquotedResult = ([arg]: readonly Expression[]): ResolvedResultType => jsonTextResult(textLength(arg!.type));
+const jsonUnquote = unaryJsonFunction('json_unquote', 'value', unquotedResult, unquotedText);
 
 const jsonUnquoteText: FunctionDefinition = {
   ...jsonUnquote,
   resolve: (args, options) => {
-    const [argument] = args;
-    if (argument === undefined || argument.type.class === 'json') return jsonUnquote.resolve(args, options);
+    if (args[0]!.type.class === 'json') return jsonUnquote.resolve(args, options);
     refuseNonText(args, 'json_unquote');
     return unquoteOfText.resolve(args, options);
   },
 };
 
-const unquoteOfText = jsonFunction({
-  name: 'json_unquote text',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'text',
-  result: ([arg]) => textResult(arg === undefined ? 0 : textLength(arg.type)),
-  nullPropagates: true,
-  evaluate: (args) => {
-    const text = args.text(0) as string;
-    if (text.length < 2 || !text.startsWith('"') || !text.endsWith('"')) return text;
-    return unquotedText(parseQuoted(text));
-  },
+/** Text in double quotes is read as a JSON string; other text stays as it is. */
+const unquoteOfText = unaryJsonFunction('json_unquote text', 'text', unquotedResult, (node) => {
+  const text = node as string;
+  if (text.length < 2 || !text.startsWith('"') || !text.endsWith('"')) return text;
+  return unquotedText(parseJsonText(text, 1, 'json_unquote'));
 });
-
-function parseQuoted(text: string): JsonNode {
-  return parseJsonText(text, 1, 'json_unquote');
-}
 
 /** `column->>path`: JSON_UNQUOTE(JSON_EXTRACT(column, path)). */
 const unquotingArrowOperator: FunctionDefinition = {
@@ -127,23 +100,13 @@ const unquotingArrowOperator: FunctionDefinition = {
   resolve: (args, options) => jsonUnquote.resolve([jsonExtract.resolve(args, options)], options),
 };
 
-const jsonTypeFunction = jsonFunction({
-  name: 'json_type',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'document',
-  result: () => textResult(TYPE_NAME_LENGTH),
-  nullPropagates: true,
-  evaluate: (args) => typeName(args.node(0) as JsonNode),
-});
-
 function typeName(node: JsonNode): string {
   if (node === null) return 'NULL';
   switch (typeof node) {
     case 'boolean':
       return 'BOOLEAN';
     case 'bigint':
-      return node > MAX_INT64 ? 'UNSIGNED INTEGER' : 'INTEGER';
+      return node > INT64_MAX ? 'UNSIGNED INTEGER' : 'INTEGER';
     case 'number':
       return 'DOUBLE';
     case 'string':
@@ -173,7 +136,6 @@ const jsonLengthFunction = jsonFunction({
   maxArgs: 2,
   role: documentAndPathRoles,
   result: BIGINT_RESULT,
-  nullPropagates: true,
   evaluate: (args) => {
     const path = args.path(1);
     if (path?.isMulti === true) return selectJson(args.node(0) as JsonNode, path).length || null;
@@ -182,29 +144,18 @@ const jsonLengthFunction = jsonFunction({
   },
 });
 
-const jsonDepthFunction = jsonFunction({
-  name: 'json_depth',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'document',
-  result: BIGINT_RESULT,
-  nullPropagates: true,
-  evaluate: (args) => jsonDepth(args.node(0) as JsonNode),
-});
-
 const jsonKeys = jsonFunction({
   name: 'json_keys',
   minArgs: 1,
   maxArgs: 2,
   role: documentAndPathRoles,
   result: JSON_RESULT,
-  nullPropagates: true,
   evaluate: (args) => {
     const path = args.path(1);
     const node = atPath(args.node(0), path);
     // In JSON_KEYS, [0] does not auto-wrap a value that is not an array.
     if (path !== undefined && endsInAutowrappedElement(args.node(0) as JsonNode, path)) return null;
-    return node !== undefined && isJsonObject(node) ? new Json([...node.keys()]) : null;
+    return isJsonObject(node) ? new Json([...node.keys()]) : null;
   },
 });
 
@@ -220,8 +171,7 @@ const jsonContains = jsonFunction({
   minArgs: 2,
   maxArgs: 3,
   role: jsonContainsArgumentRole,
-  result: BOOLEAN_RESULT,
-  nullPropagates: true,
+  result: BIGINT_RESULT,
   evaluate: (args) => {
     const target = atPath(args.node(0), args.path(2));
     if (target === undefined) return null;
@@ -234,8 +184,7 @@ const jsonOverlaps = jsonFunction({
   minArgs: 2,
   maxArgs: 2,
   role: () => 'document',
-  result: BOOLEAN_RESULT,
-  nullPropagates: true,
+  result: BIGINT_RESULT,
   evaluate: (args) => (overlapsJson(args.node(0) as JsonNode, args.node(1) as JsonNode) ? 1 : 0),
 });
 
@@ -245,8 +194,7 @@ const memberOf = jsonFunction({
   minArgs: 2,
   maxArgs: 2,
   role: (index) => (index === 0 ? 'value' : 'document'),
-  result: BOOLEAN_RESULT,
-  nullPropagates: true,
+  result: BIGINT_RESULT,
   evaluate: (args) => (isMemberOf(args.node(0) as JsonNode, args.node(1) as JsonNode) ? 1 : 0),
 });
 
@@ -261,8 +209,7 @@ const jsonContainsPath = jsonFunction({
   name: 'json_contains_path',
   minArgs: 3,
   role: (index) => (index === 0 ? 'document' : index === 1 ? 'text' : 'path'),
-  result: BOOLEAN_RESULT,
-  nullPropagates: true,
+  result: BIGINT_RESULT,
   evaluate: (args) => {
     const all = parseOneOrAll(args.text(1) as string, 'json_contains_path');
     for (let i = 2; i < args.count; i++) {
@@ -279,7 +226,7 @@ const jsonSearch = jsonFunction({
   minArgs: 3,
   role: (index) => (index === 0 ? 'document' : index < 4 ? 'text' : 'path'),
   result: JSON_RESULT,
-  nullPropagates: false,
+  acceptsNull: true,
   evaluate: (args, _context, call) => {
     if (args.hasNull(0, 3) || args.hasNull(4)) return null;
     const all = parseOneOrAll(args.text(1) as string, 'json_search');
@@ -322,61 +269,15 @@ function searchUnderPaths(args: JsonArguments, matches: (text: string) => boolea
   }
 }
 
-const jsonValid = jsonFunction({
-  name: 'json_valid',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'value',
-  result: BOOLEAN_RESULT,
-  nullPropagates: true,
-  evaluate: () => 0,
-});
-
 /** JSON_VALID parses strings. It returns 1 for JSON values and 0 for all other types. */
-const jsonValidByType: FunctionDefinition = {
-  ...jsonValid,
-  compile: (call, args) => {
-    const [argument] = call.args;
-    const { class: typeClass } = argument?.type ?? { class: 'null' };
-    return vectorizeUnary(
-      { type: call.type, pure: true, quiet: true },
-      args[0] as CompiledNode,
-      (context, value: Datum) => {
-        if (typeClass === 'json') return 1;
-        return typeClass === 'string' && tryParseJson(value as string, context.memory) !== undefined ? 1 : 0;
-      },
-    );
+const jsonValid = immutableUnary('json_valid', {
+  quiet: true,
+  resolve: (arg) => callOf('json_valid', [arg], widestIntegerType()),
+  bind: (call) => {
+    const { class: typeClass } = call.args[0]!.type;
+    if (typeClass !== 'string') return () => (typeClass === 'json' ? 1 : 0);
+    return (context, text: string) => (tryParseJson(text, context.memory) === undefined ? 0 : 1);
   },
-};
-
-const jsonPretty = jsonFunction({
-  name: 'json_pretty',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'document',
-  result: () => textResult(UNKNOWN_LENGTH),
-  nullPropagates: true,
-  evaluate: (args) => prettyJson(args.node(0) as JsonNode),
-});
-
-const jsonStorageSize = jsonFunction({
-  name: 'json_storage_size',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'document',
-  result: BIGINT_RESULT,
-  nullPropagates: true,
-  evaluate: (args) => mysqlJsonSize(new Json(args.node(0) as JsonNode)),
-});
-
-const jsonStorageFree = jsonFunction({
-  name: 'json_storage_free',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'document',
-  result: BIGINT_RESULT,
-  nullPropagates: true,
-  evaluate: () => 0,
 });
 
 export const jsonReadFunctions: readonly FunctionDefinition[] = [
@@ -386,17 +287,17 @@ export const jsonReadFunctions: readonly FunctionDefinition[] = [
   jsonUnquoteText,
   unquoteOfText,
   jsonValue,
-  jsonTypeFunction,
+  unaryJsonFunction('json_type', 'document', () => jsonTextResult(TYPE_NAME_LENGTH), typeName),
   jsonLengthFunction,
-  jsonDepthFunction,
+  unaryJsonFunction('json_depth', 'document', BIGINT_RESULT, jsonDepth),
   jsonKeys,
   jsonContains,
   jsonContainsPath,
   jsonOverlaps,
   memberOf,
   jsonSearch,
-  jsonValidByType,
-  jsonPretty,
-  jsonStorageSize,
-  jsonStorageFree,
+  jsonValid,
+  unaryJsonFunction('json_pretty', 'document', () => jsonTextResult(UNKNOWN_LENGTH), prettyJson),
+  unaryJsonFunction('json_storage_size', 'document', BIGINT_RESULT, (node) => mysqlJsonSize(new Json(node))),
+  unaryJsonFunction('json_storage_free', 'document', BIGINT_RESULT, () => 0),
 ];

@@ -1,31 +1,39 @@
 /** The functions JSON_SCHEMA_VALID and JSON_SCHEMA_VALIDATION_REPORT. The validator is in `json/json-schema.ts`. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { Datum } from '../../types/datum.ts';
+import type { FieldType } from '../../types/field-type.ts';
 import { isJsonObject, Json, type JsonNode, jsonObject } from '../../types/json.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
 import { JsonSchema, type SchemaFailure } from '../json/json-schema.ts';
-import { bigintType, jsonType, withNullable } from '../result-types.ts';
-import { type JsonArguments, jsonFunction } from './json-arguments.ts';
+import { memoizeLast } from '../memoize-last.ts';
+import { bigintType, jsonType } from '../result-types.ts';
+import { jsonFunction } from './json-arguments.ts';
 import { cachedRegexLimitsReader } from './regexp.ts';
 
 /**
  * Caches the compiled schema, which is usually the same for all rows. Equal argument strings yield the same parsed
  * document.
  */
-function failureFinder(name: string): (args: JsonArguments, context: EvaluationContext) => SchemaFailure | undefined {
+function schemaFunction(
+  name: string,
+  type: FieldType,
+  resultOf: (failure: SchemaFailure | undefined) => Datum,
+): FunctionDefinition {
   const limits = cachedRegexLimitsReader();
-  let root: JsonNode | undefined;
-  let schema: JsonSchema | undefined;
-  return (args, context) => {
-    const given = args.node(0) as JsonNode;
-    if (schema === undefined || given !== root) {
-      if (!isJsonObject(given)) throw sqlErrors.invalidJsonType(1, name, 'an object');
-      schema = new JsonSchema(given);
-      root = given;
-    }
-    return schema.failure(args.node(1) as JsonNode, () => limits(context));
-  };
+  const schemaOf = memoizeLast((root: JsonNode) => {
+    if (!isJsonObject(root)) throw sqlErrors.invalidJsonType(1, name, 'an object');
+    return new JsonSchema(root);
+  });
+  return jsonFunction({
+    name,
+    minArgs: 2,
+    maxArgs: 2,
+    role: () => 'document',
+    result: () => ({ type }),
+    evaluate: (args, context) =>
+      resultOf(schemaOf(args.node(0) as JsonNode).failure(args.node(1) as JsonNode, () => limits(context))),
+  });
 }
 
 function reasonOf({ document, keyword, schema }: SchemaFailure): string {
@@ -45,26 +53,7 @@ function reportOf(failure: SchemaFailure | undefined): Json {
   );
 }
 
-const schemaValidFailureFinder = failureFinder('json_schema_valid');
-const reportFailureFinder = failureFinder('json_schema_validation_report');
-
 export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
-  jsonFunction({
-    name: 'json_schema_valid',
-    minArgs: 2,
-    maxArgs: 2,
-    role: () => 'document',
-    result: () => ({ type: withNullable(bigintType(false, 1), true) }),
-    nullPropagates: true,
-    evaluate: (args, context) => (schemaValidFailureFinder(args, context) === undefined ? 1 : 0),
-  }),
-  jsonFunction({
-    name: 'json_schema_validation_report',
-    minArgs: 2,
-    maxArgs: 2,
-    role: () => 'document',
-    result: () => ({ type: withNullable(jsonType(), true) }),
-    nullPropagates: true,
-    evaluate: (args, context) => reportOf(reportFailureFinder(args, context)),
-  }),
+  schemaFunction('json_schema_valid', bigintType(false, 1), (failure) => (failure === undefined ? 1 : 0)),
+  schemaFunction('json_schema_validation_report', jsonType(), reportOf),
 ];

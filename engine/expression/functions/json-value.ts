@@ -11,16 +11,16 @@ import { fieldTypes } from '../../types/field-types.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { type JsonMember, jsonMemberReader, type OnEmptyOrErrorAction } from '../assignment/json-member.ts';
 import { castToText } from '../cast/implicit-cast.ts';
+import { jsonCollation } from '../collation-aggregation.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { withStrictMode } from '../derived-evaluation.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { parseJsonPath, selectJson } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 import { stringType } from '../result-types.ts';
-import { jsonTextCollation } from './json-arguments.ts';
 
 const NAME = 'json_value';
 const DEFAULT_RESULT_LENGTH = 512;
@@ -37,11 +37,11 @@ export interface JsonValueOptions {
 
 /** The ON EMPTY and ON ERROR actions are passed as constant arguments after the document and the path. */
 export function resolveJsonValue(document: Expression, path: Expression, options: JsonValueOptions): Expression {
-  const type = { ...(options.returning ?? stringType(DEFAULT_RESULT_LENGTH, jsonTextCollation)), nullable: true };
-  const args = [document, castToText(path, jsonTextCollation), options.onEmpty, options.onError].flatMap((part) =>
+  const type = { ...(options.returning ?? stringType(DEFAULT_RESULT_LENGTH, jsonCollation)), nullable: true };
+  const args = [document, castToText(path, jsonCollation), options.onEmpty, options.onError].flatMap((part) =>
     'type' in part ? [part] : [constant(FALLBACK_ACTION_CODES[part.kind]), defaultOf(part)],
   );
-  return { kind: 'call', name: NAME, args, type };
+  return callOf(NAME, args, type);
 }
 
 function constant(value: number): Expression {

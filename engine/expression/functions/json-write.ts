@@ -16,79 +16,53 @@ import {
   removeJson,
 } from '../json/change-json.ts';
 import type { JsonPath, PathLeg } from '../json/json-path.ts';
-import { jsonType, stringType, textLength } from '../result-types.ts';
+import { textLength } from '../result-types.ts';
 import {
   answer,
+  JSON_RESULT,
   type JsonArgumentRole,
   type JsonArguments,
   jsonFunction,
-  jsonTextCollation,
+  jsonTextResult,
   refuseNonText,
+  unaryJsonFunction,
 } from './json-arguments.ts';
-
-const JSON_RESULT = (): ResolvedResultType => ({ type: jsonType() });
 
 const jsonArray = jsonFunction({
   name: 'json_array',
   minArgs: 0,
   role: () => 'value',
   result: JSON_RESULT,
-  nullPropagates: false,
+  acceptsNull: true,
   evaluate: (args) => new Json(args.values.map((_, i) => args.node(i) ?? null)),
 });
 
-const jsonObjectFunction: FunctionDefinition = requirePairedArguments(
-  jsonFunction({
-    name: 'json_object',
-    minArgs: 0,
-    role: (index) => (index % 2 === 0 ? 'key' : 'value'),
-    result: JSON_RESULT,
-    nullPropagates: false,
-    evaluate: (args) => {
-      const members: [string, JsonNode][] = [];
-      for (let i = 0; i < args.count; i += 2) {
-        const key = args.text(i);
-        if (key === undefined) throw sqlErrors.jsonDocumentNullKey();
-        members.push([key, args.node(i + 1) ?? null]);
-      }
-      return new Json(jsonObject(members));
-    },
-  }),
-  0,
-);
-
-/** Requires the arguments after the first `leading` to come in pairs, and throws error 1582 otherwise. */
-function requirePairedArguments(definition: FunctionDefinition, leading: number): FunctionDefinition {
-  return {
-    ...definition,
-    resolve: (args, options) => {
-      if ((args.length - leading) % 2 !== 0) throw sqlErrors.wrongParamcountToNativeFct(definition.name);
-      return definition.resolve(args, options);
-    },
-  };
-}
-
-const quoteOfText = jsonFunction({
-  name: 'json_quote',
-  minArgs: 1,
-  maxArgs: 1,
-  role: () => 'text',
-  result: ([arg]) => jsonQuoteResultType(arg),
-  nullPropagates: true,
-  evaluate: (args) => quoteJson(args.text(0) as string),
+const jsonObjectFunction = jsonFunction({
+  name: 'json_object',
+  minArgs: 0,
+  role: (index) => (index % 2 === 0 ? 'key' : 'value'),
+  result: (args) => resultOfPairs('json_object', args.length),
+  acceptsNull: true,
+  evaluate: (args) => {
+    const members: [string, JsonNode][] = [];
+    for (let i = 0; i < args.count; i += 2) {
+      const key = args.text(i);
+      if (key === undefined) throw sqlErrors.jsonDocumentNullKey();
+      members.push([key, args.node(i + 1) ?? null]);
+    }
+    return new Json(jsonObject(members));
+  },
 });
 
-const jsonQuote: FunctionDefinition = {
-  ...quoteOfText,
-  resolve: (args, options) => {
-    refuseNonText(args, 'json_quote');
-    return quoteOfText.resolve(args, options);
-  },
-};
+/** Returns the JSON type if `count` arguments come in pairs, and throws error 1582 otherwise. */
+function resultOfPairs(name: string, count: number): ResolvedResultType {
+  if (count % 2 !== 0) throw sqlErrors.wrongParamcountToNativeFct(name);
+  return JSON_RESULT();
+}
 
-function jsonQuoteResultType(argument: Expression | undefined): ResolvedResultType {
-  const length = argument === undefined ? 0 : textLength(argument.type);
-  return { type: stringType(length * 6 + 2, jsonTextCollation), coercibility: 4 };
+function jsonQuoteResultType(args: readonly Expression[]): ResolvedResultType {
+  refuseNonText(args, 'json_quote');
+  return jsonTextResult(textLength(args[0]!.type) * 6 + 2);
 }
 
 /** Returns the legs of a path, and throws error 3149 if it can match several values. */
@@ -105,12 +79,12 @@ function definePathValueFunction(
   name: string,
   change: (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode,
 ): FunctionDefinition {
-  const definition = jsonFunction({
+  return jsonFunction({
     name,
     minArgs: 3,
     role: pathValueArgumentRole,
-    result: JSON_RESULT,
-    nullPropagates: false,
+    result: (args) => resultOfPairs(name, args.length - 1),
+    acceptsNull: true,
     evaluate: (args) => {
       let root = args.node(0);
       for (let i = 1; i < args.count; i += 2) {
@@ -121,7 +95,6 @@ function definePathValueFunction(
       return answer(root);
     },
   });
-  return requirePairedArguments(definition, 1);
 }
 
 function pathWriter(mode: ChangeMode): (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode {
@@ -133,7 +106,6 @@ const jsonRemove = jsonFunction({
   minArgs: 2,
   role: (index) => (index === 0 ? 'document' : 'path'),
   result: JSON_RESULT,
-  nullPropagates: true,
   evaluate: (args) => {
     let root = args.node(0) as JsonNode;
     for (let i = 1; i < args.count; i++) {
@@ -156,7 +128,7 @@ function defineMergeFunction(name: string, evaluate: (args: JsonArguments) => Da
     minArgs: 2,
     role: () => 'document',
     result: JSON_RESULT,
-    nullPropagates: false,
+    acceptsNull: true,
     evaluate,
   });
 }
@@ -185,7 +157,7 @@ function patchAll(args: JsonArguments): Datum {
 export const jsonWriteFunctions: readonly FunctionDefinition[] = [
   jsonArray,
   jsonObjectFunction,
-  jsonQuote,
+  unaryJsonFunction('json_quote', 'text', jsonQuoteResultType, (text) => quoteJson(text as string)),
   definePathValueFunction('json_set', pathWriter('set')),
   definePathValueFunction('json_insert', pathWriter('insert')),
   definePathValueFunction('json_replace', pathWriter('replace')),

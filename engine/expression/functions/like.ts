@@ -11,10 +11,12 @@ import { castToText } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, liftMany, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
+import { memoizeLast } from '../memoize-last.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { collationClassLikeMatcher } from '../text/class-matcher.ts';
+import { hasSurrogates } from '../text/code-points.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, matchesPattern } from '../text/wildcards.ts';
 import { needsMemoryCheck } from '../working-memory.ts';
@@ -99,12 +101,7 @@ function literalMatcher(elements: readonly Element[]): Matcher | undefined {
 }
 
 function generalMatcher(elements: readonly Element[], collation: Collation): Matcher {
-  const equal = (left: string, right: string) => left === right || collation.equalCharacters(left, right);
-  return (text) => matchesPattern(hasNoSurrogatePairs(text) ? text : [...text], elements, equal);
-}
-
-function hasNoSurrogatePairs(text: string): boolean {
-  return !/[\ud800-\udbff]/.test(text);
+  return (text) => matchesPattern(hasSurrogates(text) ? [...text] : text, elements, collation.equalCharacters);
 }
 
 function escapeOf(value: Datum | undefined): string {
@@ -127,12 +124,12 @@ export const like: FunctionDefinition = {
     const type = withNullable(booleanType(), text.type.nullable || pattern.type.nullable);
     const typed: Expression[] = operands.map((operand, i) =>
       i === 0 && operand.type.collation !== collation
-        ? { kind: 'call', name: 'cast', args: [operand], type: { ...operand.type, collation } }
+        ? callOf('cast', [operand], { ...operand.type, collation })
         : operand,
     );
-    return { kind: 'call', name: 'like', args: mark === undefined ? typed : [...typed, mark], type };
+    return callOf('like', mark === undefined ? typed : [...typed, mark], type);
   },
-  compile: (call, args) => compileLike(call, args),
+  compile: compileLike,
 };
 
 function compileLike(call: CallExpression, args: readonly CompiledNode[]): CompiledNode {
@@ -147,7 +144,7 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
     const matches = likeMatcher(plain(pattern.value), constantEscape, collation);
     return vectorizeUnary(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }
-  const cached = oneEntryCache((source: string, sign: string) => likeMatcher(source, sign, collation));
+  const cached = memoizeLast((source: string, sign: string) => likeMatcher(source, sign, collation));
   if (escapeIsConstant) {
     return vectorizeBinary(traits, args[0]!, args[1]!, (_context, text: Datum, like: Datum) =>
       cached(plain(like), constantEscape)(plain(text)) ? 1 : 0,
@@ -156,19 +153,4 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   return liftMany(traits, args, 'propagate', (_context, [text, like, mark]) =>
     cached(plain(like!), escapeOf(mark))(plain(text!)) ? 1 : 0,
   );
-}
-
-/** Caches the last compiled pattern, because a parameter is the same for all rows of an execution. */
-function oneEntryCache(make: (pattern: string, mark: string) => Matcher): (pattern: string, mark: string) => Matcher {
-  let lastPattern: string | undefined;
-  let lastEscape = '';
-  let last: Matcher | undefined;
-  return (pattern, mark) => {
-    if (last === undefined || pattern !== lastPattern || mark !== lastEscape) {
-      last = make(pattern, mark);
-      lastPattern = pattern;
-      lastEscape = mark;
-    }
-    return last;
-  };
 }

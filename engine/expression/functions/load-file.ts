@@ -3,30 +3,21 @@
  * In queries, a step of the plan reads the file instead; see `sql/planning/binder/bind-stored-call.ts`.
  */
 
-import { castTo } from '../cast/implicit-cast.ts';
-import { liftRows } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import { BLOCKING_TRAITS } from '../function-traits.ts';
-import { bytesType, withNullable } from '../result-types.ts';
+import { bytesType } from '../result-types.ts';
+import { sequential } from '../scalar.ts';
 
 const MAX_RESULT_BYTES = 16_777_216;
 
-export const loadFile: FunctionDefinition = {
+export const loadFile = sequential({
   name: 'load_file',
-  minArgs: 1,
-  maxArgs: 1,
   traits: BLOCKING_TRAITS,
-  resolve: (args, options) => ({
-    kind: 'call',
-    name: 'load_file',
-    args: args.map((arg) => castTo(arg, 'text', options.collationConnection)),
-    type: withNullable(bytesType(MAX_RESULT_BYTES), true),
-  }),
-  compile: (call, args) =>
-    liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
-      const name = args[0]?.row(row, context) ?? null;
-      const contents = name === null ? null : (context.session.loadFile?.(String(name)) ?? null);
-      return contents === 'too long' ? tooLongForPacket(context, 'load_file') : contents;
-    }),
-};
+  args: ['text'],
+  result: bytesType(MAX_RESULT_BYTES),
+  evaluate: (context, argument) => {
+    const name = argument(0);
+    const contents = name === null ? null : (context.session.loadFile?.(String(name)) ?? null);
+    return contents === 'too long' ? tooLongForPacket(context, 'load_file') : contents;
+  },
+});

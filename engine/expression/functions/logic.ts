@@ -1,9 +1,9 @@
 /** AND, OR, XOR, NOT and the IS tests, in SQL's three-valued logic. AND and OR short-circuit. */
 
 import type { Datum } from '../../types/datum.ts';
-import { type CompiledNode, liftRows, type NodeTraits, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { liftRows, type NodeTraits, vectorizeUnary } from '../compiled-node.ts';
+import { type FunctionDefinition, immutableBinary } from '../definition.ts';
+import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { asTruthValue, type Truth, truthOf } from '../truth.ts';
@@ -12,24 +12,14 @@ function defineLogicalOperator(
   name: string,
   minArgs: number,
   maxArgs: number,
-  compile: (call: CallExpression, args: readonly CompiledNode[]) => CompiledNode,
+  compile: FunctionDefinition['compile'],
 ): FunctionDefinition {
-  return {
-    name,
-    minArgs,
-    maxArgs,
-    traits: IMMUTABLE,
-    resolve: (args) => {
-      if (args.length === 1 && minArgs === 2) return args[0]!;
-      return logicalCall(name, args);
-    },
-    compile,
-  };
+  return { name, minArgs, maxArgs, traits: IMMUTABLE, resolve: (args) => logicalCall(name, args), compile };
 }
 
 function logicalCall(name: string, args: readonly Expression[]): Expression {
-  const nullable = args.some((arg) => arg.type.nullable);
-  return { kind: 'call', name, args: args.map(asTruthValue), type: withNullable(booleanType(), nullable) };
+  const nullable = isAnyNullable(args);
+  return callOf(name, args.map(asTruthValue), withNullable(booleanType(), nullable));
 }
 
 /** `deciding` is the operand value that determines the result: 0 for AND and 1 for OR. */
@@ -86,15 +76,14 @@ function mergeOperand(
   }
 }
 
-const xor = defineLogicalOperator('xor', 2, 2, (call, args) => {
-  const left = truthOf(args[0]!.type);
-  const right = truthOf(args[1]!.type);
-  return vectorizeBinary(
-    { type: call.type, pure: true, quiet: true },
-    args[0]!,
-    args[1]!,
-    (_context, x: Datum, y: Datum) => (left(x) === right(y) ? 0 : 1),
-  );
+const xor = immutableBinary('xor', {
+  quiet: true,
+  resolve: (args) => logicalCall('xor', args),
+  bind: ({ args }) => {
+    const left = truthOf(args[0]!.type);
+    const right = truthOf(args[1]!.type);
+    return (_context, x: Datum, y: Datum) => (left(x) === right(y) ? 0 : 1);
+  },
 });
 
 const not = defineLogicalOperator('not', 1, 1, (call, args) => {
@@ -114,7 +103,7 @@ function truthTest(name: string, wanted: Truth, negated: boolean): FunctionDefin
         (truth(arg.row(row, context)) === wanted) !== negated ? 1 : 0,
       );
     }),
-    resolve: (args) => ({ kind: 'call', name, args: args.map(asTruthValue), type: withNullable(booleanType(), false) }),
+    resolve: (args) => callOf(name, args.map(asTruthValue), withNullable(booleanType(), false)),
   };
 }
 
@@ -126,7 +115,7 @@ function nullTest(name: string, answerForNull: 0 | 1): FunctionDefinition {
     minArgs: 1,
     maxArgs: 1,
     traits: IMMUTABLE,
-    resolve: (args) => ({ kind: 'call', name, args, type: withNullable(booleanType(), false) }),
+    resolve: (args) => callOf(name, args, withNullable(booleanType(), false)),
     compile: (call, args) => {
       const arg = args[0]!;
       const node = liftRows({ type: call.type, pure: true, quiet: true }, args, (row, context) =>

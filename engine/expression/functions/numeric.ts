@@ -4,16 +4,16 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { canonicalInt, type Datum, INT64_MIN, type Int } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
-import { INT64_MIN, roundHalfEven } from '../cast/number-text.ts';
+import { roundHalfEven } from '../cast/number-text.ts';
 import { type CompiledNode, liftMany, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition } from '../definition.ts';
+import { type FunctionDefinition, immutableUnary } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, callOf, type Expression, isAnyNullable, isHexLiteral } from '../expression.ts';
 import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import {
   asDouble,
@@ -32,49 +32,24 @@ import { numericClassOf, precisionOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isTemporal } from './type-groups.ts';
 
-type Int = number | bigint;
-
-interface NumericSpec {
-  readonly name: string;
-  readonly minArgs: number;
-  readonly maxArgs: number;
-  readonly resolve: FunctionDefinition['resolve'];
-  readonly compile: FunctionDefinition['compile'];
-}
-
-function defineNumericFunction(spec: NumericSpec): FunctionDefinition {
-  return { ...spec, traits: IMMUTABLE };
-}
-
-const abs = defineNumericFunction({
-  name: 'abs',
-  minArgs: 1,
-  maxArgs: 1,
-  resolve: ([arg]) => {
-    const meeting = numericClassOf(arg!);
-    const converted = castNumeric(arg!, meeting);
-    const type = meeting === 'int' ? bigintType(arg!.type.unsigned, textLength(arg!.type)) : asDouble(converted.type);
-    return { kind: 'call', name: 'abs', args: [converted], type: withNullable(type, arg!.type.nullable) };
+const abs = immutableUnary('abs', {
+  resolve: (arg) => {
+    const meeting = numericClassOf(arg);
+    const converted = castNumeric(arg, meeting);
+    const type = meeting === 'int' ? bigintType(arg.type.unsigned, textLength(arg.type)) : asDouble(converted.type);
+    return callOf('abs', [converted], withNullable(type, arg.type.nullable));
   },
-  compile: (call, [arg]) => {
-    const traits = { type: call.type, pure: true };
-    switch (call.type.class) {
-      case 'int':
-        return vectorizeUnary(traits, arg!, (_context, x: Int) =>
-          typeof x === 'number' ? Math.abs(x) : x < 0n ? checkedInt(call, -x) : x,
-        );
-      case 'real':
-        return vectorizeUnary(traits, arg!, (_context, x: number) => Math.abs(x));
-      default:
-        return vectorizeUnary(traits, arg!, (_context, x: Decimal) => x.abs());
-    }
+  bind: (call) => {
+    if (call.type.class === 'decimal') return (_context, x: Decimal) => x.abs();
+    return (_context, x: Int) => (typeof x === 'number' ? Math.abs(x) : x < 0n ? checkedInt(call, -x) : x);
   },
 });
 
 /** CEIL and FLOOR of a decimal return BIGINT if the integer part is certain to fit. */
 function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal) => Decimal): FunctionDefinition {
-  return defineNumericFunction({
+  return {
     name,
+    traits: IMMUTABLE,
     minArgs: 1,
     maxArgs: 1,
     resolve: ([arg]) => {
@@ -84,7 +59,7 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
       const fits = meeting === 'int' || (meeting === 'decimal' && integer < 18);
       const type =
         meeting === 'real' ? doubleType() : fits ? widestIntegerType(arg!.type.unsigned) : decimalType(integer + 1, 0);
-      return { kind: 'call', name, args: [converted], type: withNullable(type, arg!.type.nullable) };
+      return callOf(name, [converted], withNullable(type, arg!.type.nullable));
     },
     compile: (call, [arg]) => {
       const traits = { type: call.type, pure: true };
@@ -99,7 +74,7 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
             : vectorizeUnary(traits, arg!, (_context, x: Decimal) => decimal(x));
       }
     },
-  });
+  };
 }
 
 /** Rounds a double to `digits` decimal places. Like rint(), it rounds the scaled value half to even. */
@@ -125,22 +100,20 @@ function roundInt(call: CallExpression, value: Int, digits: number, truncate: bo
 /** ROUND and TRUNCATE. */
 function rounding(name: 'round' | 'truncate', minArgs: number): FunctionDefinition {
   const truncate = name === 'truncate';
-  return defineNumericFunction({
+  return {
     name,
+    traits: IMMUTABLE,
     minArgs,
     maxArgs: 2,
     resolve: ([arg, digits]) => {
       const meeting = isTemporal(arg!.type.class) ? 'real' : numericClassOf(arg!);
       const args = [castNumeric(arg!, meeting)];
       if (digits !== undefined) args.push(castTo(digits, 'int', binaryCollation));
-      const type = withNullable(
-        roundedType(arg!, meeting, digits, truncate),
-        args.some((each) => each.type.nullable),
-      );
-      return { kind: 'call', name, args, type };
+      const type = withNullable(roundedType(arg!, meeting, digits, truncate), isAnyNullable(args));
+      return callOf(name, args, type);
     },
     compile: (call, args) => compileRounding(call, args, truncate),
-  });
+  };
 }
 
 function roundedType(
@@ -185,21 +158,10 @@ function roundingOf(call: CallExpression, truncate: boolean): (value: Datum, dig
   }
 }
 
-const sign = defineNumericFunction({
-  name: 'sign',
-  minArgs: 1,
-  maxArgs: 1,
-  resolve: ([arg]) => ({
-    kind: 'call',
-    name: 'sign',
-    args: [castNumeric(arg!, numericClassOf(arg!))],
-    type: withNullable(widestIntegerType(), arg!.type.nullable),
-  }),
-  compile: (call, [arg]) =>
-    vectorizeUnary({ type: call.type, pure: true }, arg!, (_context, x: Datum) => {
-      if (x instanceof Decimal) return x.sign;
-      return (x as Int) > 0 ? 1 : (x as Int) < 0 ? -1 : 0;
-    }),
+const sign = immutableUnary('sign', {
+  resolve: (arg) =>
+    callOf('sign', [castNumeric(arg, numericClassOf(arg))], withNullable(widestIntegerType(), arg.type.nullable)),
+  bind: () => (_context, x: Int | Decimal) => (x instanceof Decimal ? x.sign : Math.sign(Number(x)) + 0),
 });
 
 /**
@@ -220,10 +182,6 @@ function defineUnaryRealFunction(
   });
 }
 
-function logarithm(context: EvaluationContext, isValid: boolean, compute: () => number): number | null {
-  return isValid ? compute() : invalidLogarithm(context);
-}
-
 /** Reports error 3020, usually as a warning, and returns NULL. */
 export function invalidLogarithm(context: EvaluationContext): null {
   reportDataError(context, sqlErrors.invalidArgumentForLogarithm());
@@ -236,7 +194,7 @@ function defineUnaryLogarithm(name: string, evaluate: (x: number) => number) {
     traits: IMMUTABLE,
     args: ['real'],
     result: doubleType(),
-    evaluate: (context, x) => logarithm(context, x > 0, () => evaluate(x)),
+    evaluate: (context, x) => (x > 0 ? evaluate(x) : invalidLogarithm(context)),
   });
 }
 
@@ -246,10 +204,10 @@ const log = scalar({
   args: ['real', 'real'],
   optional: 1,
   result: doubleType(),
-  evaluate: (context, base: number, x?: number) =>
-    x === undefined
-      ? logarithm(context, base > 0, () => Math.log(base))
-      : logarithm(context, base > 0 && base !== 1 && x > 0, () => Math.log(x) / Math.log(base)),
+  evaluate: (context, base: number, x?: number) => {
+    if (x === undefined) return base > 0 ? Math.log(base) : invalidLogarithm(context);
+    return base > 0 && base !== 1 && x > 0 ? Math.log(x) / Math.log(base) : invalidLogarithm(context);
+  },
 });
 
 /** Beyond 2^53, JavaScript's `**` on integers may not give the nearest double. */
@@ -269,12 +227,12 @@ function power(name: string) {
   });
 }
 
-function arcTangent(name: string, minArgs: number): FunctionDefinition {
+function arcTangent(name: string): FunctionDefinition {
   return scalar({
     name,
     traits: IMMUTABLE,
     args: ['real', 'real'],
-    optional: 2 - minArgs,
+    optional: 1,
     result: doubleType(),
     evaluate: (_context, y: number, x?: number) => (x === undefined ? Math.atan(y) : Math.atan2(y, x)),
   });
@@ -304,12 +262,12 @@ const rand: FunctionDefinition = {
   minArgs: 0,
   maxArgs: 1,
   traits: GENERATES_VALUES,
-  resolve: (args) => ({
-    kind: 'call',
-    name: 'rand',
-    args: args.map((arg) => castTo(arg, 'int', binaryCollation)),
-    type: withNullable(doubleType(), false),
-  }),
+  resolve: (args) =>
+    callOf(
+      'rand',
+      args.map((arg) => castTo(arg, 'int', binaryCollation)),
+      withNullable(doubleType(), false),
+    ),
   compile: (call, args) => {
     const traits = { type: call.type, pure: false };
     const seed = args[0];
@@ -368,7 +326,7 @@ function withDigitStringArgument(definition: FunctionDefinition): FunctionDefini
     ...definition,
     resolve: (args, options) => {
       const [value, , to] = args;
-      const isBits = value!.type.name === 'bit' || (value!.kind === 'constant' && value!.isHexLiteral === true);
+      const isBits = value!.type.name === 'bit' || isHexLiteral(value!);
       if (!isBits) return definition.resolve(args, options);
       const ten: Expression = { kind: 'constant', value: 10, type: bigintType() };
       const number = castNode(value!, bigintType(true));
@@ -417,14 +375,10 @@ const crc32 = scalar({
   },
 });
 
-function ceiling(name: string): FunctionDefinition {
-  return toWhole(name, Math.ceil, (x) => x.ceil());
-}
-
 export const numericFunctions: readonly FunctionDefinition[] = [
   abs,
-  ceiling('ceil'),
-  ceiling('ceiling'),
+  toWhole('ceil', Math.ceil, (x) => x.ceil()),
+  toWhole('ceiling', Math.ceil, (x) => x.ceil()),
   toWhole('floor', Math.floor, (x) => x.floor()),
   rounding('round', 1),
   rounding('truncate', 2),
@@ -443,8 +397,8 @@ export const numericFunctions: readonly FunctionDefinition[] = [
   defineUnaryRealFunction('cot', (x) => 1 / Math.tan(x)),
   defineUnaryRealFunction('asin', Math.asin, (x) => x >= -1 && x <= 1),
   defineUnaryRealFunction('acos', Math.acos, (x) => x >= -1 && x <= 1),
-  arcTangent('atan', 1),
-  arcTangent('atan2', 1),
+  arcTangent('atan'),
+  arcTangent('atan2'),
   defineUnaryRealFunction('degrees', (x) => x * (180 / Math.PI)),
   defineUnaryRealFunction('radians', (x) => x * (Math.PI / 180)),
   scalar({ name: 'pi', traits: IMMUTABLE, args: [], result: { ...doubleType(6), length: 8 }, evaluate: () => Math.PI }),

@@ -6,7 +6,7 @@
 import type { Datum } from '../../types/datum.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { DEPENDS_ON_SETTINGS } from '../function-traits.ts';
-import { bigintType, withNullable } from '../result-types.ts';
+import { bigintType } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
 const MIN_LENGTH = 4;
@@ -48,7 +48,7 @@ export const validatePasswordStrength: FunctionDefinition = scalar({
   name: 'validate_password_strength',
   args: ['text'],
   traits: DEPENDS_ON_SETTINGS,
-  result: withNullable(bigintType(), true),
+  result: bigintType(),
   evaluate: ({ session }, password) => {
     const setting: PasswordSetting = (name) => session.systemVariable('global', `validate_password.${name}`).value;
     const user = session.user();

@@ -11,8 +11,9 @@ import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { type CallExpression, type Expression, isAnyNullable } from '../expression.ts';
 import { MATCHES_PATTERN } from '../function-traits.ts';
+import { memoizeLast } from '../memoize-last.ts';
 import type { Limits } from '../regex/machine.ts';
 import type { Flags } from '../regex/pattern-reader.ts';
 import { Regex, type RegexMatch, type Search } from '../regex/regex.ts';
@@ -36,19 +37,14 @@ function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
 
 /** Returns a function that reads the time and stack limits once for each execution. */
 export function cachedRegexLimitsReader(): (context: EvaluationContext) => Limits {
-  let asked: EvaluationContext | undefined;
-  let limits: Limits = { ticks: 0, stackBytes: 0 };
-  return (context) => {
-    if (context === asked) return limits;
+  return memoizeLast((context: EvaluationContext): Limits => {
     const limit = (name: string): number => Number(context.session.systemVariable('global', name).value ?? 0);
-    limits = {
+    return {
       ticks: limit('regexp_time_limit'),
       stackBytes: limit('regexp_stack_limit'),
       beforeLong: (step) => context.beforeLongCall?.(step),
     };
-    asked = context;
-    return limits;
-  };
+  });
 }
 
 /** Compiles a pattern with its match type. The last one is cached, because it is usually the same for all rows. */
@@ -56,17 +52,10 @@ type PatternCompiler = (pattern: Datum, matchType: Datum | undefined) => Regex;
 
 function patternCache(name: string, collation: Collation): PatternCompiler {
   const ignoreCase = collation.charset !== 'binary' && !/_(bin|cs)$/.test(collation.name);
-  let lastPattern: Datum | undefined;
-  let lastType: Datum | undefined;
-  let regex: Regex | undefined;
-  return (pattern, matchType) => {
-    if (regex !== undefined && pattern === lastPattern && matchType === lastType) return regex;
+  return memoizeLast((pattern: Datum, matchType: Datum | undefined) => {
     if (pattern === '') throw sqlErrors.regexpIllegalArgument();
-    regex = new Regex(pattern as string, flagsOf(name, ignoreCase, (matchType ?? '') as string));
-    lastPattern = pattern;
-    lastType = matchType;
-    return regex;
-  };
+    return new Regex(pattern as string, flagsOf(name, ignoreCase, (matchType ?? '') as string));
+  });
 }
 
 interface RegexpSearchInput {
@@ -97,7 +86,7 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
       rejectBinaryTextMix(spec.name, texts);
       const { collation, coercibility } = aggregateCollations(args.slice(0, 2), spec.name, options, true);
       const converted = args.map((arg, i) => castTo(arg, spec.numbers.includes(i) ? 'int' : 'text', collation));
-      const nullable = args.some((arg) => arg.type.nullable) || spec.name === 'regexp_substr';
+      const nullable = isAnyNullable(args) || spec.name === 'regexp_substr';
       converted[0] = convertToCollation(converted[0]!, collation);
       const type = withNullable(spec.type(converted), nullable);
       return { kind: 'call', name: spec.name, args: converted, type, coercibility };
@@ -170,11 +159,11 @@ function nthMatch(
   return undefined;
 }
 
-function defineRegexpLike(name: string, maxArgs: 2 | 3): FunctionDefinition {
+function defineRegexpLike(name: string): FunctionDefinition {
   return regexp({
     name,
     minArgs: 2,
-    maxArgs: Math.max(maxArgs, 3),
+    maxArgs: 3,
     numbers: [],
     type: () => booleanType(),
     evaluate: ({ search }) => (search.find(0) === undefined ? 0 : 1),
@@ -182,8 +171,8 @@ function defineRegexpLike(name: string, maxArgs: 2 | 3): FunctionDefinition {
 }
 
 export const regexpFunctions: readonly FunctionDefinition[] = [
-  defineRegexpLike('regexp', 2),
-  defineRegexpLike('regexp_like', 3),
+  defineRegexpLike('regexp'),
+  defineRegexpLike('regexp_like'),
   regexp({
     name: 'regexp_instr',
     minArgs: 2,

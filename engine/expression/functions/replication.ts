@@ -4,12 +4,10 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { GtidSet } from '../../types/gtid-set.ts';
-import { castTo } from '../cast/implicit-cast.ts';
-import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { BLOCKING_TRAITS, IMMUTABLE } from '../function-traits.ts';
-import { bigintType, binaryCollation, stringType, textLength, withNullable } from '../result-types.ts';
-import { scalar } from '../scalar.ts';
+import { bigintType, stringType, textLength } from '../result-types.ts';
+import { scalar, sequential } from '../scalar.ts';
 
 function parseGtids(text: string): GtidSet {
   const gtids = GtidSet.parse(text);
@@ -19,55 +17,40 @@ function parseGtids(text: string): GtidSet {
 
 /** Takes a file, a position, a timeout in seconds and a channel. Throws error 1210 for a negative timeout. */
 function defineSourcePosWait(name: string): FunctionDefinition {
-  return {
+  return sequential({
     name,
-    minArgs: 2,
-    maxArgs: 4,
     traits: BLOCKING_TRAITS,
-    resolve: (args, options) => ({
-      kind: 'call',
-      name,
-      args: args.map((arg, i) => castTo(arg, i === 1 || i === 2 ? 'real' : 'text', options.collationConnection)),
-      type: withNullable(bigintType(false, 21), true),
-    }),
-    compile: (call, args) =>
-      liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
-        const [file, position, timeout = 0, channel] = args.map((arg) => arg.row(row, context));
-        if (file === null || file === '' || channel === null) return null;
-        if (Number(timeout) < 0) throw sqlErrors.wrongArguments('SOURCE_POS_WAIT.');
-        return context.session.waitForSourcePosition({
-          file: String(file),
-          position: Number(position),
-          timeoutSeconds: Number(timeout),
-          channel: channel === undefined ? undefined : String(channel),
-        });
-      }),
-  };
+    args: ['text', 'real', 'real', 'text'],
+    optional: 2,
+    result: bigintType(false, 21),
+    evaluate: (context, argument) => {
+      const [file, position, timeout = 0, channel] = [0, 1, 2, 3].map(argument);
+      if (file === null || file === '' || channel === null) return null;
+      if (Number(timeout) < 0) throw sqlErrors.wrongArguments('SOURCE_POS_WAIT.');
+      return context.session.waitForSourcePosition({
+        file: String(file),
+        position: Number(position),
+        timeoutSeconds: Number(timeout),
+        channel: channel === undefined ? undefined : String(channel),
+      });
+    },
+  });
 }
 
 /** Takes a GTID set and a timeout in seconds. Throws error 1772 for a malformed set and 1210 for an invalid timeout. */
-const waitForGtids: FunctionDefinition = {
+const waitForGtids = sequential({
   name: 'wait_for_executed_gtid_set',
-  minArgs: 1,
-  maxArgs: 2,
   traits: { ...BLOCKING_TRAITS, inTableDefinitions: 'allowed' },
-  resolve: ([gtids, timeout], options) => ({
-    kind: 'call',
-    name: 'wait_for_executed_gtid_set',
-    args: [
-      ...(gtids === undefined ? [] : [castTo(gtids, 'text', options.collationConnection)]),
-      ...(timeout === undefined ? [] : [castTo(timeout, 'real', binaryCollation)]),
-    ],
-    type: bigintType(false, 21),
-  }),
-  compile: (call, args) =>
-    liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
-      const gtids = parseGtids(String(args[0]?.row(row, context) ?? 'NULL'));
-      const timeout = args[1] === undefined ? 0 : args[1].row(row, context);
-      if (timeout === null || Number(timeout) < 0) throw sqlErrors.wrongArguments('WAIT_FOR_EXECUTED_GTID_SET.');
-      return context.session.waitForGtids(gtids, Number(timeout));
-    }),
-};
+  args: ['text', 'real'],
+  optional: 1,
+  result: bigintType(false, 21),
+  evaluate: (context, argument) => {
+    const gtids = parseGtids(String(argument(0) ?? 'NULL'));
+    const timeout = argument(1);
+    if (timeout === null || Number(timeout) < 0) throw sqlErrors.wrongArguments('WAIT_FOR_EXECUTED_GTID_SET.');
+    return context.session.waitForGtids(gtids, Number(timeout ?? 0));
+  },
+});
 
 export const replicationFunctions: readonly FunctionDefinition[] = [
   waitForGtids,

@@ -10,6 +10,7 @@ import { geoJson, readGeoJson, rounded } from '../../geometry/geojson.ts';
 import { boxOf, isWellFormed, type Position, type Shape, type ShapeKind } from '../../geometry/shape.ts';
 import { readGeometry, readWkb, writeWkb } from '../../geometry/wkb.ts';
 import { readWkt, writeWkt } from '../../geometry/wkt.ts';
+import type { NonNullDatum } from '../../types/datum.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { parseJsonText } from '../json/parse-json.ts';
@@ -31,8 +32,6 @@ import {
   textOf,
 } from '../spatial/arguments.ts';
 
-type Value = Parameters<typeof textOf>[0];
-
 /** The names in ST_…FromText and ST_…FromWKB, with the geometry type that each accepts. Undefined accepts any type. */
 const GEOMETRY_KINDS_BY_NAME: readonly (readonly [names: readonly string[], kind: ShapeKind | undefined])[] = [
   [['geom', 'geometry'], undefined],
@@ -49,7 +48,7 @@ function defineWktOrWkbReader(name: string, kind: ShapeKind | undefined, isText:
   return defineSpatialFunction(name, [1, 3], geometryType, (_name, value, srid, options) => {
     const id = sridOf(name, srid);
     const system = systemOf(id);
-    const read = isText ? readWkt(textOf(value as Value)) : wkbOf(value as Value);
+    const read = isText ? readWkt(textOf(value)) : wkbOf(value);
     if (read === undefined) throw spatialErrors.invalidData(name);
     const isCollection = kind === 'geomcollection' && 'parts' in read;
     if (kind !== undefined && read.kind !== kind && !isCollection)
@@ -60,7 +59,7 @@ function defineWktOrWkbReader(name: string, kind: ShapeKind | undefined, isText:
   });
 }
 
-function wkbOf(value: Value): Shape | undefined {
+function wkbOf(value: NonNullDatum): Shape | undefined {
   return value instanceof Uint8Array ? readWkb(value) : undefined;
 }
 
@@ -72,18 +71,13 @@ const wktAndWkbReaders = GEOMETRY_KINDS_BY_NAME.flatMap(([names, kind]) =>
 );
 
 const asText = (name: string): FunctionDefinition =>
-  defineSpatialFunction(
-    name,
-    [1, 2],
-    { ...stringType(UNKNOWN_LENGTH, defaultCollation), nullable: true },
-    (_name, value, options) => {
-      const { shape, system } = knownGeometry(name, value);
-      return writeWkt(ordered(shape, isAxisOrderSwapped(name, system, options)));
-    },
-  );
+  defineSpatialFunction(name, [1, 2], stringType(UNKNOWN_LENGTH, defaultCollation), (_name, value, options) => {
+    const { shape, system } = knownGeometry(name, value);
+    return writeWkt(ordered(shape, isAxisOrderSwapped(name, system, options)));
+  });
 
 const asWkb = (name: string): FunctionDefinition =>
-  defineSpatialFunction(name, [1, 2], { ...bytesType(UNKNOWN_LENGTH), nullable: true }, (_name, value, options) => {
+  defineSpatialFunction(name, [1, 2], bytesType(UNKNOWN_LENGTH), (_name, value, options) => {
     const { shape, system } = knownGeometry(name, value);
     return writeWkb(ordered(shape, isAxisOrderSwapped(name, system, options)));
   });
@@ -132,36 +126,26 @@ function shapeFromParts(kind: ShapeKind, parts: readonly Shape[]): Shape {
 
 const MAX_GEOJSON_DIGITS = 4_294_967_295;
 
-const asGeoJson = defineSpatialFunction(
-  'st_asgeojson',
-  [1, 3],
-  { ...jsonType(), nullable: true },
-  (name, value, digits, options) => {
-    const { shape, srid } = knownGeometry(name, value);
-    const most = digits === undefined ? MAX_GEOJSON_DIGITS : Number(digits);
-    const flags = options === undefined ? 0 : Number(options);
-    if (!(most >= 0 && most <= MAX_GEOJSON_DIGITS)) throw sqlErrors.wrongArguments(name);
-    if (!(flags >= 0 && flags <= 7)) throw sqlErrors.wrongArguments(name);
-    const members: [string, JsonNode][] = [];
-    if ((flags & 6) !== 0 && srid !== 0) {
-      const id = (flags & 4) !== 0 ? `urn:ogc:def:crs:EPSG::${srid}` : `EPSG:${srid}`;
-      members.push([
-        'crs',
-        new Map<string, JsonNode>([
-          ['type', 'name'],
-          ['properties', new Map([['name', id]])],
-        ]),
-      ]);
-    }
-    const box = (flags & 1) !== 0 ? boxOf(shape) : undefined;
-    if (box !== undefined)
-      members.push(['bbox', [box.minX, box.minY, box.maxX, box.maxY].map((at) => rounded(at, most))]);
-    return new Json(new Map([...members, ...geoJson(shape, most)]));
-  },
-);
+const asGeoJson = defineSpatialFunction('st_asgeojson', [1, 3], jsonType(), (name, value, digits, options) => {
+  const { shape, srid } = knownGeometry(name, value);
+  const most = digits === undefined ? MAX_GEOJSON_DIGITS : Number(digits);
+  const flags = options === undefined ? 0 : Number(options);
+  if (!(most >= 0 && most <= MAX_GEOJSON_DIGITS)) throw sqlErrors.wrongArguments(name);
+  if (!(flags >= 0 && flags <= 7)) throw sqlErrors.wrongArguments(name);
+  const members: [string, JsonNode][] = [];
+  if ((flags & 6) !== 0 && srid !== 0) {
+    const id = (flags & 4) !== 0 ? `urn:ogc:def:crs:EPSG::${srid}` : `EPSG:${srid}`;
+    const crs = { type: 'name', properties: new Map([['name', id]]) };
+    members.push(['crs', new Map<string, JsonNode>(Object.entries(crs))]);
+  }
+  const box = (flags & 1) !== 0 ? boxOf(shape) : undefined;
+  if (box !== undefined)
+    members.push(['bbox', [box.minX, box.minY, box.maxX, box.maxY].map((at) => rounded(at, most))]);
+  return new Json(new Map([...members, ...geoJson(shape, most)]));
+});
 
 const fromGeoJson = defineSpatialFunction('st_geomfromgeojson', [1, 3], geometryType, (name, value, _options, srid) => {
-  const node = value instanceof Json ? value.root : parseJsonText(textOf(value as Value), 1, name);
+  const node = value instanceof Json ? value.root : parseJsonText(textOf(value), 1, name);
   const type = node instanceof Map ? node.get('type') : undefined;
   if (node instanceof Map && type === undefined) throw spatialErrors.geoJsonMember(name, 'type');
   if (node instanceof Map && type === 'Point' && !node.has('coordinates'))
@@ -202,7 +186,7 @@ function encodeGeohash(longitude: number, latitude: number, length: number): str
 const geoHash = defineSpatialFunction(
   'st_geohash',
   [2, 3],
-  { ...stringType(MAX_GEOHASH_LENGTH, defaultCollation), nullable: true },
+  stringType(MAX_GEOHASH_LENGTH, defaultCollation),
   (name, ...values) => {
     const length = Number(values.at(-1));
     let [longitude, latitude] = [Number(values[0]), Number(values[1])];
@@ -245,20 +229,10 @@ function decodeGeohash(name: string, hash: string): Position {
 }
 
 const geohashDecoders = [
-  defineSpatialFunction(
-    'st_longfromgeohash',
-    [1, 1],
-    numberType,
-    (name, hash) => decodeGeohash(name, textOf(hash as Value))[0],
-  ),
-  defineSpatialFunction(
-    'st_latfromgeohash',
-    [1, 1],
-    numberType,
-    (name, hash) => decodeGeohash(name, textOf(hash as Value))[1],
-  ),
+  defineSpatialFunction('st_longfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash))[0]),
+  defineSpatialFunction('st_latfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash))[1]),
   defineSpatialFunction('st_pointfromgeohash', [2, 2], pointType, (name, hash, srid) =>
-    bytesOf(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash as Value)) }),
+    bytesOf(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash)) }),
   ),
 ];
 

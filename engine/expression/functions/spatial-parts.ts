@@ -16,7 +16,7 @@ import {
 } from '../../geometry/shape.ts';
 import { projectOntoPlane } from '../../geometry/sphere.ts';
 import { convexHull, isSimple, isValid, simplify } from '../../geometry/topology.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { stringType } from '../result-types.ts';
@@ -76,16 +76,28 @@ const srid: FunctionDefinition = (() => {
   return { ...reads, resolve: (args, options) => (args.length === 2 ? writes : reads).resolve(args, options) };
 })();
 
-const defineLinePointAccessor = (
+/** Defines a function that returns a component of a geometry, or NULL if it has none. A second argument is its number. */
+function defineComponentAccessor(
   name: string,
-  body: (points: readonly Position[], index: number) => Position | undefined,
-) =>
-  defineSpatialFunction(name, name === 'st_pointn' ? [2, 2] : [1, 1], geometryType, (_name, value, index): Datum => {
+  count: 1 | 2,
+  componentOf: (shape: Shape, number: number) => Shape | undefined,
+): FunctionDefinition {
+  return defineSpatialFunction(name, [count, count], geometryType, (_name, value, number) => {
     const geometry = geometryOf(name, value);
-    if (geometry.shape.kind !== 'linestring') return null;
-    const at = body(geometry.shape.points, Number(index));
-    return at === undefined ? null : bytesOf(geometry.srid, { kind: 'point', at });
+    const component = componentOf(geometry.shape, Number(number));
+    return component === undefined ? null : bytesOf(geometry.srid, component);
   });
+}
+
+function pointOfLine(shape: Shape, pick: (points: readonly Position[]) => Position | undefined): Shape | undefined {
+  const at = shape.kind === 'linestring' ? pick(shape.points) : undefined;
+  return at && { kind: 'point', at };
+}
+
+function ringOf(shape: Shape, index: number): Shape | undefined {
+  const points = shape.kind === 'polygon' ? shape.rings[index] : undefined;
+  return points && { kind: 'linestring', points };
+}
 
 const partsOf = (shape: Shape): readonly Shape[] | undefined => ('parts' in shape ? shape.parts : undefined);
 
@@ -109,7 +121,7 @@ function isClosed(shape: Shape): number | undefined {
 }
 
 /** Returns a shape in the plane that has the topology of the geometry. */
-function projectToPlane(name: string, value: Exclude<Datum, null>): Shape {
+function projectToPlane(name: string, value: NonNullDatum): Shape {
   const { shape } = geometryOf(name, value);
   if (!isGeographic(name, value) || dimensionOf(shape) <= 0) return shape;
   const [flat] = projectOntoPlane([shape]) ?? [];
@@ -118,7 +130,7 @@ function projectToPlane(name: string, value: Exclude<Datum, null>): Shape {
 }
 
 /** A line is valid wherever its edges run, so only areas need to be projected. */
-function isValidGeometry(name: string, value: Exclude<Datum, null>): boolean {
+function isValidGeometry(name: string, value: NonNullDatum): boolean {
   const { shape } = geometryOf(name, value);
   return isValid(dimensionOf(shape) < 2 ? shape : projectToPlane(name, value));
 }
@@ -183,11 +195,8 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
   defineCoordinateAccessor('st_longitude', 0, true),
   defineCoordinateAccessor('st_latitude', 1, true),
   srid,
-  defineSpatialFunction(
-    'st_geometrytype',
-    [1, 1],
-    { ...stringType(20, defaultCollation), nullable: true },
-    (name, value) => kindName(geometryOf(name, value).shape),
+  defineSpatialFunction('st_geometrytype', [1, 1], stringType(20, defaultCollation), (name, value) =>
+    kindName(geometryOf(name, value).shape),
   ),
   defineCountFunction('st_dimension', (shape) => {
     const dimension = dimensionOf(shape);
@@ -204,27 +213,16 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
     return isValidGeometry(name, value) ? bytesOf(id, shape) : null;
   }),
   defineCountFunction('st_numpoints', (shape) => (shape.kind === 'linestring' ? shape.points.length : undefined)),
-  defineLinePointAccessor('st_pointn', (points, index) => points[index - 1]),
-  defineLinePointAccessor('st_startpoint', (points) => points[0]),
-  defineLinePointAccessor('st_endpoint', (points) => points.at(-1)),
+  defineComponentAccessor('st_pointn', 2, (shape, number) => pointOfLine(shape, (points) => points[number - 1])),
+  defineComponentAccessor('st_startpoint', 1, (shape) => pointOfLine(shape, (points) => points[0])),
+  defineComponentAccessor('st_endpoint', 1, (shape) => pointOfLine(shape, (points) => points.at(-1))),
   defineCountFunction('st_numgeometries', (shape) => partsOf(shape)?.length),
-  defineSpatialFunction('st_geometryn', [2, 2], geometryType, (name, value, index) => {
-    const { shape, srid: id } = geometryOf(name, value);
-    const part = partsOf(shape)?.[Number(index) - 1];
-    return part === undefined ? null : bytesOf(id, part);
-  }),
+  defineComponentAccessor('st_geometryn', 2, (shape, number) => partsOf(shape)?.[number - 1]),
   ...['st_numinteriorrings', 'st_numinteriorring'].map((name) =>
     defineCountFunction(name, (shape) => (shape.kind === 'polygon' ? shape.rings.length - 1 : undefined)),
   ),
-  defineSpatialFunction('st_exteriorring', [1, 1], geometryType, (name, value) => {
-    const { shape, srid: id } = geometryOf(name, value);
-    return shape.kind === 'polygon' ? bytesOf(id, { kind: 'linestring', points: shape.rings[0] ?? [] }) : null;
-  }),
-  defineSpatialFunction('st_interiorringn', [2, 2], geometryType, (name, value, index) => {
-    const { shape, srid: id } = geometryOf(name, value);
-    const points = shape.kind === 'polygon' && Number(index) > 0 ? shape.rings[Number(index)] : undefined;
-    return points === undefined ? null : bytesOf(id, { kind: 'linestring', points });
-  }),
+  defineComponentAccessor('st_exteriorring', 1, (shape) => ringOf(shape, 0)),
+  defineComponentAccessor('st_interiorringn', 2, (shape, number) => (number > 0 ? ringOf(shape, number) : undefined)),
   defineSpatialFunction('st_area', [1, 1], numberType, (name, value) => {
     const { shape, system } = knownGeometry(name, value);
     if (shape.kind === 'geomcollection' && shape.parts.length === 0) return 0;

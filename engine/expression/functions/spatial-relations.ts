@@ -48,13 +48,8 @@ function relation(name: string, kind: Relation): FunctionDefinition {
     if (isEmpty(a) || isEmpty(b)) return null;
     if (kind === 'touches' && dimensionOf(a) === 0 && dimensionOf(b) === 0) return null;
     if (kind === 'crosses' && (dimensionOf(a) === 2 || dimensionOf(b) === 0)) return null;
-    return (
-      isGeographic(name, left)
-        ? requireSupportedResult(name, a, b, isRelatedOnSphere(kind, a, b))
-        : isRelated(kind, a, b)
-    )
-      ? 1
-      : 0;
+    const holds = isGeographic(name, left) ? isRelatedOnSphere(kind, a, b) : isRelated(kind, a, b);
+    return requireSupportedResult(name, a, b, holds) ? 1 : 0;
   });
 }
 

@@ -5,7 +5,7 @@
 
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, Int } from '../../types/datum.ts';
 import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
@@ -14,7 +14,7 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { nullableIfArgumentsNullable, scalar, variadic, variadicWithNulls } from '../scalar.ts';
@@ -30,8 +30,6 @@ import { indexOfCharacters, indexOfText, LONGEST_NATIVE_NEEDLE, splitText } from
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric, isTextual } from './type-groups.ts';
-
-type Int = number | bigint;
 
 /** A result rule for a string in the arguments' collation, with the length that `length` computes. */
 export function textResult(length: (request: ResultTypeInputs) => number) {
@@ -93,15 +91,11 @@ const concatWs = variadicWithNulls({
     ({ originals }) =>
       originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg), 0) + (originals.length - 2) * lengthOf(originals[0]),
   ),
-  evaluate: (context, [separator, ...values]) =>
-    separator === null || separator === undefined
-      ? null
-      : joinWithinPacketLimit(
-          context,
-          'concat_ws',
-          values.filter((value) => value !== null),
-          separator,
-        ),
+  evaluate: (context, [separator, ...values]) => {
+    if (separator === null || separator === undefined) return null;
+    const parts = values.filter((value) => value !== null);
+    return joinWithinPacketLimit(context, 'concat_ws', parts, separator);
+  },
 });
 
 function byteLength(name: string, factor: number): FunctionDefinition {
@@ -199,8 +193,8 @@ function trim(text: string, remove: string, side: Side): string {
 }
 
 /** TRIM([side] remove FROM text) is called as `trim both|leading|trailing`(text[, remove]). */
-function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinition {
-  const definition = scalar({
+function trimFunction(name: string, side: Side): FunctionDefinition {
+  return scalar({
     name,
     traits: IMMUTABLE,
     args: ['text', 'text'],
@@ -209,7 +203,6 @@ function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinit
     result: sameLengthResultType,
     evaluate: (_context: EvaluationContext, text: string, remove: string = ' ') => trim(text, remove, side),
   });
-  return { ...definition, maxArgs };
 }
 
 function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
@@ -218,8 +211,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     traits: IMMUTABLE,
     args: ['text', 'int', 'text'],
     followsFirst: true,
-    result: (request) =>
-      withNullable(textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH))(request), true),
+    result: textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH)),
     bind: (call) => (context, text, length, pad) => {
       const wanted = clampCount(length);
       if (wanted < 0) return null;
@@ -252,11 +244,7 @@ function locate(text: string, needle: string, start: number, collation: Collatio
     return found < 0 ? 0 : codePointLength(text.slice(0, found)) + 1;
   }
   const characters = hasSurrogates(text) ? [...text] : text;
-  return indexOfCharacters(characters, [...needle], start - 1, (a, b) => sameCharacter(collation, a, b)) + 1;
-}
-
-function sameCharacter(collation: Collation, left: string, right: string): boolean {
-  return left === right || collation.equalCharacters(left, right);
+  return indexOfCharacters(characters, [...needle], start - 1, collation.equalCharacters) + 1;
 }
 
 /** Casts the string arguments, which are compared with each other, to their aggregated collation. */
@@ -271,10 +259,6 @@ function withCommonCollation(definition: FunctionDefinition): FunctionDefinition
       );
     },
   };
-}
-
-function comparisonCollation(call: CallExpression): Collation {
-  return call.args[0]!.type.collation;
 }
 
 /** A search uses the collation of the searched string, regardless of the needle's. */
@@ -292,8 +276,8 @@ function defineSubstringSearch(name: string, textAt: 0 | 1): FunctionDefinition 
       const converted = args.map((arg, i) =>
         i < 2 ? castToText(arg, collation) : castTo(arg, 'int', options.collationConnection),
       );
-      const nullable = args.some((arg) => arg.type.nullable);
-      return { kind: 'call', name, args: converted, type: withNullable(COUNT_RESULT_TYPE, nullable) };
+      const nullable = isAnyNullable(args);
+      return callOf(name, converted, withNullable(COUNT_RESULT_TYPE, nullable));
     },
     compile: (call, args) => {
       const { collation } = call.args[textAt]!.type;
@@ -320,12 +304,8 @@ const insert = scalar({
     const removed = clampCount(count) < 0 ? total : clampCount(count);
     const from = codeUnitOffset(text, start - 1);
     const rest = text.slice(from);
-    return joinWithinPacketLimit(
-      context,
-      'insert',
-      [text.slice(0, from), replacement, rest.slice(codeUnitOffset(rest, removed))],
-      '',
-    );
+    const parts = [text.slice(0, from), replacement, rest.slice(codeUnitOffset(rest, removed))];
+    return joinWithinPacketLimit(context, 'insert', parts, '');
   },
 });
 
@@ -370,13 +350,7 @@ const elt = variadicWithNulls({
   traits: IMMUTABLE,
   minArgs: 2,
   kind: (index) => (index === 0 ? 'int' : 'text'),
-  result: (request) =>
-    withNullable(
-      textResult(({ originals }) => originals.slice(1).reduce((most, arg) => Math.max(most, lengthOf(arg)), 0))(
-        request,
-      ),
-      true,
-    ),
+  result: textResult(({ originals }) => originals.slice(1).reduce((most, arg) => Math.max(most, lengthOf(arg)), 0)),
   evaluate: (_context, [index, ...texts]) => {
     const at = index === null || index === undefined ? 0 : Number(index);
     return (at >= 1 ? texts[at - 1] : undefined) ?? null;
@@ -396,12 +370,16 @@ const field: FunctionDefinition = {
     const type = withNullable(LIST_POSITION_TYPE, false);
     if (!args.some((arg) => isNumeric(arg.type.class))) {
       const { collation } = aggregateCollations(args, 'field', options, true);
-      return { kind: 'call', name: 'field', args: args.map((arg) => castTo(arg, 'text', collation)), type };
+      return callOf(
+        'field',
+        args.map((arg) => castTo(arg, 'text', collation)),
+        type,
+      );
     }
     const classes = args.map((arg) => (isTextual(arg.type.class) ? 'real' : numericClassOf(arg)));
     const meeting = classes.reduce(commonNumericClass);
     const converted = args.map((arg) => castTo(arg, meeting, options.collationConnection));
-    return { kind: 'call', name: 'field', args: converted, type };
+    return callOf('field', converted, type);
   },
   compile: (call, args) => {
     const typed = call.args.find((arg) => arg.type.class !== 'null');
@@ -420,7 +398,7 @@ const findInList = withCommonCollation(
     args: ['text', 'text'],
     result: nullableIfArgumentsNullable(LIST_POSITION_TYPE),
     bind: (call) => {
-      const collation = comparisonCollation(call);
+      const { collation } = call.args[0]!.type;
       return (_context, needle, list) => {
         if (list === '') return 0;
         return list.split(',').findIndex((item) => item === needle || collation.compare(item, needle) === 0) + 1;
@@ -442,7 +420,7 @@ const findInSet: FunctionDefinition = {
     const value = list.type.elements.join(',');
     const type = stringType(value.length, list.type.collation);
     const defined = findInList.resolve([needle, { kind: 'constant', value, type, coercibility: 2 }], options);
-    return { kind: 'call', name: 'if', args: [place, defined, place], type: place.type };
+    return callOf('if', [place, defined, place], place.type);
   },
 };
 
@@ -489,7 +467,7 @@ const strcmp = scalar({
   args: ['text', 'text'],
   result: nullableIfArgumentsNullable(bigintType(false, 2)),
   bind: (call) => {
-    const collation = comparisonCollation(call);
+    const { collation } = call.args[0]!.type;
     return (_context, left, right) => Math.sign(collation.compare(left, right));
   },
 });
@@ -513,10 +491,6 @@ const quote = variadicWithNulls({
     return quoted.length > context.maxAllowedPacket ? tooLongForPacket(context, 'quote') : quoted;
   },
 });
-
-function space(context: EvaluationContext, count: Int): Datum {
-  return repeatText(context, 'space', ' ', clampCount(count));
-}
 
 export const stringBasicFunctions: readonly FunctionDefinition[] = [
   concat,
@@ -555,12 +529,12 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     result: sameLengthResultType,
     evaluate: (_context, text, delimiter, count) => substringIndex(text, delimiter, clampCount(count)),
   }),
-  trimFunction('trim', 'both', 2),
-  trimFunction('trim both', 'both', 2),
-  trimFunction('trim leading', 'leading', 2),
-  trimFunction('trim trailing', 'trailing', 2),
-  trimFunction('ltrim', 'leading', 2),
-  trimFunction('rtrim', 'trailing', 2),
+  trimFunction('trim', 'both'),
+  trimFunction('trim both', 'both'),
+  trimFunction('trim leading', 'leading'),
+  trimFunction('trim trailing', 'trailing'),
+  trimFunction('ltrim', 'leading'),
+  trimFunction('rtrim', 'trailing'),
   padFunction('lpad'),
   padFunction('rpad'),
   scalar({
@@ -575,7 +549,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['int'],
     result: textResult(({ originals }) => constantOr(originals[0], 65_535)),
-    evaluate: space,
+    evaluate: (context, count) => repeatText(context, 'space', ' ', clampCount(count)),
   }),
   replace,
   scalar({

@@ -9,16 +9,15 @@ import type { Collation } from '../../charset/collation.ts';
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { DateTime } from '../../types/date-time.ts';
-import type { Datum } from '../../types/datum.ts';
+import { DateTime, packTime } from '../../types/date-time.ts';
+import type { Datum, Int } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { vectorizeUnary } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
+import { type FunctionDefinition, immutableUnary, type ResultTypeInputs } from '../definition.ts';
 import { reportDataError, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { Expression } from '../expression.ts';
+import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import { printExpression } from '../print.ts';
 import {
@@ -39,15 +38,9 @@ import { numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric } from './type-groups.ts';
 
-type Int = number | bigint;
-
 /** A result rule for ASCII text in the connection's character set. */
 function asciiResultType(length: number) {
   return ({ options }: ResultTypeInputs) => stringType(length, options.collationConnection);
-}
-
-function nullableBytesType(length: number) {
-  return withNullable(bytesType(length), true);
 }
 
 function hexOf(bytes: Uint8Array): string {
@@ -55,37 +48,24 @@ function hexOf(bytes: Uint8Array): string {
 }
 
 /** HEX formats a number as an integer in base 16, and any other value byte by byte. */
-const hex: FunctionDefinition = {
-  name: 'hex',
-  minArgs: 1,
-  maxArgs: 1,
-  traits: IMMUTABLE,
-  resolve: ([arg], options) => {
-    const { class: typeClass } = arg!.type;
-    const isNumber = isNumeric(typeClass);
-    const converted = castTo(arg!, isNumber ? 'int' : 'bytes', binaryCollation);
+const hex = immutableUnary('hex', {
+  resolve: (arg, options) => {
+    const isNumber = isNumeric(arg.type.class);
+    const converted = castTo(arg, isNumber ? 'int' : 'bytes', binaryCollation);
     const length = isNumber ? 16 : textLength(converted.type) * 2;
-    return {
-      kind: 'call',
-      name: 'hex',
-      args: [converted],
-      type: withNullable(stringType(length, options.collationConnection), arg!.type.nullable),
-    };
+    return callOf('hex', [converted], withNullable(stringType(length, options.collationConnection), arg.type.nullable));
   },
-  compile: (call, [arg]) => {
-    const traits = { type: call.type, pure: true };
-    if (call.args[0]!.type.class === 'bytes') {
-      return vectorizeUnary(traits, arg!, (_context, bytes: Uint8Array) => hexOf(bytes).toUpperCase());
-    }
-    return vectorizeUnary(traits, arg!, (_context, x: Int) => BigInt.asUintN(64, BigInt(x)).toString(16).toUpperCase());
-  },
-};
+  bind: (call) =>
+    call.args[0]!.type.class === 'bytes'
+      ? (_context, bytes: Uint8Array) => hexOf(bytes).toUpperCase()
+      : (_context, x: Int) => BigInt.asUintN(64, BigInt(x)).toString(16).toUpperCase(),
+});
 
 const unhex = scalar({
   name: 'unhex',
   traits: IMMUTABLE,
   args: ['text'],
-  result: ({ originals }) => nullableBytesType(Math.ceil(textLength(originals[0]!.type) / 2)),
+  result: ({ originals }) => bytesType(Math.ceil(textLength(originals[0]!.type) / 2)),
   evaluate: (context, text) => {
     if (!/^[0-9a-fA-F]*$/.test(text)) {
       context.warnError(sqlErrors.wrongValueForFunction('string', `'${text}'`, 'unhex'));
@@ -131,7 +111,7 @@ const fromBase64 = scalar({
   name: 'from_base64',
   traits: IMMUTABLE,
   args: ['text'],
-  result: ({ originals }) => nullableBytesType(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
+  result: ({ originals }) => bytesType(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
   evaluate: (_context, text) => {
     const compact = withoutSpaces(text);
     if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact)) return null;
@@ -148,30 +128,21 @@ const asciiFunction = scalar({
 });
 
 /** ORD returns the bytes of the first character as one number. */
-const ord: FunctionDefinition = {
-  ...asciiFunction,
-  name: 'ord',
-  resolve: ([arg], options) => ({
-    kind: 'call',
-    name: 'ord',
-    args: [
-      castTo(
-        arg!,
-        'text',
-        arg!.type.class === 'bytes' || isBitString(arg!.type) ? binaryCollation : options.collationConnection,
-      ),
-    ],
-    type: withNullable(bigintType(false, 21), arg!.type.nullable),
-  }),
-  compile: (call, [arg]) => {
+const ord = immutableUnary('ord', {
+  resolve: (arg, options) => {
+    const isBinary = arg.type.class === 'bytes' || isBitString(arg.type);
+    const text = castTo(arg, 'text', isBinary ? binaryCollation : options.collationConnection);
+    return callOf('ord', [text], withNullable(bigintType(false, 21), arg.type.nullable));
+  },
+  bind: (call) => {
     const { charset, class: typeClass } = call.args[0]!.type;
-    return vectorizeUnary({ type: call.type, pure: true }, arg!, (_context, value: string | Uint8Array) => {
+    return (_context, value: string | Uint8Array) => {
       if (typeof value !== 'string' || typeClass === 'bytes') return (value as Uint8Array)[0] ?? 0;
       if (value === '') return 0;
       return charset.encode(String.fromCodePoint(value.codePointAt(0)!)).reduce((code, byte) => code * 256 + byte, 0);
-    });
+    };
   },
-};
+});
 
 /** CHAR(n, …): big-endian bytes of each number without leading zeros. CHAR(… USING x) is a cast around it. */
 const char = variadicWithNulls({
@@ -308,7 +279,7 @@ const inetAton = scalar({
   name: 'inet_aton',
   traits: IMMUTABLE,
   args: ['text'],
-  result: withNullable(bigintType(true, 21), true),
+  result: bigintType(true, 21),
   evaluate: (context, text) => {
     const parts = text.split('.');
     if (parts.length > 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256)) {
@@ -323,7 +294,7 @@ const inetNtoa = scalar({
   name: 'inet_ntoa',
   traits: IMMUTABLE,
   args: ['int'],
-  result: (request) => withNullable(asciiResultType(31)(request), true),
+  result: asciiResultType(31),
   bind: (call) => (context, value) => {
     if (value < 0 || value > 0xffffffff)
       return reportInvalidAddress(context, 'integer', printExpression(call.args[0]!, true), 'inet_ntoa');
@@ -389,19 +360,15 @@ const inet6Aton = scalar({
   name: 'inet6_aton',
   traits: IMMUTABLE,
   args: ['text'],
-  result: nullableBytesType(16),
-  evaluate: (context, text) => {
-    const bytes = parseInet6(text);
-    if (bytes !== undefined) return bytes;
-    return reportInvalidAddress(context, 'string', `'${text}'`, 'inet6_aton');
-  },
+  result: bytesType(16),
+  evaluate: (context, text) => parseInet6(text) ?? reportInvalidAddress(context, 'string', `'${text}'`, 'inet6_aton'),
 });
 
 const inet6OfBytes = scalar({
   name: 'inet6_ntoa',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: (request) => withNullable(asciiResultType(39)(request), true),
+  result: asciiResultType(39),
   evaluate: (_context, bytes) => {
     if (bytes.length === 4) return bytes.join('.');
     return bytes.length === 16 ? formatInet6(bytes) : null;
@@ -449,19 +416,14 @@ const format: FunctionDefinition = {
     const meeting = numericClassOf(value);
     const places = castTo(digits, 'int', binaryCollation);
     const none: Expression = { kind: 'constant', value: 0, type: places.type };
-    const positive: Expression = { kind: 'call', name: 'greatest', args: [places, none], type: places.type };
+    const positive: Expression = callOf('greatest', [places, none], places.type);
     // Doubles are rounded as ROUND does, so 2.5 becomes 2.
     const rounded: Expression =
-      meeting === 'real'
-        ? { kind: 'call', name: 'round', args: [castTo(value, 'real', binaryCollation), positive], type: doubleType() }
-        : value;
+      meeting === 'real' ? callOf('round', [castTo(value, 'real', binaryCollation), positive], doubleType()) : value;
     const converted = [castTo(rounded, 'decimal', binaryCollation), places];
     if (locale !== undefined) converted.push(localeName(locale, options.collationConnection));
-    const type = withNullable(
-      stringType(64, options.collationConnection),
-      args.some((arg) => arg.type.nullable),
-    );
-    return { kind: 'call', name: 'format', args: converted, type };
+    const type = withNullable(stringType(64, options.collationConnection), isAnyNullable(args));
+    return callOf('format', converted, type);
   },
 };
 
@@ -470,7 +432,7 @@ function localeName(locale: Expression, collation: Collation): Expression {
   const name = castTo(locale, 'text', collation);
   if (!name.type.nullable) return name;
   const type = stringType(64, collation);
-  return { kind: 'call', name: 'ifnull', args: [name, { kind: 'constant', value: 'NULL', type }], type };
+  return callOf('ifnull', [name, { kind: 'constant', value: 'NULL', type }], type);
 }
 
 function localeSeparators(context: EvaluationContext, locale: string | undefined): NumberSeparators {
@@ -549,27 +511,16 @@ function weightOfNumber(value: bigint, isUnsigned: boolean): Uint8Array {
   return bytes;
 }
 
-/** Packs a time as MySQL does: bit fields for hours, minutes and seconds, followed by 24 bits of microseconds. */
-function packedTime(micros: number): bigint {
-  const seconds = Math.floor(micros / 1_000_000);
-  const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
-  return (BigInt(clock) << 24n) + BigInt(micros % 1_000_000);
-}
-
 function packedNumber(value: Datum, { class: typeClass }: FieldType): bigint {
-  if (value instanceof DateTime) {
-    return (BigInt((value.year * 13 + value.month) * 32 + value.day) << 41n) + packedTime(value.micros);
-  }
-  const number = value as Int;
-  if (typeClass !== 'time') return BigInt(number);
-  return number < 0 ? -packedTime(-Number(number)) : packedTime(Number(number));
+  if (value instanceof DateTime) return value.toPacked();
+  return typeClass === 'time' ? packTime(value as number) : BigInt(value as Int);
 }
 
 const weightOfValue = scalar({
   name: 'weight of value',
   traits: IMMUTABLE,
   args: ['any'],
-  result: nullableBytesType(8),
+  result: bytesType(8),
   bind: (call) => {
     const { type } = call.args[0]!;
     return (_context, value) => weightOfNumber(packedNumber(value, type), type.class === 'int' && type.unsigned);
@@ -582,7 +533,7 @@ const weightOfText = scalar({
   traits: IMMUTABLE,
   args: ['text', 'int'],
   optional: 1,
-  result: nullableBytesType(1024),
+  result: bytesType(1024),
   bind: (call) => {
     const { collation, class: typeClass } = call.args[0]!.type;
     return (context, text, length) => {
@@ -650,13 +601,7 @@ export const stringCodecFunctions: readonly FunctionDefinition[] = [
   inetNtoa,
   inet6Aton,
   inet6Ntoa,
-  defineIpStringPredicate(
-    'is_ipv4',
-    (text) =>
-      IPV4.exec(text)
-        ?.slice(1)
-        .every((part) => Number(part) < 256) === true,
-  ),
+  defineIpStringPredicate('is_ipv4', (text) => IPV4.test(text) && parseInet4(text) !== undefined),
   defineIpStringPredicate('is_ipv6', (text) => text.includes(':') && parseInet6(text) !== undefined),
   addressByteTest('is_ipv4_compat', (bytes) => startsWithZeros(bytes, 12) && !startsWithZeros(bytes, 16)),
   addressByteTest('is_ipv4_mapped', (bytes) => startsWithZeros(bytes, 10) && bytes[10] === 255 && bytes[11] === 255),

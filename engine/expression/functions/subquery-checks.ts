@@ -2,10 +2,10 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
-import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType } from '../result-types.ts';
+import { variadicWithNulls } from '../scalar.ts';
 
 /** No table has more rows, and the sum of two such numbers is exact. */
 const MAX_LIMIT_VALUE = 2 ** 51;
@@ -19,15 +19,15 @@ export function limitValue(value: Datum): number {
 }
 
 function defineRuntimeCheck(name: string, evaluate: (value: Datum) => number): FunctionDefinition {
-  return {
+  return variadicWithNulls({
     name,
+    traits: IMMUTABLE,
     minArgs: 1,
     maxArgs: 1,
-    traits: IMMUTABLE,
-    resolve: (args) => ({ kind: 'call', name, args, type: bigintType() }),
-    compile: ({ type }, args) =>
-      liftMany({ type, pure: true }, args, 'pass', (_context, [value]) => evaluate(value ?? null)),
-  };
+    kind: 'any',
+    result: bigintType(),
+    evaluate: (_context, [value]) => evaluate(value ?? null),
+  });
 }
 
 export const subqueryCheckFunctions: readonly FunctionDefinition[] = [

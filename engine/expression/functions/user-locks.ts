@@ -3,21 +3,13 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castTo } from '../cast/implicit-cast.ts';
-import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { SessionFunctions } from '../evaluation-context.ts';
 import { BLOCKING_TRAITS } from '../function-traits.ts';
-import { binaryCollation, booleanType, widestIntegerType, withNullable } from '../result-types.ts';
+import { booleanType, widestIntegerType, withNullable } from '../result-types.ts';
+import { sequential } from '../scalar.ts';
 
 const MAX_NAME_CHARACTERS = 64;
-
-interface LockFunction {
-  readonly name: string;
-  readonly arguments: 0 | 1 | 2;
-  readonly type?: FieldType;
-  readonly evaluate: (session: SessionFunctions, name: string, timeoutSeconds: number) => number | null;
-}
 
 /** Normalizes a lock name, which is case-insensitive. Throws error 3057 for an invalid name. */
 function lockName(value: Datum): string {
@@ -28,47 +20,26 @@ function lockName(value: Datum): string {
   return name.toLowerCase();
 }
 
-function lockFunction(spec: LockFunction): FunctionDefinition {
-  return {
-    name: spec.name,
-    minArgs: spec.arguments,
-    maxArgs: spec.arguments,
+function lockFunction(
+  name: string,
+  args: readonly ('text' | 'real')[],
+  type: FieldType,
+  evaluate: (session: SessionFunctions, name: string, timeoutSeconds: number) => number | null,
+): FunctionDefinition {
+  return sequential({
+    name,
     traits: BLOCKING_TRAITS,
-    resolve: ([name, timeout], options) => ({
-      kind: 'call',
-      name: spec.name,
-      args: [
-        ...(name === undefined ? [] : [castTo(name, 'text', options.collationConnection)]),
-        ...(timeout === undefined ? [] : [castTo(timeout, 'real', binaryCollation)]),
-      ],
-      type: withNullable(spec.type ?? booleanType(), spec.arguments > 0),
-    }),
-    compile: (call, args) =>
-      liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
-        const name = args[0] === undefined ? '' : lockName(args[0].row(row, context));
-        const timeout = args[1]?.row(row, context) ?? 0;
-        return spec.evaluate(context.session, name, timeout as number);
-      }),
-  };
+    args,
+    result: withNullable(type, args.length > 0),
+    evaluate: ({ session }, argument) =>
+      evaluate(session, args.length === 0 ? '' : lockName(argument(0) ?? null), Number(argument(1) ?? 0)),
+  });
 }
 
 export const userLockFunctions: readonly FunctionDefinition[] = [
-  lockFunction({
-    name: 'get_lock',
-    arguments: 2,
-    evaluate: (session, name, timeout) => session.getLock(name, timeout),
-  }),
-  lockFunction({ name: 'release_lock', arguments: 1, evaluate: (session, name) => session.releaseLock(name) }),
-  lockFunction({ name: 'release_all_locks', arguments: 0, evaluate: (session) => session.releaseAllLocks() }),
-  lockFunction({
-    name: 'is_free_lock',
-    arguments: 1,
-    evaluate: (session, name) => (session.lockHolder(name) === null ? 1 : 0),
-  }),
-  lockFunction({
-    name: 'is_used_lock',
-    arguments: 1,
-    type: widestIntegerType(true),
-    evaluate: (session, name) => session.lockHolder(name),
-  }),
+  lockFunction('get_lock', ['text', 'real'], booleanType(), (session, name, timeout) => session.getLock(name, timeout)),
+  lockFunction('release_lock', ['text'], booleanType(), (session, name) => session.releaseLock(name)),
+  lockFunction('release_all_locks', [], booleanType(), (session) => session.releaseAllLocks()),
+  lockFunction('is_free_lock', ['text'], booleanType(), (session, name) => (session.lockHolder(name) === null ? 1 : 0)),
+  lockFunction('is_used_lock', ['text'], widestIntegerType(true), (session, name) => session.lockHolder(name)),
 ];

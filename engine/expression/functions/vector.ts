@@ -16,56 +16,43 @@ import type { FunctionDefinition, ResultTypeRule } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
-import { bigintType, doubleType, stringType, withNullable } from '../result-types.ts';
+import { bigintType, doubleType, stringType } from '../result-types.ts';
 import { nullableIfArgumentsNullable, scalar } from '../scalar.ts';
 import { needsNumbers } from '../spatial/refuse-geometries.ts';
 
 /** An element takes at most 22 characters and a comma. */
 const MAX_TEXT_LENGTH = 23 * MAX_DIMENSION + 1;
-const DISTANCE_RESULT_TYPE = withNullable(doubleType(), true);
+const DISTANCE_RESULT_TYPE = doubleType();
 const VECTOR_RESULT_TYPE = nullableIfArgumentsNullable(vectorType());
 
-function withVectorArguments(definition: FunctionDefinition): FunctionDefinition {
+/** Defines a function of one or two vectors. */
+function vectorFunction(
+  name: string,
+  count: 1 | 2,
+  result: ResultTypeRule,
+  evaluate: (context: EvaluationContext, ...vectors: Uint8Array[]) => Datum,
+): FunctionDefinition {
+  const definition = scalar({
+    name,
+    traits: IMMUTABLE,
+    args: new Array<'bytes'>(count).fill('bytes'),
+    result,
+    evaluate,
+  });
   return { ...definition, resolve: (args, options) => definition.resolve(args.map(castToVector), options) };
 }
 
-function defineUnaryFunction(
-  name: string,
-  result: ResultTypeRule,
-  body: (vector: Uint8Array, context: EvaluationContext) => Datum,
-): FunctionDefinition {
-  return withVectorArguments(
-    scalar({ name, traits: IMMUTABLE, args: ['bytes'], result, evaluate: (context, vector) => body(vector, context) }),
-  );
-}
-
-function defineBinaryFunction(
-  name: string,
-  result: ResultTypeRule,
-  body: (left: Uint8Array, right: Uint8Array) => Datum,
-): FunctionDefinition {
-  return withVectorArguments(
-    scalar({
-      name,
-      traits: IMMUTABLE,
-      args: ['bytes', 'bytes'],
-      result,
-      evaluate: (_, left, right) => body(left, right),
-    }),
-  );
-}
-
-function formatWithinPacketLimit(vector: Uint8Array, context: EvaluationContext): Datum {
+function formatWithinPacketLimit(context: EvaluationContext, vector: Uint8Array): Datum {
   const text = vectorText(vector);
   return text.length > context.maxAllowedPacket ? tooLongForPacket(context, 'vec_as_text') : text;
 }
 
 function distanceBy(name: string, metric: Metric): FunctionDefinition {
-  return defineBinaryFunction(name, DISTANCE_RESULT_TYPE, (left, right) => vectorDistance(metric, left, right));
+  return vectorFunction(name, 2, DISTANCE_RESULT_TYPE, (_context, left, right) => vectorDistance(metric, left, right));
 }
 
 function elementWise(operator: string, apply: (left: number, right: number) => number): [string, FunctionDefinition] {
-  const definition = defineBinaryFunction(`vector ${operator}`, VECTOR_RESULT_TYPE, (left, right) => {
+  const definition = vectorFunction(`vector ${operator}`, 2, VECTOR_RESULT_TYPE, (_context, left, right) => {
     requireSameDimension(left, right);
     const others = unpackVector(right);
     // Adding 0 turns -0 into 0.
@@ -125,25 +112,30 @@ export const vectorFunctions: readonly FunctionDefinition[] = [
   vectorIndexDistanceFunction,
   manhattan,
   dot,
-  defineBinaryFunction(
+  vectorFunction(
     'vec_negative_inner_product',
+    2,
     DISTANCE_RESULT_TYPE,
-    (left, right) => 0 - (vectorDistance('dot', left, right) ?? 0),
+    (_context, left, right) => 0 - (vectorDistance('dot', left, right) ?? 0),
   ),
-  defineUnaryFunction('vec_l2_norm', DISTANCE_RESULT_TYPE, (vector) =>
+  vectorFunction('vec_l2_norm', 1, DISTANCE_RESULT_TYPE, (_context, vector) =>
     Math.sqrt(vectorDistance('dot', vector, vector) ?? 0),
   ),
-  ...withAliases(defineUnaryFunction('vec_dims', nullableIfArgumentsNullable(bigintType()), dimensionOf), 'vector_dim'),
   ...withAliases(
-    defineUnaryFunction('vec_from_text', VECTOR_RESULT_TYPE, (vector) => vector),
+    vectorFunction('vec_dims', 1, nullableIfArgumentsNullable(bigintType()), (_context, vector) => dimensionOf(vector)),
+    'vector_dim',
+  ),
+  ...withAliases(
+    vectorFunction('vec_from_text', 1, VECTOR_RESULT_TYPE, (_context, vector) => vector),
     'string_to_vector',
     'to_vector',
     'vec_fromtext',
   ),
   ...withAliases(
-    defineUnaryFunction(
+    vectorFunction(
       'vec_as_text',
-      ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true),
+      1,
+      ({ collation }) => stringType(MAX_TEXT_LENGTH, collation),
       formatWithinPacketLimit,
     ),
     'vector_to_string',

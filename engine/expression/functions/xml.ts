@@ -10,8 +10,10 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { callOf } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
-import { stringType, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
+import { memoizeLast } from '../memoize-last.ts';
+import { stringType, UNKNOWN_LENGTH } from '../result-types.ts';
 import { parseXml, XmlError, type XmlNode } from '../xml/document.ts';
 import { compileXPath, textOf, type XPathValue } from '../xml/xpath.ts';
 
@@ -39,18 +41,18 @@ function xmlFunction(
     resolve: (args, options) => {
       if (!isRuntimeConstant(args[1]!)) throw sqlErrors.unknownError('Only constant XPATH queries are supported');
       const { collation } = aggregateCollations(args, name, options, false);
-      const type = withNullable(stringType(UNKNOWN_LENGTH, collation), true);
-      return { kind: 'call', name, args: args.map((arg) => castToText(arg, collation)), type };
+      const type = stringType(UNKNOWN_LENGTH, collation);
+      return callOf(
+        name,
+        args.map((arg) => castToText(arg, collation)),
+        type,
+      );
     },
     compile: (call, args) => {
-      let source: string | undefined;
-      let path: ReturnType<typeof compileXPath> | undefined;
+      const pathOf = memoizeLast(compileXPath);
       return liftMany({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
         const texts = values.map((value) => (value instanceof Uint8Array ? binaryStringOf(value) : String(value)));
-        if (path === undefined || source !== texts[1]) {
-          path = compileXPath(texts[1]!);
-          source = texts[1];
-        }
+        const path = pathOf(texts[1]!);
         const root = documentOf(context, texts[0]!);
         if (root === undefined) return null;
         const found = answer(path(root), texts);

@@ -126,7 +126,7 @@ export class JsonSchema {
     const failed = (keyword: string): SchemaFailure => ({ keyword, schema: at, document });
     const type = schema.get('type');
     if (typeof type === 'string' && !isType(node, type)) return failed('type');
-    if (type !== undefined && isJsonArray(type) && !type.some((each) => isType(node, each))) return failed('type');
+    if (isJsonArray(type) && !type.some((each) => isType(node, each))) return failed('type');
     const inside = isJsonObject(node)
       ? this.#checkObject(node, document, place)
       : isJsonArray(node)
@@ -144,10 +144,10 @@ export class JsonSchema {
       let target: JsonNode | undefined = this.#root;
       for (const part of decodeURIComponent(reference).split('/').slice(1)) {
         const key = part.replaceAll('~1', '/').replaceAll('~0', '~');
-        if (target !== undefined && isJsonObject(target)) target = target.get(key);
-        else target = target !== undefined && isJsonArray(target) ? target[Number(key)] : undefined;
+        if (isJsonObject(target)) target = target.get(key);
+        else target = isJsonArray(target) ? target[Number(key)] : undefined;
       }
-      if (target === undefined || !isJsonObject(target)) return EMPTY_SCHEMA;
+      if (!isJsonObject(target)) return EMPTY_SCHEMA;
       place = { schema: target, at: reference };
     }
     return EMPTY_SCHEMA;
@@ -177,20 +177,17 @@ export class JsonSchema {
 
   #failingCombinator(node: JsonNode, { schema, at }: SchemaLocation): string | undefined {
     const values = schema.get('enum');
-    if (values !== undefined && isJsonArray(values) && !values.some((value) => compareJson(value, node) === 0))
-      return 'enum';
+    if (isJsonArray(values) && !values.some((value) => compareJson(value, node) === 0)) return 'enum';
     for (const [keyword, isEnough] of COMBINATOR_KEYWORDS) {
       const list = schema.get(keyword);
-      if (list === undefined || !isJsonArray(list)) continue;
+      if (!isJsonArray(list)) continue;
       const valid = list.filter(
         (each, i) => !isJsonObject(each) || this.#isValid(node, { schema: each, at: `${at}/${keyword}/${i}` }),
       );
       if (!isEnough(valid.length, list.length)) return keyword;
     }
     const not = schema.get('not');
-    return not !== undefined && isJsonObject(not) && this.#isValid(node, { schema: not, at: `${at}/not` })
-      ? 'not'
-      : undefined;
+    return isJsonObject(not) && this.#isValid(node, { schema: not, at: `${at}/not` }) ? 'not' : undefined;
   }
 
   #checkArray(node: JsonArray, document: string, { schema, at }: SchemaLocation): SchemaFailure | string | undefined {
@@ -198,12 +195,12 @@ export class JsonSchema {
     for (const [i, item] of node.entries()) {
       const own = `${document}/${i}`;
       let place = EMPTY_SCHEMA;
-      if (items !== undefined && isJsonObject(items)) place = { schema: items, at: `${at}/items` };
-      else if (items !== undefined && isJsonArray(items)) {
+      if (isJsonObject(items)) place = { schema: items, at: `${at}/items` };
+      else if (isJsonArray(items)) {
         const one = items[i];
         if (one !== undefined) place = isJsonObject(one) ? { schema: one, at: `${at}/items/${i}` } : EMPTY_SCHEMA;
         else if (others === false) return { keyword: 'additionalItems', schema: at, document: own };
-        else if (others !== undefined && isJsonObject(others)) place = { schema: others, at: `${at}/additionalItems` };
+        else if (isJsonObject(others)) place = { schema: others, at: `${at}/additionalItems` };
       }
       const failure = this.#check(item, own, place);
       if (failure !== undefined) return failure;
@@ -222,13 +219,12 @@ export class JsonSchema {
       if (failure !== undefined) return failure;
     }
     const required = schema.get('required');
-    if (required !== undefined && isJsonArray(required) && !required.every((name) => node.has(String(name))))
-      return 'required';
+    if (isJsonArray(required) && !required.every((name) => node.has(String(name)))) return 'required';
     const [least, most] = [countOf(schema.get('minProperties')), countOf(schema.get('maxProperties'))];
     if (least !== undefined && node.size < least) return 'minProperties';
     if (most !== undefined && node.size > most) return 'maxProperties';
     const dependencies = schema.get('dependencies');
-    if (dependencies === undefined || !isJsonObject(dependencies)) return undefined;
+    if (!isJsonObject(dependencies)) return undefined;
     for (const [name, needed] of dependencies) {
       if (!node.has(name)) continue;
       const isMet = isJsonArray(needed)
@@ -251,8 +247,7 @@ export class JsonSchema {
     const own = declaredPropertySchema(key, { schema, at });
     const others = schema.get('additionalProperties');
     let place = own;
-    if (own === undefined && others !== undefined && isJsonObject(others))
-      place = { schema: others, at: `${at}/additionalProperties` };
+    if (own === undefined && isJsonObject(others)) place = { schema: others, at: `${at}/additionalProperties` };
     if (byPattern.length === 0) {
       if (place !== undefined) return this.#check(value, document, place);
       return others === false ? { keyword: 'additionalProperties', schema: at, document } : undefined;
@@ -265,7 +260,7 @@ export class JsonSchema {
 
   #patternSchemas(key: string, schema: JsonObject): readonly JsonObject[] {
     const patterns = schema.get('patternProperties');
-    if (patterns === undefined || !isJsonObject(patterns)) return [];
+    if (!isJsonObject(patterns)) return [];
     return [...patterns].flatMap(([pattern, each]) =>
       isJsonObject(each) && this.#matches(pattern, key) === true ? [each] : [],
     );
@@ -277,11 +272,11 @@ function declaredPropertySchema(key: string, { schema, at }: SchemaLocation): Sc
   const [properties, required, dependencies] = ['properties', 'required', 'dependencies'].map((name) =>
     schema.get(name),
   );
-  const own = properties !== undefined && isJsonObject(properties) ? properties.get(key) : undefined;
+  const own = isJsonObject(properties) ? properties.get(key) : undefined;
   if (own !== undefined)
     return isJsonObject(own) ? { schema: own, at: `${at}/properties/${escapeJsonPointer(key)}` } : EMPTY_SCHEMA;
-  const isRequired = required !== undefined && isJsonArray(required) && required.includes(key);
-  const isDepended = dependencies !== undefined && isJsonObject(dependencies) && dependencies.has(key);
+  const isRequired = isJsonArray(required) && required.includes(key);
+  const isDepended = isJsonObject(dependencies) && dependencies.has(key);
   return isRequired || isDepended ? EMPTY_SCHEMA : undefined;
 }
 

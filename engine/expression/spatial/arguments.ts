@@ -17,7 +17,7 @@ import {
 } from '../../geometry/shape.ts';
 import { LENGTH_UNITS } from '../../geometry/units.ts';
 import { readGeometry, writeGeometry } from '../../geometry/wkb.ts';
-import type { Datum } from '../../types/datum.ts';
+import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -31,8 +31,6 @@ export const numberType: FieldType = { ...doubleType(), nullable: true };
 export const countType: FieldType = { ...bigintType(false, 10), nullable: true };
 export const truthType: FieldType = { ...booleanType(), nullable: true };
 
-type Value = Exclude<Datum, null>;
-
 /**
  * The point counts from which a function counts as a long call. JSTS then takes about 100 ms, and its cost grows faster
  * than linearly.
@@ -44,7 +42,7 @@ const SLOW_CALL_POINT_THRESHOLDS: readonly (readonly [RegExp, number])[] = [
 ];
 const POINT_BYTES = 16;
 
-function bytesOfGeometries(values: readonly Value[]): number {
+function bytesOfGeometries(values: readonly NonNullDatum[]): number {
   let bytes = 0;
   for (const value of values) if (value instanceof Uint8Array) bytes += value.length;
   return bytes;
@@ -58,11 +56,11 @@ export function defineSpatialFunction(
   name: string,
   [minArgs, maxArgs]: readonly [number, number],
   result: FieldType,
-  body: (name: string, ...values: Value[]) => Datum,
+  body: (name: string, ...values: NonNullDatum[]) => Datum,
   kind: 'any' | 'real' = 'any',
 ): FunctionDefinition {
   const manyPoints = SLOW_CALL_POINT_THRESHOLDS.find(([names]) => names.test(name))?.[1];
-  const evaluate = (context: EvaluationContext, values: Value[]): Datum => {
+  const evaluate = (context: EvaluationContext, values: NonNullDatum[]): Datum => {
     if (manyPoints !== undefined && bytesOfGeometries(values) > manyPoints * POINT_BYTES) context.beforeLongCall?.();
     try {
       return body(name, ...values);
@@ -80,7 +78,7 @@ const BYTE_ORDER_OFFSET = 4;
 const MIN_GEOMETRY_BYTES = 13;
 
 /** Decodes a geometry argument. Throws error 3037 for any value that is not one. */
-export function geometryOf(name: string, value: Value | undefined): Geometry {
+export function geometryOf(name: string, value: NonNullDatum | undefined): Geometry {
   const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
   if (value instanceof Uint8Array && value.length >= MIN_GEOMETRY_BYTES && value[BYTE_ORDER_OFFSET] === 0)
     throw spatialErrors.notLittleEndian();
@@ -95,27 +93,34 @@ export function systemOf(srid: number): ReferenceSystem {
 }
 
 /** Decodes a geometry, and throws if its reference system is unknown. */
-export function knownGeometry(name: string, value: Value | undefined): Geometry & { readonly system: ReferenceSystem } {
+export function knownGeometry(
+  name: string,
+  value: NonNullDatum | undefined,
+): Geometry & { readonly system: ReferenceSystem } {
   const geometry = geometryOf(name, value);
   return { ...geometry, system: systemOf(geometry.srid) };
 }
 
 /** Decodes two geometries. Throws error 3033 if their SRIDs differ. */
-export function pair(name: string, left: Value | undefined, right: Value | undefined): readonly [Shape, Shape] {
+export function pair(
+  name: string,
+  left: NonNullDatum | undefined,
+  right: NonNullDatum | undefined,
+): readonly [Shape, Shape] {
   const [a, b] = [geometryOf(name, left), geometryOf(name, right)];
   if (a.srid !== b.srid) throw spatialErrors.differentSrids(name, a.srid, b.srid);
   return [a.shape, b.shape];
 }
 
 /** Decodes a geometry for a function that supports only Cartesian systems. Throws error 3618 for a geographic one. */
-export function requireCartesianGeometry(name: string, value: Value | undefined): Geometry {
+export function requireCartesianGeometry(name: string, value: NonNullDatum | undefined): Geometry {
   const geometry = knownGeometry(name, value);
   if (geometry.system.isGeographic) throw spatialErrors.notForGeographic(name, kindName(geometry.shape));
   return geometry;
 }
 
 /** Returns whether a well-formed geometry has geographic coordinates. It reads only the SRID. */
-export function isGeographic(name: string, value: Value | undefined): boolean {
+export function isGeographic(name: string, value: NonNullDatum | undefined): boolean {
   if (!(value instanceof Uint8Array) || value.length < MIN_GEOMETRY_BYTES) throw spatialErrors.invalidData(name);
   return findReferenceSystem(new DataView(value.buffer, value.byteOffset).getUint32(0, true))?.isGeographic === true;
 }
@@ -143,12 +148,12 @@ export function bytesOf(srid: number, shape: Shape): Uint8Array {
   return writeGeometry({ srid, shape });
 }
 
-export function textOf(value: Value): string {
+export function textOf(value: NonNullDatum): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : String(value);
 }
 
 /** Returns the length of a unit in meters, or 1 if none is given. Throws error 3882 or 3902. */
-export function metersPerUnit(name: string, { srid }: Geometry, unit: Value | undefined): number {
+export function metersPerUnit(name: string, { srid }: Geometry, unit: NonNullDatum | undefined): number {
   if (unit === undefined) return 1;
   const text = textOf(unit);
   if (srid === 0) throw spatialErrors.noLengthUnit(name, text);
@@ -158,7 +163,7 @@ export function metersPerUnit(name: string, { srid }: Geometry, unit: Value | un
 
 const MAX_SRID = 4_294_967_295;
 
-export function sridOf(name: string, value: Value | undefined): number {
+export function sridOf(name: string, value: NonNullDatum | undefined): number {
   const srid = value === undefined ? 0 : Number(textOf(value));
   if (!(srid >= 0 && srid <= MAX_SRID)) throw sqlErrors.dataOutOfRange('SRID', name);
   return Math.round(srid);
@@ -168,7 +173,7 @@ export function sridOf(name: string, value: Value | undefined): number {
  * Returns whether the latitude comes first, according to the reference system and the `axis-order` option. Throws
  * errors 3558 to 3560.
  */
-export function isAxisOrderSwapped(name: string, system: ReferenceSystem, options: Value | undefined): boolean {
+export function isAxisOrderSwapped(name: string, system: ReferenceSystem, options: NonNullDatum | undefined): boolean {
   let order = 'srid-defined';
   const text = options === undefined ? '' : textOf(options);
   for (const option of text.trim() === '' ? [] : text.split(',')) {

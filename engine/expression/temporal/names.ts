@@ -1,24 +1,6 @@
-/** The names of months and days: in English for parsing, and in each of MySQL's locales for formatting. */
+/** The names of months and days in each of MySQL's locales. */
 
 import { timeNames } from './data/time-names.ts';
-
-export const MONTHS = [
-  'January',
-  'February',
-  'March',
-  'April',
-  'May',
-  'June',
-  'July',
-  'August',
-  'September',
-  'October',
-  'November',
-  'December',
-] as const;
-
-/** The week starts with Monday. */
-export const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'] as const;
 
 /** The days start with Monday. */
 export interface TimeNames {

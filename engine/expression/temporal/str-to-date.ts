@@ -1,7 +1,7 @@
 /** The parser for STR_TO_DATE, which reads a string according to a DATE_FORMAT format. */
 
 import { DateTime, daysInMonth, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { DAYS, MONTHS } from './names.ts';
+import { timeNamesIn } from './names.ts';
 
 /** Returns which parts a format reads, which determines the result type. */
 export function formatKind(format: string): { readonly kind: 'date' | 'time' | 'datetime'; readonly fsp: number } {
@@ -12,22 +12,24 @@ export function formatKind(format: string): { readonly kind: 'date' | 'time' | '
   return { kind, fsp: codes.includes('f') ? 6 : 0 };
 }
 
-interface ParsedDateFields {
-  year: number;
-  month: number;
-  day: number;
-  hour: number;
-  minute: number;
-  second: number;
-  microsecond: number;
+const initialFields = () => ({
+  year: 0,
+  month: 0,
+  day: 0,
+  hour: 0,
+  minute: 0,
+  second: 0,
+  microsecond: 0,
   /** 0 for AM, 12 for PM, and −1 unless the hour is on the 12-hour clock. */
-  meridiem: number;
-  dayOfYear: number;
-  weekday: number;
-  week: number;
-  weekYear: number;
-  weekCode: string;
-}
+  meridiem: -1,
+  dayOfYear: 0,
+  weekday: -1,
+  week: -1,
+  weekYear: -1,
+  weekCode: '',
+});
+
+type ParsedDateFields = ReturnType<typeof initialFields>;
 
 /** Reads digits, at most `width` of them. */
 function readDigits(text: string, at: number, width: number): string {
@@ -72,21 +74,7 @@ export function parseWithFormat(
   text: string,
   format: string,
 ): { readonly fields: ParsedDateFields; readonly rest: string } | undefined {
-  const fields: ParsedDateFields = {
-    year: 0,
-    month: 0,
-    day: 0,
-    hour: 0,
-    minute: 0,
-    second: 0,
-    microsecond: 0,
-    meridiem: -1,
-    dayOfYear: 0,
-    weekday: -1,
-    week: -1,
-    weekYear: -1,
-    weekCode: '',
-  };
+  const fields = initialFields();
   let at = 0;
   for (let i = 0; i < format.length; i++) {
     while (at < text.length && /\s/.test(text[at]!)) at++;
@@ -125,13 +113,13 @@ function readField(code: string, text: string, at: number, fields: ParsedDateFie
       return readYear(code, text, at, fields);
     case 'M':
     case 'b': {
-      const [index, length] = nameIndex(MONTHS, text, at, code === 'b');
+      const [index, length] = nameIndex(timeNamesIn('en_US').months, text, at, code === 'b');
       fields.month = index + 1;
       return index < 0 ? undefined : at + length;
     }
     case 'W':
     case 'a': {
-      const [index, length] = nameIndex(DAYS, text, at, code === 'a');
+      const [index, length] = nameIndex(timeNamesIn('en_US').days, text, at, code === 'a');
       fields.weekday = index;
       return index < 0 ? undefined : at + length;
     }

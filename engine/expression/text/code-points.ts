@@ -3,6 +3,8 @@
  * surrogates take a fast path.
  */
 
+import { characterCount } from '../../types/field-types.ts';
+
 const SURROGATE = /[\ud800-\udfff]/;
 
 export function hasSurrogates(text: string): boolean {
@@ -10,14 +12,7 @@ export function hasSurrogates(text: string): boolean {
 }
 
 export function codePointLength(text: string): number {
-  if (!SURROGATE.test(text)) return text.length;
-  let length = 0;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit >= 0xd800 && unit < 0xdc00 && i + 1 < text.length) i++;
-    length++;
-  }
-  return length;
+  return SURROGATE.test(text) ? characterCount(text) : text.length;
 }
 
 /** Returns the UTF-16 index at which code point `count` starts, or the string's length if it has fewer. */

@@ -1,5 +1,6 @@
 /** The subset of XPath 1.0 that MySQL supports, compiled to functions over XML nodes. */
 
+import { compareStrings } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { textNodesOf, textsOf, type XmlNode } from './document.ts';
 
@@ -43,26 +44,41 @@ function truthOf(value: XPathValue): boolean {
   return isNodes(value) ? value.length > 0 : numberOf(value) !== 0;
 }
 
-const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
-  '=': (order) => order === 0,
-  '!=': (order) => order !== 0,
-  '<': (order) => order < 0,
-  '<=': (order) => order <= 0,
-  '>': (order) => order > 0,
-  '>=': (order) => order >= 0,
+type Operators = Readonly<Record<string, (left: XPathValue, right: XPathValue) => XPathValue>>;
+
+/** Ordered by increasing precedence. A symbol comes before those that are a prefix of it. */
+const BINARY_OPERATORS: readonly Operators[] = [
+  { or: (left, right) => truthOf(left) || truthOf(right) },
+  { and: (left, right) => truthOf(left) && truthOf(right) },
+  {
+    '!=': (left, right) => compare(left, right, (order) => order !== 0),
+    '<=': (left, right) => compare(left, right, (order) => order <= 0),
+    '>=': (left, right) => compare(left, right, (order) => order >= 0),
+    '=': (left, right) => compare(left, right, (order) => order === 0),
+    '<': (left, right) => compare(left, right, (order) => order < 0),
+    '>': (left, right) => compare(left, right, (order) => order > 0),
+  },
+  { '+': (left, right) => numberOf(left) + numberOf(right), '-': (left, right) => numberOf(left) - numberOf(right) },
+  {
+    '*': (left, right) => numberOf(left) * numberOf(right),
+    div: (left, right) => Math.trunc(numberOf(left) / numberOf(right)),
+    mod: (left, right) => numberOf(left) % numberOf(right),
+  },
+];
+
+const UNION_OPERATOR: Operators = {
+  '|': (left, right) => (isNodes(left) && isNodes(right) ? inDocumentOrder([...left, ...right]) : left),
 };
 
 /**
  * Strings are compared case-insensitively, like the default connection collation. A node set matches if any of its
  * texts does.
  */
-function compare(operator: string, left: XPathValue, right: XPathValue): boolean {
-  const holds = COMPARISONS[operator] as (order: number) => boolean;
+function compare(left: XPathValue, right: XPathValue, holds: (order: number) => boolean): boolean {
   if (isNodes(left) && isNodes(right)) throw sqlErrors.xpathError('comparison of two nodesets is not supported');
   const single = (one: Exclude<XPathValue, Nodes>, other: Exclude<XPathValue, Nodes>): boolean => {
     if (typeof one !== 'string' || typeof other !== 'string') return holds(Math.sign(numberOf(one) - numberOf(other)));
-    const [x, y] = [one.toLowerCase(), other.toLowerCase()];
-    return holds(x < y ? -1 : x > y ? 1 : 0);
+    return holds(compareStrings(one.toLowerCase(), other.toLowerCase()));
   };
   if (isNodes(left)) return !isNodes(right) && left.flatMap(textsOf).some((text) => single(text, right));
   if (isNodes(right)) return right.flatMap(textsOf).some((text) => single(left, text));
@@ -145,7 +161,7 @@ class XPathParser {
   }
 
   parse(): XPath {
-    const path = this.#parseOr();
+    const path = this.#parseExpression();
     if (this.#peek() !== '') throw this.#error();
     return path;
   }
@@ -182,82 +198,40 @@ class XPathParser {
   }
 
   /** Parses a left-associative chain: operand (operator operand)*. */
-  #parseOperatorChain(
-    operand: () => XPath,
-    operators: readonly string[],
-    apply: (operator: string, left: XPathValue, right: XPathValue) => XPathValue,
-  ): XPath {
+  #parseOperatorChain(operand: () => XPath, operators: Operators): XPath {
     let left = operand();
     for (;;) {
-      const operator = operators.find((one) => this.#tryConsume(one));
-      if (operator === undefined) return left;
+      const apply = Object.entries(operators).find(([symbol]) => this.#tryConsume(symbol))?.[1];
+      if (apply === undefined) return left;
       const [first, second] = [left, operand()];
-      left = (context) => apply(operator, first(context), second(context));
+      left = (context) => apply(first(context), second(context));
     }
   }
 
-  #parseOr(): XPath {
+  #parseExpression(): XPath {
     if (++this.#depth > MAX_DEPTH) throw this.#error();
-    const path = this.#parseOperatorChain(
-      () => this.#parseAnd(),
-      ['or'],
-      (_operator, left, right) => truthOf(left) || truthOf(right),
-    );
+    const path = this.#parseBinary(0);
     this.#depth--;
     return path;
   }
 
-  #parseAnd(): XPath {
-    return this.#parseOperatorChain(
-      () => this.#parseComparison(),
-      ['and'],
-      (_operator, left, right) => truthOf(left) && truthOf(right),
-    );
-  }
-
-  #parseComparison(): XPath {
-    return this.#parseOperatorChain(() => this.#parseAdditive(), ['!=', '<=', '>=', '=', '<', '>'], compare);
-  }
-
-  #parseAdditive(): XPath {
-    return this.#parseOperatorChain(
-      () => this.#parseMultiplicative(),
-      ['+', '-'],
-      (operator, left, right) =>
-        operator === '+' ? numberOf(left) + numberOf(right) : numberOf(left) - numberOf(right),
-    );
-  }
-
-  #parseMultiplicative(): XPath {
-    return this.#parseOperatorChain(
-      () => this.#parseUnary(),
-      ['*', 'div', 'mod'],
-      (operator, left, right) => {
-        const [x, y] = [numberOf(left), numberOf(right)];
-        return operator === '*' ? x * y : operator === 'div' ? Math.trunc(x / y) : x % y;
-      },
-    );
+  #parseBinary(level: number): XPath {
+    const operators = BINARY_OPERATORS[level];
+    if (operators === undefined) return this.#parseUnary();
+    return this.#parseOperatorChain(() => this.#parseBinary(level + 1), operators);
   }
 
   #parseUnary(): XPath {
-    if (!this.#tryConsume('-')) return this.#parseUnion();
+    if (!this.#tryConsume('-')) return this.#parseOperatorChain(() => this.#parsePrimary(), UNION_OPERATOR);
     const operand = this.#parseUnary();
     return (context) => -numberOf(operand(context));
-  }
-
-  #parseUnion(): XPath {
-    return this.#parseOperatorChain(
-      () => this.#parsePrimary(),
-      ['|'],
-      (_operator, left, right) => (isNodes(left) && isNodes(right) ? inDocumentOrder([...left, ...right]) : left),
-    );
   }
 
   #parsePrimary(): XPath {
     const next = this.#peek();
     if (next === '(') {
       this.#offset++;
-      const inner = this.#parseOr();
+      const inner = this.#parseExpression();
       this.#expect(')');
       return inner;
     }
@@ -280,7 +254,7 @@ class XPathParser {
     this.#expect('(');
     const args: XPath[] = [];
     if (this.#peek() !== ')') {
-      do args.push(this.#parseOr());
+      do args.push(this.#parseExpression());
       while (this.#tryConsume(','));
     }
     if (args.length < min || args.length > max) throw this.#error();
@@ -327,7 +301,7 @@ class XPathParser {
     if (name === undefined) throw this.#error();
     const predicates: XPath[] = [];
     while (this.#tryConsume('[')) {
-      predicates.push(this.#parseOr());
+      predicates.push(this.#parseExpression());
       this.#expect(']');
     }
     steps.push((nodes) => inDocumentOrder(nodes.flatMap((node) => filterNodes(axis(node), name, predicates))));

@@ -9,6 +9,7 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
+  NO_ROW,
 } from '../../../engine/index.ts';
 import { impliedRanges } from '../../execution/executor/implied-ranges/implied-ranges.ts';
 import {
@@ -53,7 +54,6 @@ type Call = Extract<Expression, { kind: 'call' }>;
 
 const NO_LOWER_BOUND: RangeEndpoint = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_UPPER_BOUND: RangeEndpoint = { number: Number.POSITIVE_INFINITY, isIncluded: true };
-const NO_ROW: readonly Datum[] = [];
 
 /**
  * Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order.

@@ -9,6 +9,7 @@ import {
   type EvaluationContext,
   type Expression,
   evaluateIfWarningFree,
+  NO_ROW,
 } from '../../../engine/index.ts';
 import { isExecutionConstant } from '../../planning/plan/expressions.ts';
 import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
@@ -49,7 +50,6 @@ import { WideNumberList } from './wide/wide-pool.ts';
 
 export { type Columns, type CompiledTerm, domainOf, isNull, NULL_TERM } from './terms/term-code.ts';
 
-const NO_ROW: readonly Datum[] = [];
 /** An integer function whose type is at most this long has results that further arithmetic can rely on to be small. */
 const MAX_SMALL_INTEGER_DIGITS = 11;
 /** Every number with at most this many digits is a safe integer. */

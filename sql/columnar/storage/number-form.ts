@@ -3,7 +3,14 @@
  * encoding is lossless and preserves order.
  */
 
-import { canonicalInt, DateTime, type Datum, Decimal, type FieldType } from '../../../engine/index.ts';
+import {
+  canonicalInt,
+  DateTime,
+  type Datum,
+  Decimal,
+  type FieldType,
+  MICROS_PER_SECOND,
+} from '../../../engine/index.ts';
 
 export type NumberForm =
   | { readonly kind: 'int' }
@@ -20,7 +27,6 @@ const MAX_SAFE_FRACTION_DIGITS = 4;
 /** The year 2000 as a `DateTime.date`. Times with microseconds are safe integers within 250 years of it. */
 const PACKED_YEAR_2000 = 2000 * 13 * 32;
 const SECONDS_PER_DAY = 86_400;
-const MICROS_PER_SECOND = 1_000_000;
 
 const INT: NumberForm = { kind: 'int' };
 const REAL: NumberForm = { kind: 'real' };

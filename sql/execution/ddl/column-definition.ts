@@ -5,7 +5,7 @@ import {
   type Collation,
   type ColumnDefault,
   type ColumnInfo,
-  convertForStore,
+  columnAssigner,
   DateTime,
   type Datum,
   deriveEvaluation,
@@ -215,7 +215,7 @@ export function defaultValue(context: DdlContext, name: string, type: FieldType,
     if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
     const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') rejectNumericEnumDefault(name, type, datum);
-    const stored = convertForStore(datum, bound.type, { name, type }, strict);
+    const stored = columnAssigner(bound.type, { name, type })(strict, datum, 1);
     // Only a date with a zero part may become the zero TIMESTAMP. Earlier versions have logged others too.
     if (
       type.name === 'timestamp' &&
@@ -224,7 +224,7 @@ export function defaultValue(context: DdlContext, name: string, type: FieldType,
       context.statement.replicatedStep === undefined
     ) {
       const wider = { ...type, name: 'datetime' } as const;
-      const given = convertForStore(datum, bound.type, { name, type: wider }, strictForDefault(strict, wider));
+      const given = columnAssigner(bound.type, { name, type: wider })(strictForDefault(strict, wider), datum, 1);
       if (given instanceof DateTime && !given.hasZeroPart) throw sqlErrors.invalidDefault(name);
     }
     if (type.name !== 'timestamp' || !(stored instanceof DateTime) || stored.hasZeroPart)

@@ -45,6 +45,7 @@ import {
   storedIds,
   type TableInfo,
   tableIdOfKey,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import { type BulkWrite, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { encodePartitionId } from '../../schema/partition/partition-keys.ts';
@@ -235,8 +236,7 @@ class RangeLoader {
       await sorted.open();
       for (let batch = await sorted.next(); batch !== null; batch = await sorted.next()) {
         await entries.add(batch);
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
+        await yieldOrInterrupt(evaluation);
       }
       await entries.finish();
     } finally {

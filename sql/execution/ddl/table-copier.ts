@@ -39,6 +39,7 @@ import {
   storedIds,
   type TableInfo,
   tableIdOfKey,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Snapshot, Transaction } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -132,8 +133,7 @@ export class TableCopier {
   }
 
   #yieldIfDue(): Promise<void> | undefined {
-    this.#evaluation.checkInterrupted();
-    return this.#evaluation.yieldIfDue?.();
+    return yieldOrInterrupt(this.#evaluation);
   }
 
   /**

@@ -18,6 +18,7 @@ import {
   sqlErrors,
   type TimeZone,
   timestampFromUtc,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -218,8 +219,7 @@ class EventApplier {
         const inserted = this.#rowChanger.insert(session, row);
         if (inserted !== undefined) await inserted;
       }
-      session.evaluation.checkInterrupted();
-      await session.evaluation.yieldIfDue?.();
+      await yieldOrInterrupt(session.evaluation);
     }
     this.#session.countRows(this.#catalog.statistics, table, images.length);
   }

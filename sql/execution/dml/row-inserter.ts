@@ -19,6 +19,7 @@ import {
   reportDataError,
   SqlError,
   sqlErrors,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import {
   type BoundAssignment,
@@ -384,8 +385,7 @@ export class RowInserter {
 
   async #insertInBatches(run: InsertRun, feed: InsertRowSource): Promise<void> {
     for (let first = 0; first < feed.count; first += LOCK_BATCH_ROWS) {
-      run.session.evaluation.checkInterrupted();
-      await run.session.evaluation.yieldIfDue?.();
+      await yieldOrInterrupt(run.session.evaluation);
       const warnings: (() => void)[] = [];
       const evaluation = deriveEvaluation(run.session.evaluation, { defer: (report) => warnings.push(report) });
       const batch: RowBatch = { evaluation, rows: [], warnings };

@@ -21,10 +21,11 @@ import {
   JsonTable,
   Limit,
   limitValue,
+  NO_ROW,
   type Operator,
+  oneRowAtATime,
   Projection,
   RecursiveUnion,
-  RowByRow,
   SetOperation,
   Sort,
   Spool,
@@ -63,8 +64,6 @@ import { compileSystemTableJoin } from './system-table-joins.ts';
 import { compileTextSearch } from './text-search-operator.ts';
 import { compileVirtualScan } from './virtual-scan.ts';
 import { compileWindow } from './window-operator.ts';
-
-const NO_ROW: readonly never[] = [];
 
 let watch: OperatorProfiler | undefined;
 
@@ -150,7 +149,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       if (!predicate.sequential) {
         return (context) => new Filter(child(context), predicate, context.evaluation);
       }
-      return (context) => new Filter(new RowByRow(child(context)), predicate, context.evaluation);
+      return (context) => new Filter(oneRowAtATime(child(context)), predicate, context.evaluation);
     }
     case 'project': {
       const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal));

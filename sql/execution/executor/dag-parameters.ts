@@ -6,7 +6,13 @@
  */
 
 import type { KeyRange } from '../../../base/index.ts';
-import { compileExpression, type Datum, type EvaluationContext, type Expression } from '../../../engine/index.ts';
+import {
+  compileExpression,
+  type Datum,
+  type EvaluationContext,
+  type Expression,
+  NO_ROW,
+} from '../../../engine/index.ts';
 import type { DagExecutor, DagRequest, DagStream } from '../../../tikv-lite/index.ts';
 import { rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
@@ -16,8 +22,6 @@ import { tryEvaluate } from './prediction.ts';
 
 /** Runs one of a reader's DAGs with the parameters of one execution. */
 export type PushdownStreamOpener = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
-
-const NO_ROW: readonly Datum[] = [];
 
 export function compileDagParameters(
   computed: PhysicalReader['computed'],

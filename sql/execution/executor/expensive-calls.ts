@@ -3,7 +3,7 @@
  * smaller batches, so that the statement can yield to the event loop more often (`Pace`).
  */
 
-import { type Expression, mayTakeLong, TimeSlicedOperator } from '../../../engine/index.ts';
+import { type Expression, mayTakeLong, timeSliced } from '../../../engine/index.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { aggregationExpressions } from '../../planning/plan/plan-walk.ts';
 import type { OperatorFactory } from './execution-context.ts';
@@ -14,7 +14,7 @@ export function yieldingIfExpensive(plan: PhysicalPlan, input: OperatorFactory):
 }
 
 export function withYielding(input: OperatorFactory): OperatorFactory {
-  return (context) => new TimeSlicedOperator(input(context), context.evaluation);
+  return (context) => timeSliced(input(context), context.evaluation);
 }
 
 export function hasExpensiveCall(plan: PhysicalPlan): boolean {

@@ -13,6 +13,7 @@ import {
   type Operator,
   RowStore,
   sliceBatch,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import {
   type PhysicalIndexJoin,
@@ -100,8 +101,7 @@ class IndexJoin implements Operator {
       await this.#endBatch();
       const batch = this.#outerBatchesToRetry.pop() ?? (await this.#nextOuterBatch());
       if (batch === null) return null;
-      this.#context.evaluation.checkInterrupted();
-      await this.#context.evaluation.yieldIfDue?.();
+      await yieldOrInterrupt(this.#context.evaluation);
       const { right, options, plan } = this.#join;
       this.#context.givenRanges.set(plan.number, this.#rangesFor(batch));
       this.#currentHashJoin = new HashJoin(

@@ -13,6 +13,7 @@ import {
   isClusteredKey,
   isGlobalIndex,
   keyUnder,
+  NO_ROW,
   storedIds,
   type TableInfo,
   tablePrefix,
@@ -25,8 +26,6 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 
 /** Undefined when no row can have the key (NULL, or a value that the column cannot hold). */
 export type PointKeyBuilder = (context: EvaluationContext) => Key | undefined;
-
-const NO_ROW: readonly Datum[] = [];
 
 export function compileKey({ table, index, key, partitions }: PhysicalPointGet): PointKeyBuilder {
   if (partitions === undefined || isGlobalIndex(index)) return compileTableKey(table, index, key, () => undefined);

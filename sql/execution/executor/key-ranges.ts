@@ -12,6 +12,8 @@ import {
   encodeKeyDatum,
   fieldTypes,
   handleInIndexKey,
+  INT64_MAX,
+  INT64_MIN,
   type IndexInfo,
   isGlobalIndex,
   keyUnder,
@@ -269,9 +271,6 @@ function keyTreeToRanges(
 }
 
 /* ------------------------------------------------------------------ integer handles */
-
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
 
 /**
  * Compiles record ranges for integer handles. Unsigned values from 2^63 up are stored before 0 and need a separate

@@ -26,12 +26,11 @@ import {
   type PackedRows,
   type RowAppender,
   recordAppender,
-  TimeSlicedOperator,
   TimeSlicer,
   type TopNCutoff,
+  timeSliced,
 } from '../../../engine/index.ts';
-import type { Scanner } from '../../../tikv-lite/index.ts';
-import { KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
+import { KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
 import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
 import { findsRecords, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
@@ -106,7 +105,7 @@ export function compileScan(
     const { evaluation } = context;
     return compiled.slowPredicate === undefined
       ? rows
-      : new Filter(new TimeSlicedOperator(rows, evaluation), compiled.slowPredicate, evaluation);
+      : new Filter(timeSliced(rows, evaluation), compiled.slowPredicate, evaluation);
   };
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
-import { type Batch, skipKeyPart, sliceBatch } from '../../../engine/index.ts';
+import { type Batch, skipKeyPart, sliceBatch, yieldOrInterrupt } from '../../../engine/index.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
@@ -88,8 +88,7 @@ class SkipScan {
           yield* this.#readRanges({ ranges: [{ start, end }], rows: 'all' });
           break;
         }
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
+        await yieldOrInterrupt(evaluation);
         const group: Key | undefined = await this.#seekNextPrefix({ start, end });
         if (group === undefined) break;
         for (const read of this.#readsForPrefix(group, within(rangesOf(group), { start, end })))

@@ -1,12 +1,17 @@
 /** Calls a stored function or LOAD_FILE() once, and returns its result as one row. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, CompiledExpression, FieldType, Operator, TypedValue } from '../../../engine/index.ts';
+import {
+  type Batch,
+  type CompiledExpression,
+  type FieldType,
+  NO_ROW,
+  type Operator,
+  type TypedValue,
+} from '../../../engine/index.ts';
 import type { AsyncSqlFunction } from '../../planning/plan/logical-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { batchOf } from './table-access.ts';
-
-const NO_ROW = [] as const;
 
 export class StoredCallOperator implements Operator {
   readonly output: readonly FieldType[];

@@ -17,6 +17,7 @@ import {
   type SearchNode,
   type SearchStatistics,
   TokenizedRow,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import { KeyListScanner, type Reader } from '../../../tikv-lite/index.ts';
 import type { PhysicalTextSearch } from '../../planning/plan/physical-plan.ts';
@@ -146,8 +147,7 @@ class TextSearch {
     const { evaluation } = this.#context;
     for await (const page of pagesOf(reader.scan(range, { limit: SCAN_PAGE_ENTRIES }), SCAN_PAGE_ENTRIES)) {
       for (const { key, value } of page) if (visit(key, value) === false) return;
-      evaluation.checkInterrupted();
-      await evaluation.yieldIfDue?.();
+      await yieldOrInterrupt(evaluation);
     }
   }
 

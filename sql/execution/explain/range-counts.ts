@@ -5,7 +5,7 @@
  */
 
 import type { KeyRange } from '../../../base/index.ts';
-import type { EvaluationContext, Expression } from '../../../engine/index.ts';
+import { type EvaluationContext, type Expression, yieldOrInterrupt } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { isRestricted, rangeExpressions } from '../../planning/plan/key-ranges.ts';
 import {
@@ -56,8 +56,7 @@ async function countKeys(reader: Reader, ranges: readonly KeyRange[], evaluation
       if (count >= MAX_COUNTED_KEYS) return count;
       await evaluation.yieldIfDue?.();
     }
-    evaluation.checkInterrupted();
-    await evaluation.yieldIfDue?.();
+    await yieldOrInterrupt(evaluation);
   }
   return count;
 }

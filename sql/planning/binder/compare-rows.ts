@@ -6,7 +6,7 @@ import type { ExpressionBinder } from './bind-expression.ts';
 
 /** Compares two rows item by item under MySQL's rules for rows. */
 export function compareItems(
-  binder: ExpressionBinder,
+  binder: Pick<ExpressionBinder, 'call'>,
   operator: ast.ComparisonOperator,
   left: readonly Expression[],
   right: readonly Expression[],

@@ -5,9 +5,10 @@
 
 import type { Key } from '../../../base/index.ts';
 import {
-  convertForStore,
+  columnAssigner,
   type Datum,
   encodeIntHandle,
+  type FieldType,
   fieldTypes,
   type IndexInfo,
   indexRange,
@@ -51,7 +52,7 @@ export async function runSplit(session: Session, statement: SplitStatement, sour
 /** The table or index to split, with the encoding of values to its keys. */
 interface SplitTarget {
   readonly name: string;
-  readonly columns: readonly { readonly name: string; readonly type: Parameters<typeof convertForStore>[2]['type'] }[];
+  readonly columns: readonly { readonly name: string; readonly type: FieldType }[];
   /** The keys are integers, so the range is divided arithmetically. */
   readonly isInteger: boolean;
   /** Boundaries at which regions are always split, regardless of the values. */
@@ -142,7 +143,7 @@ async function evaluateSplitValues(
   for (const [at, expression] of row.entries()) {
     const { value, type } = await session.statements.evaluate(source.subarray(expression.start, expression.end));
     const column = target.columns[at];
-    if (column !== undefined) values.push(convertForStore(value, type, column, context, 1));
+    if (column !== undefined) values.push(columnAssigner(type, column)(context, value, 1));
   }
   return values;
 }

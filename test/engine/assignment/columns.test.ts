@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  convertForStore,
+  columnAssigner,
   DateTime,
   type Datum,
   Decimal,
@@ -44,7 +44,7 @@ function contextOf(strict: boolean, messages: string[]): EvaluationContext {
 function store(value: Datum, from: FieldType, to: FieldType, strict: boolean): Outcome {
   const messages: string[] = [];
   try {
-    const stored = convertForStore(value, from, { name: 'c', table: 't', type: to }, contextOf(strict, messages));
+    const stored = columnAssigner(from, { name: 'c', table: 't', type: to })(contextOf(strict, messages), value, 1);
     return { text: stored === null ? null : textFunction(to)(stored), messages };
   } catch (error) {
     assert.ok(error instanceof SqlError);

@@ -11,7 +11,7 @@ import {
   decimalType,
   defaultCollation,
   type Expression,
-  foldConstants,
+  evaluateIfWarningFree,
   resolveFunction,
   stringType,
 } from '../../../engine/index.ts';
@@ -98,9 +98,8 @@ test('comparisons apply the collation, numeric coercion and NULL rules of their 
 
 test('constant folding keeps values, types and warnings', () => {
   const context = testContext();
-  const folded = foldConstants(call('+', int(1), int(2)), context);
-  assert.equal(folded.kind === 'constant' && folded.value, 3);
-  assert.equal(foldConstants(call('/', int(1), int(0)), context).kind, 'call');
+  assert.equal(evaluateIfWarningFree(call('+', int(1), int(2)), context), 3);
+  assert.equal(evaluateIfWarningFree(call('/', int(1), int(0)), context), undefined);
   assert.equal(context.warnings.length, 0);
 });
 

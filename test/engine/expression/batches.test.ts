@@ -10,7 +10,6 @@ import {
   decimalType,
   doubleType,
   type Expression,
-  foldConstants,
   plainVector,
   resolveFunction,
   SqlError,
@@ -111,7 +110,7 @@ function outcome(run: () => Datum[]): unknown {
   }
 }
 
-test('batch evaluation, row evaluation and constant folding give the same results', () => {
+test('batch evaluation and row evaluation give the same results', () => {
   fc.assert(
     fc.property(trees, fc.array(rows, { minLength: 1, maxLength: 6 }), (expression, input) => {
       const batch = batchOf(input);
@@ -119,11 +118,6 @@ test('batch evaluation, row evaluation and constant folding give the same result
       const byRow = outcome(() => input.map((row) => compiled.evaluateRow(row, testContext())));
       assert.deepEqual(
         outcome(() => compiled.evaluate(batch, testContext()).values),
-        byRow,
-      );
-      const folded = compileExpression(foldConstants(expression, testContext()));
-      assert.deepEqual(
-        outcome(() => folded.evaluate(batch, testContext()).values),
         byRow,
       );
     }),

@@ -3,7 +3,6 @@
 import {
   bigintType,
   bytesType,
-  compareRows,
   Decimal,
   dateType,
   datetimeType,
@@ -29,6 +28,7 @@ import {
   yearType,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/ast.ts';
+import { compareItems } from '../../../sql/planning/binder/compare-rows.ts';
 
 export const resolveOptions: ResolveOptions = {
   collationConnection: defaultCollation,
@@ -114,8 +114,8 @@ export function bindSql(node: ast.Expression): Expression {
 
 function bindBinary(node: ast.BinaryExpression): Expression {
   if (node.left.kind === 'row' && node.right.kind === 'row') {
-    const name = node.operator as Parameters<typeof compareRows>[0];
-    return compareRows(name, node.left.items.map(bindSql), node.right.items.map(bindSql), resolveOptions);
+    const name = node.operator as ast.ComparisonOperator;
+    return compareItems({ call }, name, node.left.items.map(bindSql), node.right.items.map(bindSql));
   }
   return call(node.operator === '||' ? 'concat' : node.operator, [bindSql(node.left), bindSql(node.right)]);
 }
@@ -127,7 +127,7 @@ function bindIn(node: ast.InList): Expression {
   }
   const items = operand.items.map(bindSql);
   const tests = node.list.map((row) =>
-    compareRows('=', items, row.kind === 'row' ? row.items.map(bindSql) : [bindSql(row)], resolveOptions),
+    compareItems({ call }, '=', items, row.kind === 'row' ? row.items.map(bindSql) : [bindSql(row)]),
   );
   return negated(tests.length === 1 ? tests[0]! : call('or', tests), node.negated);
 }

@@ -5,8 +5,8 @@ import {
   type EvaluationContext,
   fieldTypes,
   mayTakeLong,
-  TimeSlicedOperator,
   TimeSlicer,
+  timeSliced,
 } from '../../../engine/index.ts';
 import { call, column, constant, ints } from './harness.ts';
 
@@ -25,7 +25,7 @@ function world() {
 
 test('the batch size doubles while rows are fast to process, and drops as soon as they are slow', async () => {
   const { state, context } = world();
-  const paced = new TimeSlicedOperator(numbers(100), context);
+  const paced = timeSliced(numbers(100), context);
   const pieces: number[] = [];
   const rows: unknown[] = [];
   await paced.open();

@@ -19,6 +19,7 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  INT64_MAX,
   localTimeOperand,
 } from '../../../engine/index.ts';
 import { DagEvaluation } from '../dag-evaluation.ts';
@@ -44,7 +45,6 @@ export const TIKV_SIGNATURES = { 'int as real': 2, 'int as decimal': 4, 'binary 
 
 const MAX_DEPTH = 64;
 const MAX_ENUM_MEMBERS = 1024;
-const MAX_INT64 = 2n ** 63n - 1n;
 const BACKSLASH = 92;
 /** TiKV computes decimals in nine words of nine digits, and silently drops fraction digits that do not fit. */
 const DECIMAL_WORDS = 9;
@@ -274,7 +274,7 @@ export class ExpressionTranslator {
       if (isFixed(arg) && arg.type.class === 'null') return constant(null, tikvTypeOf(type));
       const value = this.value(arg, depth);
       const number = value.kind === 'constant' && arg.type.class === 'int' ? Number(value.value) : -1;
-      const isSmall = number >= 0 && number < Number(MAX_INT64);
+      const isSmall = number >= 0 && number < Number(INT64_MAX);
       return isBitCompatibleWith(arg, type, isSmall) ? value : throwUnsupported(`${name} over different types`);
     });
     return call(name, translated, tikvTypeOf(type));
@@ -304,7 +304,7 @@ function isBitCompatibleWith(expression: Expression, type: FieldType, isSmall: b
 /** TiKV keeps one signedness for each bit pattern in an IN list, so −1 would displace 2^64 − 1. */
 function hasAmbiguousBits(operands: readonly Expression[]): boolean {
   const values = operands.flatMap((each) => (each.kind === 'constant' ? [Number(each.value)] : []));
-  return values.some((value) => value < 0) && values.some((value) => value >= Number(MAX_INT64));
+  return values.some((value) => value < 0) && values.some((value) => value >= Number(INT64_MAX));
 }
 
 /** Returns the columns and constants whose value a translated string expression may have. */
@@ -401,7 +401,7 @@ export function balancedCallTree(name: string, operands: readonly Expression[]):
 
 /** Returns a condition that keeps every row, but fails the request with an overflow if `test` is true for one. */
 export function failIf(test: Expression): Expression {
-  return call('+', [call('is true', [test]), constant(MAX_INT64)]);
+  return call('+', [call('is true', [test]), constant(INT64_MAX)]);
 }
 
 const IDENTITY_SCOPE = { column: (index: number) => index, parameter: () => null };

@@ -9,6 +9,7 @@ import {
   fieldTypes,
   findTimeZone,
   type SqlMode,
+  UINT64_MAX,
 } from '../../../engine/index.ts';
 import { outputTypes } from '../compile-dag.ts';
 import type { DagExecutor, DagLimit, DagProjection, DagTopN } from '../dag.ts';
@@ -33,7 +34,6 @@ const IN_UPDATE_OR_DELETE_FLAG = 1n << 4n;
 const IN_SELECT_FLAG = 1n << 5n;
 /** Shoal's extension: the client reads the mark on the second occurrence of a local time. Other stores ignore it. */
 const READS_DST_FOLD_FLAG = 1n << 48n;
-const MAX_UINT64 = 2n ** 64n - 1n;
 const MAX_PACKET = 64n * 1024n * 1024n;
 
 const SQL_MODE_BITS: readonly (readonly [keyof SqlMode, bigint])[] = [
@@ -128,7 +128,7 @@ function limitPlusOffset({ count, offset }: DagLimit | DagTopN, request: Coproce
     return BigInt(Math.trunc(Number(datum ?? 0)));
   };
   const rows = value(count) + (offset === undefined ? 0n : value(offset));
-  return rows > MAX_UINT64 ? MAX_UINT64 : rows;
+  return rows > UINT64_MAX ? UINT64_MAX : rows;
 }
 
 /* ------------------------------------------------------------------ from the wire */

@@ -119,7 +119,7 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
       return datumFromUnsigned(reader.uvarint(), type);
     case DST_FOLD_TIME_FLAG: {
       const repeatSeconds = Number(reader.uvarint());
-      return dateTimeOf(BigInt(reader.uvarint())).withRepeatSeconds(repeatSeconds);
+      return DateTime.unpack(BigInt(reader.uvarint())).withRepeatSeconds(repeatSeconds);
     }
     case INT_FLAG:
       return decodeInt64(reader.binaryString(8));
@@ -159,11 +159,7 @@ function stringDatumOf(bytes: Buffer, type: FieldType): Datum {
 }
 
 function datumFromUnsigned(value: number | bigint, type: FieldType): Datum {
-  return type.class === 'datetime' ? dateTimeOf(BigInt(value)) : value;
-}
-
-function dateTimeOf(packed: bigint): DateTime {
-  return DateTime.fromPacked(Number(packed >> 32n), Number(packed & 0xffff_ffffn));
+  return type.class === 'datetime' ? DateTime.unpack(BigInt(value)) : value;
 }
 
 /** Encodes a constant. A store that does not know the mark of a repeated time ignores the bytes after the first eight. */
@@ -172,5 +168,5 @@ export function dateTimeBytes(value: DateTime): string {
 }
 
 export function dateTimeFromBytes(bytes: string): DateTime {
-  return dateTimeOf(decodeUint64(bytes)).withRepeatSeconds(bytes.length > 8 ? Number(decodeUint64(bytes, 8)) : 0);
+  return DateTime.unpack(decodeUint64(bytes)).withRepeatSeconds(bytes.length > 8 ? Number(decodeUint64(bytes, 8)) : 0);
 }

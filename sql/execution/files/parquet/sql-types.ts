@@ -1,9 +1,9 @@
 /** Chooses the MySQL column type for a primitive Parquet column. */
 
 import type { SchemaElement } from 'hyparquet';
+import { MAX_DECIMAL_SCALE } from '../../../../engine/index.ts';
 
 const MAX_DECIMAL_PRECISION = 65;
-const MAX_DECIMAL_SCALE = 30;
 
 export function sqlTypeOf(element: SchemaElement): string {
   const { type, converted_type: converted = '', logical_type: logical, precision = 0, scale = 0 } = element;
