@@ -184,7 +184,12 @@ const timestampDiff = scalar({
   name: 'timestampdiff',
   traits: IMMUTABLE,
   args: ['any', 'datetime', 'datetime'],
-  result: bigintType(false, 21),
+  result: ({ args }) => {
+    const { months, days, micros } = simpleInterval(unitOf(args[0]), 1);
+    // A composite unit such as DAY_HOUR has no length.
+    if (months + days + micros === 0) throw sqlErrors.wrongArguments('timestampdiff');
+    return bigintType(false, 21);
+  },
   bind: (call) => {
     const unit = simpleInterval(unitOf(call.args[0]), 1);
     const unitMicros = BigInt(unit.days * MICROS_PER_DAY + unit.micros);

@@ -108,3 +108,9 @@ test('DECIMAL addition and multiplication keep trailing zeros according to the r
   assert.equal(String(evaluate(call('+', price, int(1)))), '2.50');
   assert.equal(String(evaluate(call('*', price, price))), '2.2500');
 });
+
+test('TIMESTAMPDIFF rejects a composite unit', () => {
+  const difference = (unit: string) => call('timestampdiff', text(unit), text('2024-01-01'), text('2024-01-03'));
+  assert.equal(evaluate(difference('hour')), 48);
+  assert.throws(() => difference('day_hour'), { errno: 1210 });
+});
