@@ -45,3 +45,13 @@ export function recoverWith<T>(recover: () => T): (error: unknown) => T {
     return recover();
   };
 }
+
+/** Returns the result of `work`, which is synchronous, or `fallback` if it throws. */
+export function tryOr<T>(fallback: T, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    reportIfBug(error);
+    return fallback;
+  }
+}

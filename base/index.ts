@@ -1,7 +1,7 @@
 /** The public exports of `base`. */
 
 export { AssertionError, assert, assertNever, assertOpen, defined } from './assert.ts';
-export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug, reportIfDecoderBug } from './bugs.ts';
+export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug, reportIfDecoderBug, tryOr } from './bugs.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
 export {
@@ -149,7 +149,7 @@ export {
 } from './memory/memory-plan.ts';
 export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
-export { Opened } from './opened.ts';
+export { Opened, withResource } from './opened.ts';
 export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
@@ -186,3 +186,4 @@ export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
 export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';
+export { withResolvers } from './with-resolvers.ts';

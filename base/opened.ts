@@ -18,3 +18,12 @@ export class Opened {
     for (let closer = this.#closers.pop(); closer !== undefined; closer = this.#closers.pop()) await closer();
   }
 }
+
+/** Runs `use`, and closes the resource when that has succeeded or failed. */
+export async function withResource<T extends Closable, R>(resource: T, use: (resource: T) => Promise<R>): Promise<R> {
+  try {
+    return await use(resource);
+  } finally {
+    await resource.close();
+  }
+}

@@ -255,6 +255,7 @@ export {
   MICROS_PER_HOUR,
   MICROS_PER_MINUTE,
   MICROS_PER_SECOND,
+  packTimeOfDay,
   timeOfDayText,
 } from './types/date-time.ts';
 export { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './types/date-time-parse.ts';

@@ -94,6 +94,7 @@ export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
 export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
 export { parseSchemaKey, type SchemaKey } from './schema/catalog/meta-keys.ts';
 export { inTransaction } from './schema/catalog/metadata-transaction.ts';
+export { pagesOf, scanAll, scanLatest } from './schema/catalog/range-scans.ts';
 export {
   disableTtl,
   isSchemaKey,

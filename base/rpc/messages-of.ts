@@ -11,7 +11,10 @@ const MAX_BUFFERED_MESSAGES = 2;
  * synchronously after receiving the stream, and iterate only once. Leaving the loop early leaves the remaining messages
  * unread.
  */
-export function messagesOf<In>(stream: MessageStream<In, never>): AsyncIterableIterator<In> {
+export function messagesOf<In>(
+  stream: MessageStream<In, never>,
+  maxBuffered = MAX_BUFFERED_MESSAGES,
+): AsyncIterableIterator<In> {
   const waiting: In[] = [];
   let isEnded = false;
   let failure: RpcError | undefined;
@@ -22,7 +25,7 @@ export function messagesOf<In>(stream: MessageStream<In, never>): AsyncIterableI
   };
   stream.onMessage((message) => {
     waiting.push(message);
-    if (waiting.length >= MAX_BUFFERED_MESSAGES) stream.pause();
+    if (waiting.length >= maxBuffered) stream.pause();
     notify();
   });
   stream.onEnd(() => {

@@ -256,7 +256,8 @@ function packDate(year: number, month: number, day: number): number {
   return (year * 13 + month) * 32 + day;
 }
 
-function packTimeOfDay(micros: number): number {
+/** `hour << 12 | minute << 6 | second`, as in the packed formats of MySQL. */
+export function packTimeOfDay(micros: number): number {
   const seconds = Math.floor(micros / MICROS_PER_SECOND);
   const minutes = Math.floor(seconds / 60);
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
