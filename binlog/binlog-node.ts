@@ -42,7 +42,7 @@ import { startNoteCleanup } from './note-cleanup.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
-import { earliest, mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
+import { mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
 
 export interface BinlogOptions extends PipelineOptions {
@@ -93,14 +93,10 @@ export class BinlogNode implements BinaryLog {
     this.#sideLogs = new SecondaryBinlogs(options);
     this.#opening = this.#open();
     this.#runLoop = this.#run();
-    this.#metadataCleanupTask = startNoteCleanup(
-      options.storage,
-      options.env.timers,
-      options.logger,
-      () => this.neededAfter,
-    );
+    const { storage, env, logger } = options;
+    this.#metadataCleanupTask = startNoteCleanup(storage, env.timers, logger, () => this.neededAfter);
     const round = (): Promise<void> => this.#applyBinlogReset();
-    this.#binlogResetPollTask = new PeriodicTask({ timers: options.env.timers, intervalMs: RETRY_MS, round });
+    this.#binlogResetPollTask = new PeriodicTask({ timers: env.timers, intervalMs: RETRY_MS, round });
     if (options.others !== undefined) this.#binlogResetPollTask.start();
   }
 
@@ -137,7 +133,7 @@ export class BinlogNode implements BinaryLog {
 
   /** GC must keep all changes committed after this timestamp. */
   get neededAfter(): Ts {
-    return earliest(this.#current?.pipeline.files.neededAfter ?? NO_TS, this.#sideLogs.neededAfter);
+    return this.#sideLogs.neededAfter(this.#current?.pipeline.files.neededAfter ?? NO_TS);
   }
 
   /**
@@ -237,14 +233,14 @@ export class BinlogNode implements BinaryLog {
   }
 
   async #openOnce(): Promise<RunningLog> {
-    const { storage, settings, serverUuid, env } = this.#options;
+    const { storage, settings, serverUuid } = this.#options;
     const { start } = await readBinlogStart(storage);
     const set = start.settings === undefined ? await storage.getLatest(binlogSettingsKey) : undefined;
     const first = start.settings ?? (set === undefined ? settings : decodeBinlogSettings(set));
     const used = (set: BinlogSettings): void => this.#sideLogs.follow(set);
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
-    const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
+    const served = servePipeline(pipeline, this.#options, serverUuid);
     this.#current = { pipeline, served, start };
     this.#isCopyingFromPeer = false;
     return this.#current;
@@ -394,17 +390,12 @@ async function readBinlogStart(storage: Storage): Promise<{ readonly start: Binl
 
 /** Stores the record that starts a binlog, if there is none yet. With `successor`, it replaces the record `before`. */
 async function beginLog(
-  {
-    storage,
-    serverUuid: uuid,
-    settings: defaults,
-    env,
-    others,
-    featureVersion = NEWEST_FEATURE_VERSION,
-  }: BinlogOptions,
+  options: BinlogOptions,
   successor?: Pick<BinlogStart, 'purged' | 'firstFile'>,
   before?: BinlogStart,
 ): Promise<void> {
+  const { storage, serverUuid: uuid, settings: defaults, env, others } = options;
+  const eventFormat = eventFormatAt(options.featureVersion ?? NEWEST_FEATURE_VERSION);
   // Another node may start the binlog concurrently.
   await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogStartKey);
@@ -413,9 +404,7 @@ async function beginLog(
     const place = successor ?? { purged: await initialPurgedCount(storage, env.timers, ts), firstFile: 1 };
     const set = await transaction.get(binlogSettingsKey);
     const settings =
-      set === undefined
-        ? { ...defaults, ...(others === undefined ? { eventFormat: eventFormatAt(featureVersion) } : {}) }
-        : decodeBinlogSettings(set);
+      set === undefined ? { ...defaults, ...(others === undefined && { eventFormat }) } : decodeBinlogSettings(set);
     transaction.put(binlogStartKey, encodeBinlogRecord({ uuid, after: String(ts), ...place, settings }));
     if (set === undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });

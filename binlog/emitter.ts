@@ -107,9 +107,6 @@ export class TransactionEmitter {
     if (later !== undefined) appended = chain(appended, () => this.#appendAll(later));
     if (settings !== undefined) files.use(settings);
     if (start !== undefined && start.after !== this.#dependencies.start.after) this.#end(undefined);
-    if (!rotates) return appended;
-    return isPromise(appended)
-      ? appended.then(() => files.rotate(transaction.commitTs))
-      : files.rotate(transaction.commitTs);
+    return rotates ? chain(appended, () => files.rotate(transaction.commitTs)) : appended;
   }
 }

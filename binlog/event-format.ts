@@ -22,14 +22,13 @@ export function eventFormatAt(featureVersion: number): number {
  */
 export async function useNewestFormat(storage: Storage, featureVersion: number): Promise<boolean> {
   const eventFormat = eventFormatAt(featureVersion);
-  let hasChanged = false;
-  await inTransaction(storage, async (transaction) => {
+  const hasChanged = await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogSettingsKey);
-    if (record === undefined) return;
+    if (record === undefined) return false;
     const settings = decodeBinlogSettings(record);
-    if ((settings.eventFormat ?? 1) >= eventFormat) return;
+    if ((settings.eventFormat ?? 1) >= eventFormat) return false;
     transaction.put(binlogSettingsKey, encodeBinlogRecord({ ...settings, eventFormat }));
-    hasChanged = true;
+    return true;
   });
   if (hasChanged) storage.notices?.publish('settings');
   return eventFormat === NEWEST_EVENT_FORMAT;

@@ -17,7 +17,7 @@ export {
 } from './format/event-types.ts';
 export { gtid, previousGtids, type QueryEvent, query, rotate, xid } from './format/events.ts';
 export { assignEventPositions, writeEventChecksum } from './format/place-events.ts';
-export { beginRows, finishRows, imagesOf, writeImage } from './format/rows-event.ts';
+export { beginRows, imagesOf, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
 export { gtidText, type ParsedGtidEvent, readGtid, readQuery } from './format/statement-reader.ts';
 export { isReplicated, tableFormat } from './format/table-format.ts';

@@ -33,7 +33,7 @@ export class LogCopy implements DumpClient {
   #file = '';
   #position = 0;
   /** The buffered events, which end at `#position`. */
-  #unwrittenBuffers: Buffer[] = [];
+  readonly #unwrittenBuffers: Buffer[] = [];
   #unwrittenBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #written: LogPosition = { file: '', position: 0 };
@@ -104,15 +104,10 @@ export class LogCopy implements DumpClient {
 
   async #write(): Promise<void> {
     if (this.#unwrittenBytes === 0) return;
-    const [file, end, from, bytes] = [
-      this.#file,
-      this.#position,
-      this.#position - this.#unwrittenBytes,
-      this.#unwrittenBuffers,
-    ];
-    this.#unwrittenBuffers = [];
+    const end = { file: this.#file, position: this.#position };
+    const from = this.#position - this.#unwrittenBytes;
     this.#unwrittenBytes = 0;
-    await this.#options.write(file, from, bytes);
-    this.#written = { file, position: end };
+    await this.#options.write(end.file, from, this.#unwrittenBuffers.splice(0));
+    this.#written = end;
   }
 }

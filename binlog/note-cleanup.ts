@@ -6,7 +6,7 @@
  */
 
 import { type KeyRange, type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
-import { binlogMetadataRange } from '../sql/index.ts';
+import { binlogMetadataRange, pagesOf } from '../sql/index.ts';
 import { orderRecordRange, type Storage, TransactionError } from '../tikv-lite/index.ts';
 
 const INTERVAL_MS = 5000;
@@ -45,19 +45,13 @@ export function startNoteCleanup(
 
 /** Deletes the records of a range that are visible at `readUpTo`, all of which are already in the binlog. */
 async function deleteUpTo(storage: Storage, range: KeyRange, readUpTo: Ts, isOver: () => boolean): Promise<void> {
-  const scanner = storage.snapshot(readUpTo).scan(range, {});
-  try {
-    while (!isOver()) {
-      const read = await scanner.next(DELETE_BATCH_SIZE);
-      if (read.length === 0) return;
-      const now = await storage.currentTs();
-      const left = await storage.snapshot(now).batchGet(read.map(({ key }) => key));
-      if (left.size === 0) continue;
-      const transaction = storage.begin(now, { mode: 'optimistic', maxMemoryBytes: MAX_DELETION_BYTES });
-      for (const key of left.keys()) transaction.delete(key);
-      await transaction.commit();
-    }
-  } finally {
-    scanner.close();
+  for await (const read of pagesOf(storage.snapshot(readUpTo).scan(range, {}), DELETE_BATCH_SIZE)) {
+    if (isOver()) return;
+    const now = await storage.currentTs();
+    const left = await storage.snapshot(now).batchGet(read.map(({ key }) => key));
+    if (left.size === 0) continue;
+    const transaction = storage.begin(now, { mode: 'optimistic', maxMemoryBytes: MAX_DELETION_BYTES });
+    for (const key of left.keys()) transaction.delete(key);
+    await transaction.commit();
   }
 }

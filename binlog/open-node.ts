@@ -1,9 +1,9 @@
 /** Opens a binlog node in a process's data directory, with the default settings. */
 
 import { join } from 'node:path';
-import { type Env, type Logger, memoryShares, type Opened, TemporaryFiles, version } from '../base/index.ts';
+import { type Env, memoryShares, type Opened, TemporaryFiles, version } from '../base/index.ts';
 import { type BinlogSettings, binlogStartKey, decodeBinlogStart, serverUuid, serverVersion } from '../sql/index.ts';
-import type { ChangeFeed, Storage } from '../tikv-lite/index.ts';
+import type { Storage } from '../tikv-lite/index.ts';
 import { BinlogNode, type BinlogOptions } from './binlog-node.ts';
 
 const MEGABYTE = 1 << 20;
@@ -27,13 +27,11 @@ function serverIdOf(uuid: string): number {
   return Math.max(2, Number.parseInt(uuid.slice(0, 8), 16) >>> 1);
 }
 
-export interface BinlogNodeHost extends Pick<BinlogOptions, 'others' | 'featureVersion'> {
+export interface BinlogNodeHost
+  extends Pick<BinlogOptions, 'logger' | 'storage' | 'feed' | 'others' | 'featureVersion'> {
   readonly env: Env;
-  readonly logger: Logger;
   /** The process's data directory, in which the binlog has a subdirectory. */
   readonly directory: string;
-  readonly storage: Storage;
-  readonly feed: ChangeFeed;
 }
 
 /** Opens the node and registers it with `opened`, which closes it. */

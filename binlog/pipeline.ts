@@ -4,16 +4,7 @@
  * until a stage fails.
  */
 
-import {
-  type Env,
-  type Key,
-  type Logger,
-  MIN_KEY,
-  memoryShares,
-  Task,
-  type TemporaryFiles,
-  type Ts,
-} from '../base/index.ts';
+import { type Env, type Key, MIN_KEY, memoryShares, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,
@@ -31,28 +22,20 @@ import {
   TransactionError,
 } from '../tikv-lite/index.ts';
 import { TransactionEmitter } from './emitter.ts';
-import { LogFiles } from './files/log-files.ts';
+import { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 import { TransactionMerge } from './merge/transaction-merge.ts';
 import { type SecondaryLogFormat, Translator } from './translate/translator.ts';
 
-export interface PipelineOptions {
+/** The name, sync UUID and form are set only for a side log; see `SideLog`. */
+export interface PipelineOptions
+  extends Pick<LogFilesOptions, 'logger' | 'directory' | 'reserveBytes' | 'name' | 'syncUuid' | 'used'> {
   readonly env: Pick<Env, 'clock' | 'disk' | 'host' | 'timers'>;
-  readonly logger: Logger;
-  /** The directory of the binlog files. */
-  readonly directory: string;
-  /** The free disk space that the binlog leaves for data. */
-  readonly reserveBytes?: number;
   readonly storage: Storage;
   readonly feed: ChangeFeed;
   readonly temporaryFiles: TemporaryFiles;
   /** The memory limit for transactions that are waiting to be written. */
   readonly memoryBytes: number;
-  /** The name, sync UUID and form are set only for a side log; see `SideLog`. */
-  readonly name?: string | undefined;
-  readonly syncUuid?: string | undefined;
   readonly form?: SecondaryLogFormat | undefined;
-  /** Called whenever the binlog settings change. */
-  readonly used?: ((settings: BinlogSettings) => void) | undefined;
 }
 
 /**
@@ -116,25 +99,17 @@ export class Pipeline {
 
   /** Opens the pipeline. `settings` apply only to a new binlog. Throws HistoryLostError. */
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
-    const { env, storage, temporaryFiles, directory, reserveBytes, logger, name, syncUuid, form, used } = options;
-    const startTs = BigInt(start.after) as Ts;
-    const slots = (): ReturnType<typeof readSlots> => readSlots(storage);
-    const reaches = (ts: Ts): Promise<boolean> => hasHistorySince(storage, ts);
+    const { env, storage } = options;
     const files = await LogFiles.open({
+      ...options,
       ...env,
-      logger,
-      directory,
-      reserveBytes,
       recentBytes: memoryShares(env.host).bufferBytes / 2,
       start,
-      startTs,
+      startTs: BigInt(start.after) as Ts,
       settings,
-      reaches,
-      name,
-      syncUuid,
-      used,
+      reaches: (ts) => hasHistorySince(storage, ts),
       // Only the main binlog has replication slots.
-      ...(name === undefined ? { slots } : {}),
+      slots: options.name === undefined ? () => readSlots(storage) : undefined,
     });
     try {
       if (start.hasEnded === true) throw new HistoryLostError(files, start, 'it was switched off');
@@ -142,13 +117,11 @@ export class Pipeline {
       if (databases === undefined)
         throw new HistoryLostError(files, start, 'the schema at that time was garbage collected');
       const translator = new Translator({
+        ...options,
         databases: databases.values(),
         sessionKinds: await readInternedSettings(storage.snapshot(await storage.currentTs())),
         settings: files.settings,
-        temporaryFiles,
-        storage,
         task: new Task(env),
-        form,
       });
       return new Pipeline(files, start, translator, options);
     } catch (error) {

@@ -3,25 +3,18 @@
  * replication clients.
  */
 
-import { type Env, within } from '../base/index.ts';
+import { within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { BINLOG_STALLED_TEXT } from '../sql/index.ts';
-import type { Storage } from '../tikv-lite/index.ts';
-import type { Pipeline } from './pipeline.ts';
+import { MAIN_LOG } from './files/log-names.ts';
+import type { Pipeline, PipelineOptions } from './pipeline.ts';
 import { ServedLog } from './serve/served-log.ts';
 
 /** How long a statement waits for a binlog that is opening or lagging. */
 export const CATCH_UP_TIMEOUT_MS = 60_000;
 
-export interface ServeOptions {
-  readonly env: Pick<Env, 'timers'>;
-  readonly storage: Storage;
-  readonly serverUuid: string;
-  /** The name of the binlog in error messages. */
-  readonly subject: string;
-}
-
-export function servePipeline(pipeline: Pipeline, { env, storage, serverUuid, subject }: ServeOptions): ServedLog {
+export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOptions, serverUuid: string): ServedLog {
+  const subject = pipeline.files.name === MAIN_LOG ? 'the binlog' : pipeline.files.name;
   const { timers } = env;
   const catchUp = async (): Promise<void> => {
     const reached = pipeline.reach(await storage.currentTs()).then(() => true);

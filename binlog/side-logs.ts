@@ -5,7 +5,7 @@
  * files.
  */
 
-import { NO_TS, pause, type Ts, within } from '../base/index.ts';
+import { pause, type Ts, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SideLog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
@@ -94,13 +94,12 @@ class SecondaryLogWriter {
   }
 
   async #open(): Promise<Pipeline> {
-    const { env, storage } = this.#options;
     const { name, start, part, syncUuid } = this.side;
     const form = { isForMariaDb: name === MARIADB_LOG, part };
     const settings = start.settings as BinlogSettings;
     const pipeline = await Pipeline.open({ ...this.#options, name, syncUuid, form }, start, settings);
     this.#pipeline = pipeline;
-    this.#served = servePipeline(pipeline, { env, storage, serverUuid: start.uuid, subject: name });
+    this.#served = servePipeline(pipeline, this.#options, start.uuid);
     for (const wake of this.#wakeCallbacks.splice(0)) wake();
     return pipeline;
   }
@@ -117,10 +116,11 @@ export class SecondaryBinlogs {
     this.#options = options;
   }
 
-  get neededAfter(): Ts | undefined {
-    let least: Ts | undefined;
+  /** Returns the timestamp after which GC must keep changes for the main binlog, which needs `main`, and all side logs. */
+  neededAfter(main: Ts): Ts {
+    let least = main;
     for (const { neededAfter, hasLostHistory } of this.#writersByName.values())
-      if (!hasLostHistory && (least === undefined || neededAfter < least)) least = neededAfter;
+      if (!hasLostHistory && neededAfter < least) least = neededAfter;
     return least;
   }
 
@@ -180,9 +180,4 @@ export class SecondaryBinlogs {
 /** Returns whether the name could be that of a side log or one of its files. */
 export function mayBeSecondaryLog(name: string): boolean {
   return name.startsWith(MARIADB_LOG) || name.startsWith('stream');
-}
-
-/** Returns the timestamp after which GC must keep changes for the main binlog and all side logs. */
-export function earliest(main: Ts, sides: Ts | undefined): Ts {
-  return sides !== undefined && main !== NO_TS && sides < main ? sides : main;
 }

@@ -4,12 +4,10 @@
  * timestamp, and generates the events after that itself.
  */
 
-import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';
+import { composeTs, DiskError, physicalMsOf, type Ts, withResource } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import {
   type BinaryLog,
-  type BinlogSettings,
-  type BinlogStart,
   binlogSettingsKey,
   decodeBinlogSettings,
   type LogFile,
@@ -17,7 +15,7 @@ import {
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { readCheckpoint, writeCheckpoint } from './files/checkpoint.ts';
-import type { Files } from './files/corruption-scan.ts';
+import type { LogFilesOptions } from './files/log-files.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
 import { ignoreDamage } from './format/event-reader.ts';
@@ -32,16 +30,8 @@ export interface PeerBinlogNodes {
   areExpected(): Promise<boolean>;
 }
 
-export interface LocalBinlog extends Files {
-  /** The free disk space that the binlog must not use. */
-  readonly reserveBytes?: number | undefined;
-  /** Set for a side log. */
-  readonly name?: string | undefined;
+export interface LocalBinlog extends LogFilesOptions {
   readonly storage: Storage;
-  readonly start: BinlogStart;
-  readonly startTs: Ts;
-  /** The default settings, used if none are stored. */
-  readonly settings: BinlogSettings;
   /** True if the local files have lost events, so that the copy cannot continue them. */
   readonly isIncomplete?: boolean;
 }
@@ -100,11 +90,7 @@ function copyInto({ disk, directory, name: log, reserveBytes = 0 }: LocalBinlog,
       if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes)
         throw new DiskError('ENOSPC', `${directory}: not enough disk space to copy the binlog from another node`);
       const file = await disk.open(`${directory}/${name}`, { create: true });
-      try {
-        await file.writeDurably(position, bytes);
-      } finally {
-        await file.close();
-      }
+      await withResource(file, () => file.writeDurably(position, bytes));
     },
   });
 }

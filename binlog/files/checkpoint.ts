@@ -5,7 +5,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, physicalMsOf, reportIfBug, type Ts } from '../../base/index.ts';
+import { type Disk, physicalMsOf, type Ts, tryOr } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, MIN_FORMAT_FOR_CASCADES } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -49,19 +49,14 @@ interface StoredCheckpoint extends Omit<Checkpoint, StringEncodedField>, Readonl
 }
 
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
-  const { startTs, ts, file, position, nextNumber, foreign, sequence, syncSecond, dependencies, settings } = checkpoint;
+  const { startTs, ts, nextNumber, foreign, settings } = checkpoint;
   const stored: StoredCheckpoint = {
     format: (settings.eventFormat ?? 1) >= MIN_FORMAT_FOR_CASCADES ? FORMAT : BASELINE_FORMAT,
+    ...checkpoint,
     startTs: String(startTs),
     ts: String(ts),
-    file,
-    position,
     nextNumber: String(nextNumber),
     foreign: String(foreign),
-    sequence,
-    syncSecond,
-    dependencies,
-    settings,
   };
   const signed: StoredCheckpoint = { ...stored, checksum: checksumOf(stored) };
   return disk.replaceFile(`${directory}/${NAME}`, Buffer.from(`${JSON.stringify(signed)}\n`));
@@ -72,13 +67,8 @@ function checksumOf(stored: StoredCheckpoint): number {
 }
 
 function parseCheckpoint(text: string, path: string): StoredCheckpoint {
-  let stored: StoredCheckpoint;
-  try {
-    stored = JSON.parse(text) as StoredCheckpoint;
-  } catch (error) {
-    reportIfBug(error);
-    throw new DamagedLog(`${path} cannot be read`);
-  }
+  const stored = tryOr(undefined, () => JSON.parse(text) as StoredCheckpoint);
+  if (stored === undefined) throw new DamagedLog(`${path} cannot be read`);
   if (stored.format >= 2 && stored.checksum !== checksumOf(stored))
     throw new DamagedLog(`${path} does not match its checksum`);
   return stored;
@@ -86,25 +76,19 @@ function parseCheckpoint(text: string, path: string): StoredCheckpoint {
 
 /** Returns undefined if there is no checkpoint. Throws DamagedLog if it is corrupt. */
 export async function readCheckpoint(disk: Disk, directory: string): Promise<Checkpoint | undefined> {
-  const bytes = await disk.readFile(`${directory}/${NAME}`);
+  const path = `${directory}/${NAME}`;
+  const bytes = await disk.readFile(path);
   if (bytes === undefined) return undefined;
-  const stored = parseCheckpoint(Buffer.from(bytes).toString(), `${directory}/${NAME}`);
-  if (stored.format > FORMAT) {
-    throw new Error(
-      `${directory}/${NAME} has format ${stored.format}; this version of Shoal reads only formats up to ${FORMAT}`,
-    );
+  const { format, checksum: _, ...stored } = parseCheckpoint(Buffer.from(bytes).toString(), path);
+  if (format > FORMAT) {
+    throw new Error(`${path} has format ${format}; this version of Shoal reads only formats up to ${FORMAT}`);
   }
   return {
+    ...stored,
     startTs: BigInt(stored.startTs) as Ts,
     ts: BigInt(stored.ts) as Ts,
-    file: stored.file,
-    position: stored.position,
     nextNumber: BigInt(stored.nextNumber),
     foreign: GtidSet.parse(stored.foreign) ?? GtidSet.empty,
-    sequence: stored.sequence,
-    syncSecond: stored.syncSecond,
-    dependencies: stored.dependencies,
-    settings: stored.settings,
   };
 }
 

@@ -3,16 +3,10 @@
  * files are complete and durable.
  */
 
-import { type Disk, type Logger, PeriodicTask, physicalMsOf, type Timers } from '../../base/index.ts';
+import { PeriodicTask, physicalMsOf } from '../../base/index.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoint.ts';
+import type { LogDirectory } from './listed-files.ts';
 import { writeIndex } from './log-names.ts';
-
-export interface CheckpointerOptions {
-  readonly disk: Disk;
-  readonly timers: Timers;
-  readonly logger: Logger;
-  readonly directory: string;
-}
 
 /** The operations that checkpointing needs from the binlog. */
 export interface CheckpointedLog {
@@ -31,7 +25,7 @@ const INTERVAL_MS = 1000;
 const IDLE_INTERVAL_MS = 30_000;
 
 export class Checkpointer {
-  readonly #options: CheckpointerOptions;
+  readonly #options: LogDirectory;
   readonly #log: CheckpointedLog;
   readonly #periodicTask: PeriodicTask;
   #saved: Checkpoint;
@@ -40,9 +34,9 @@ export class Checkpointer {
   #indexedFileList = '';
   #indexWritten: Promise<void> = Promise.resolve();
   #isFailing = false;
-  #saveWaiters: (() => void)[] = [];
+  readonly #saveWaiters: (() => void)[] = [];
 
-  constructor(options: CheckpointerOptions, saved: Checkpoint, log: CheckpointedLog) {
+  constructor(options: LogDirectory, saved: Checkpoint, log: CheckpointedLog) {
     this.#options = options;
     this.#saved = saved;
     this.#log = log;
@@ -80,9 +74,7 @@ export class Checkpointer {
     const isIdle = checkpoint.file === file && checkpoint.position === position;
     if (isIdle && physicalMsOf(checkpoint.ts) < physicalMsOf(ts) + IDLE_INTERVAL_MS) return;
     this.#pendingCheckpoint = checkpoint;
-    const waiting = this.#saveWaiters;
-    this.#saveWaiters = [];
-    for (const resolve of waiting) resolve();
+    for (const resolve of this.#saveWaiters.splice(0)) resolve();
   }
 
   /** Saves the marked checkpoint, after waiting for one to be marked if necessary. */

@@ -3,23 +3,17 @@
  * has removed the MVCC versions from which the file could be regenerated.
  */
 
-import type { Disk } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
-import type { ListedFile } from './listed-files.ts';
+import type { ListedFile, LogDirectory } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
-
-export interface Files {
-  readonly disk: Disk;
-  readonly directory: string;
-}
 
 /**
  * Returns the first corruption in a file, as an error with the file name and position. `pause` is called between chunks
  * to yield, and stops the scan by returning false.
  */
 export async function findDamage(
-  { disk, directory }: Files,
+  { disk, directory }: LogDirectory,
   { number, end }: ListedFile,
   pause: () => Promise<boolean> = () => Promise.resolve(true),
 ): Promise<DamagedLog | undefined> {

@@ -1,6 +1,7 @@
 /** Lists the binlog files on disk at startup and truncates them to the last checkpoint. */
 
 import type { Disk, Logger } from '../../base/index.ts';
+import { type Timers, withResource } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
@@ -25,7 +26,9 @@ export interface ListedFile {
 
 export interface LogDirectory {
   readonly disk: Disk;
+  /** A directory that contains only this binlog. */
   readonly directory: string;
+  readonly timers: Timers;
   readonly logger: Logger;
 }
 
@@ -85,15 +88,12 @@ async function completeFile(disk: Disk, directory: string, number: number, last:
     return { ...listed, end: last.position };
   }
   const file = await disk.open(path, { create: false });
-  try {
-    // The rotate event ends with the name of the next file and a checksum.
-    const tail = Buffer.from(await file.read(Math.max(0, listed.end - ROTATE_TAIL_BYTES), ROTATE_TAIL_BYTES));
-    const nextName = logName(number + 1, '');
-    if (!tail.subarray(0, -CHECKSUM_BYTES).toString('latin1').endsWith(nextName))
-      throw new DamagedLog(`${path} has lost its end`);
-  } finally {
-    await file.close();
-  }
+  // The rotate event ends with the name of the next file and a checksum.
+  const tail = await withResource(file, () =>
+    file.read(Math.max(0, listed.end - ROTATE_TAIL_BYTES), ROTATE_TAIL_BYTES),
+  );
+  const nextName = Buffer.from(tail.subarray(0, -CHECKSUM_BYTES)).toString('latin1');
+  if (!nextName.endsWith(logName(number + 1, ''))) throw new DamagedLog(`${path} has lost its end`);
   return listed;
 }
 
@@ -105,22 +105,14 @@ export async function truncateToCheckpoint(
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     if (number > file) await disk.remove(`${directory}/${logName(number)}`);
   }
-  await truncateFile(disk, `${directory}/${logName(file)}`, position);
-}
-
-async function truncateFile(disk: Disk, path: string, position: number): Promise<void> {
-  const file = await disk.open(path, { create: false });
-  try {
-    await file.truncate(position);
-    await file.write(FILE_FLAGS_OFFSET, [Uint8Array.of(EVENT_FLAG.inUse, 0)]);
-  } finally {
-    await file.close();
-  }
+  await withResource(await disk.open(`${directory}/${logName(file)}`, { create: false }), async (last) => {
+    await last.truncate(position);
+    await last.write(FILE_FLAGS_OFFSET, [Uint8Array.of(EVENT_FLAG.inUse, 0)]);
+  });
 }
 
 export async function readHead(disk: Disk, directory: string, number: number): Promise<ListedFile> {
-  const file = await disk.open(`${directory}/${logName(number)}`, { create: false });
-  try {
+  return withResource(await disk.open(`${directory}/${logName(number)}`, { create: false }), async (file) => {
     const end = await file.size();
     for (let length = HEAD_BYTES; ; length *= 8) {
       const head = Buffer.from(await file.read(0, length));
@@ -128,9 +120,7 @@ export async function readHead(disk: Disk, directory: string, number: number): P
       if (facts !== undefined) return { number, end, ...facts };
       if (head.length < length) throw new DamagedLog(`${file.path} has no valid binlog file header`);
     }
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** Returns undefined if `head` does not contain the complete PREVIOUS_GTIDS event. */

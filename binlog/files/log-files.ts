@@ -12,24 +12,16 @@
 import {
   assert,
   type Clock,
-  type Disk,
   defined,
   isPromise,
   type Logger,
   pause,
   physicalMsOf,
-  type Timers,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import {
-  type BinlogSettings,
-  type BinlogStart,
-  DEFAULT_EXPIRY_SECONDS,
-  MARIADB_LOG,
-  versionIdOf,
-} from '../../sql/index.ts';
+import { type BinlogSettings, DEFAULT_EXPIRY_SECONDS, MARIADB_LOG, versionIdOf } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
@@ -43,38 +35,22 @@ import { Dependencies } from './dependencies.ts';
 import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
-import { beginsWithEvent, LogReader } from './log-reader.ts';
+import { beginsWithEvent, type LogContents, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
-import { GtidSetBuilder, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
-import { type IndexedPosition, PositionIndex } from './position-index.ts';
-import { recoverLog } from './recover-log.ts';
+import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
+import { PositionIndex } from './position-index.ts';
+import { type RecoverOptions, recoverLog } from './recover-log.ts';
 import { ReplicationSlotRetention, type SlotRetentionOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
 
-export interface LogFilesOptions extends Pick<LogTailOptions, 'recentBytes'> {
-  readonly disk: Disk;
+export interface LogFilesOptions extends RecoverOptions, LogTailOptions, SlotRetentionOptions {
   readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
-  /** A directory that contains only this binlog. */
-  readonly directory: string;
   /** The base name of the files as clients see them. */
   readonly name?: string | undefined;
   /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
   readonly syncUuid?: string | undefined;
-  /** The record that starts the binlog, and its timestamp. Files that belong to another start record are removed. */
-  readonly start: BinlogStart;
-  readonly startTs: Ts;
-  /** The settings in effect at `startTs`. They are ignored if a checkpoint exists. */
-  readonly settings: BinlogSettings;
-  /** The free disk space that the binlog must not use. The default is 0. */
-  readonly reserveBytes?: number | undefined;
-  /** Returns whether the store still has every change after `ts`, so that the binlog can be regenerated from there. */
-  readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
   /** Called whenever the settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
-  /** Returns the replication slots by name. */
-  readonly slots?: SlotRetentionOptions['slots'];
 }
 
 /** The pause between two chunks of the corruption scan after a start. */
@@ -130,11 +106,7 @@ export class LogFiles {
     this.#settings = checkpoint.settings;
     this.#serverVersionId = versionIdOf(checkpoint.settings.serverVersion);
     this.#gtids = new GtidSequence(options.start.uuid, checkpoint.nextNumber, checkpoint.foreign);
-    this.#tail = new LogTail(
-      { ...options, reserveBytes: options.reserveBytes ?? 0 },
-      checkpoint.file,
-      checkpoint.position,
-    );
+    this.#tail = new LogTail(options, checkpoint.file, checkpoint.position);
     this.#checkpoints = new Checkpointer(options, checkpoint, {
       mark: () => this.#markCheckpointNow(),
       sync: () => this.#tail.sync(),
@@ -159,7 +131,7 @@ export class LogFiles {
     await disk.remove(directory);
     await disk.makeDirectory(directory);
     // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
-    this.#tail.failWhenFull();
+    this.#tail.failsWhenDiskFull = true;
     this.#beginFile(start.firstFile, secondsOf(startTs));
     try {
       await this.#checkpoints.save();
@@ -167,7 +139,7 @@ export class LogFiles {
       await this.#tail.close();
       throw error;
     }
-    this.#tail.waitWhenFull();
+    this.#tail.failsWhenDiskFull = false;
   }
 
   // ---- writing --------------------------------------------------------------------------------------------------------
@@ -264,7 +236,7 @@ export class LogFiles {
     this.#isClosed = true;
     for (const { reject } of this.#timestampWaiters.splice(0)) reject(new Error('the binlog was closed'));
     this.#wakeWaiters();
-    this.#tail.failWhenFull();
+    this.#tail.failsWhenDiskFull = true;
     await this.#damageScan;
     await this.#checkpoints.close();
     try {
@@ -326,16 +298,13 @@ export class LogFiles {
   }
 
   #finishTransaction(): ValueOrPromise<void> {
-    this.#lastFile().end = this.#tail.position;
+    const file = this.#lastFile();
+    file.end = this.#tail.position;
     this.#lastCommitTs = this.#reachedCommitTs;
-    if (this.#positionIndex.isWanted(this.#lastFile().number, this.#lastFile().end)) {
-      this.#positionIndex.add(this.#lastFile().number, {
-        position: this.#lastFile().end,
-        ts: this.#reachedCommitTs,
-        executed: this.executed,
-      });
+    if (this.#positionIndex.isWanted(file.number, file.end)) {
+      this.#positionIndex.add(file.number, { position: file.end, ts: this.#reachedCommitTs, executed: this.executed });
     }
-    if (this.#lastFile().end >= this.#settings.maxFileBytes) this.#beginNextFile();
+    if (file.end >= this.#settings.maxFileBytes) this.#beginNextFile();
     this.#wakeWaiters();
     return this.#tail.room();
   }
@@ -522,9 +491,8 @@ export class LogFiles {
     if (ts >= this.#lastCommitTs)
       return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executed };
     for (const file of this.#files.toReversed()) {
-      const from = this.#positionIndex.last(file.number, (place) => place.ts <= ts);
-      const place = await this.#positionAfterLastMatch(file, from, (transaction) => transaction.commitTs <= ts);
-      if (place !== undefined) return { file: file.number, ...place };
+      const place = await this.#placeInFile(file, ts);
+      if (place !== undefined) return place;
     }
     const [{ number, previous }] = this.#files as [ListedFile];
     return { file: number, position: MAGIC.length, executed: previous };
@@ -535,17 +503,14 @@ export class LogFiles {
     return this.#positionIndex.last(file, ({ executed }) => gtids.contains(executed))?.position;
   }
 
-  /** Returns the position after the last transaction that satisfies `isWanted`, or undefined if there is none. */
-  async #positionAfterLastMatch(
-    { number, previous }: ListedFile,
-    from: IndexedPosition | undefined,
-    isWanted: (transaction: LoggedTransaction) => boolean,
-  ): Promise<Pick<BinlogCoordinates, 'position' | 'executed'> | undefined> {
+  /** Returns the position after the file's last transaction committed up to `ts`, or undefined if there is none. */
+  async #placeInFile({ number, previous }: ListedFile, ts: Ts): Promise<BinlogCoordinates | undefined> {
+    const from = this.#positionIndex.last(number, (place) => place.ts <= ts);
     const executed = new GtidSetBuilder(from?.executed ?? previous);
     let position = from?.position;
     const reader = this.read(number, from?.position ?? MAGIC.length);
     await visitTransactions(reader, (transaction) => {
-      if (!isWanted(transaction)) return false;
+      if (transaction.commitTs > ts) return false;
       executed.add(transaction);
       position = transaction.end;
       if (this.#positionIndex.isWanted(number, position)) {
@@ -553,7 +518,7 @@ export class LogFiles {
       }
       return true;
     });
-    return position === undefined ? undefined : { position, executed: executed.all };
+    return position === undefined ? undefined : { file: number, position, executed: executed.all };
   }
 
   /** Registers a listener that is called whenever more events can be read. Returns a function that removes it. */
@@ -579,17 +544,14 @@ export class LogFiles {
   /** Opens a reader. `position` must be the start of an event. */
   read(file: number, position: number): LogReader {
     const { disk, directory } = this.#options;
-    const reader = new LogReader(
-      {
-        disk,
-        directory,
-        endOf: (number) => this.#files[number - (this.#files[0]?.number ?? 0)]?.end,
-        recent: (number, from, end) => this.#tail.read(number, from, end),
-        left: (done) => this.#readers.delete(done),
-      },
-      file,
-      position,
-    );
+    const contents: LogContents = {
+      disk,
+      directory,
+      endOf: (number) => this.#files[number - (this.#files[0]?.number ?? 0)]?.end,
+      recent: (number, from, end) => this.#tail.read(number, from, end),
+      left: (done) => this.#readers.delete(done),
+    };
+    const reader = new LogReader(contents, file, position);
     this.#readers.add(reader);
     return reader;
   }

@@ -3,18 +3,9 @@
  * share. Older ones come from disk and have their checksums verified.
  */
 
-import { crc32 } from 'node:zlib';
 import { type Disk, type DiskFile, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
-import {
-  CHECKSUM_BYTES,
-  EVENT,
-  EVENT_TYPE_OFFSET,
-  HEADER_BYTES,
-  LENGTH_AT,
-  POSITION_AT,
-  POSITION_WRAP,
-} from '../format/event-types.ts';
+import { CHECKSUM_BYTES, HEADER_BYTES, LENGTH_AT, POSITION_AT, POSITION_WRAP } from '../format/event-types.ts';
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
 
@@ -128,8 +119,5 @@ function isIntact(bytes: Buffer, at: number, position: number): boolean {
   if (length < HEADER_BYTES + CHECKSUM_BYTES) return false;
   if (bytes.readUInt32LE(at + POSITION_AT) !== (position + length) % POSITION_WRAP) return false;
   const end = at + length;
-  if (bytes[at + EVENT_TYPE_OFFSET] === EVENT.formatDescription) {
-    return bytes.readUInt32LE(end - CHECKSUM_BYTES) === checksumOf(bytes.subarray(at, end));
-  }
-  return bytes.readUInt32LE(end - CHECKSUM_BYTES) === crc32(bytes.subarray(at, end - CHECKSUM_BYTES));
+  return bytes.readUInt32LE(end - CHECKSUM_BYTES) === checksumOf(bytes, at, end);
 }

@@ -3,8 +3,8 @@
  * in the background. An append never waits for a sync, and waits for a write only under backpressure.
  */
 
-import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
-import { FILE_FLAGS_OFFSET } from './listed-files.ts';
+import { DiskError, type DiskFile, partOf, pause } from '../../base/index.ts';
+import { FILE_FLAGS_OFFSET, type LogDirectory } from './listed-files.ts';
 import { logName } from './log-names.ts';
 
 /** Consecutive complete events of one file. */
@@ -19,13 +19,9 @@ interface Chunk {
   written: number;
 }
 
-export interface LogTailOptions {
-  readonly disk: Disk;
-  readonly timers: Timers;
-  readonly logger: Logger;
-  readonly directory: string;
-  /** The free disk space that the binlog must not use, so that it stalls before the stores do. */
-  readonly reserveBytes: number;
+export interface LogTailOptions extends LogDirectory {
+  /** The free disk space that the binlog must not use, so that it stalls before the stores do. The default is 0. */
+  readonly reserveBytes?: number | undefined;
   /** The amount of recent events that are kept in memory for readers. */
   readonly recentBytes?: number | undefined;
 }
@@ -55,7 +51,8 @@ export class LogTail {
   #writing: Promise<void> | undefined;
   #failure: unknown;
   #isDiskFull = false;
-  #failsWhenDiskFull = false;
+  /** Makes a full disk fail writes instead of stalling them. */
+  failsWhenDiskFull = false;
 
   /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
   constructor(options: LogTailOptions, file: number, position: number) {
@@ -126,18 +123,9 @@ export class LogTail {
     await this.#open?.file.sync();
   }
 
-  /** Makes a full disk fail writes instead of stalling them. */
-  failWhenFull(): void {
-    this.#failsWhenDiskFull = true;
-  }
-
-  waitWhenFull(): void {
-    this.#failsWhenDiskFull = false;
-  }
-
   /** Closes the file. Unsynced events may be lost. */
   async close(): Promise<void> {
-    this.#failsWhenDiskFull = true;
+    this.failsWhenDiskFull = true;
     await this.#writing;
     await this.#open?.file.close();
     this.#open = undefined;
@@ -234,7 +222,7 @@ export class LogTail {
 
   /** Runs a disk operation and retries it while the disk is full. That stalls the binlog but not the server. */
   async #retryWhileFull<T>(action: () => Promise<T>): Promise<T> {
-    const { disk, timers, logger, directory, reserveBytes } = this.#options;
+    const { disk, timers, logger, directory, reserveBytes = 0 } = this.#options;
     for (;;) {
       try {
         if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes) {
@@ -248,7 +236,7 @@ export class LogTail {
         this.#isDiskFull = false;
         return result;
       } catch (error) {
-        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#failsWhenDiskFull) throw error;
+        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.failsWhenDiskFull) throw error;
         if (!this.#isDiskFull)
           logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
         this.#isDiskFull = true;

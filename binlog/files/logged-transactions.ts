@@ -74,16 +74,6 @@ export class GtidSetBuilder {
     [this.#sourceUuid, this.#intervalFirst, this.#intervalLast] = [source, number, number];
   }
 
-  copy(): GtidSetBuilder {
-    const copy = new GtidSetBuilder(this.#set);
-    [copy.#sourceUuid, copy.#intervalFirst, copy.#intervalLast] = [
-      this.#sourceUuid,
-      this.#intervalFirst,
-      this.#intervalLast,
-    ];
-    return copy;
-  }
-
   get all(): GtidSet {
     return this.#sourceUuid === ''
       ? this.#set

@@ -6,20 +6,20 @@
  * whether other transactions were committed in that second too.
  */
 
-import type { Disk, Ts } from '../../base/index.ts';
+import type { Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
 import { ignoreDamage } from '../format/event-reader.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
-import { fileNumbers, type ListedFile, readHead } from './listed-files.ts';
+import { fileNumbers, type ListedFile, type LogDirectory, readHead } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
 import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
 
-export interface LogWithoutCheckpoint {
-  readonly disk: Disk;
-  readonly directory: string;
+export interface LogWithoutCheckpoint extends LogDirectory {
+  /** The record that starts the binlog, and its timestamp. Files that belong to another start record are removed. */
   readonly start: BinlogStart;
   readonly startTs: Ts;
+  /** The settings in effect at `startTs`. They are ignored if a checkpoint exists. */
   readonly settings: BinlogSettings;
 }
 
@@ -58,13 +58,13 @@ async function findLastPosition(log: LogWithoutCheckpoint, file: ListedFile): Pr
   const executed = new GtidSetBuilder(file.previous);
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];
   let place: Pick<Checkpoint, 'ts' | 'position' | 'sequence'> | undefined;
-  let names = executed;
+  let gtidsBefore = file.previous;
   const reader = new LogReader({ disk, directory, endOf: () => file.end }, file.number, file.head);
   const visited = visitTransactions(reader, (transaction) => {
     const { commitTs, end } = transaction;
     if (secondsOf(commitTs) > secondsOf(lastTs)) {
       place = { ts: (commitTs - 1n) as Ts, position, sequence };
-      names = executed.copy();
+      gtidsBefore = executed.all;
     }
     executed.add(transaction);
     [sequence, position, lastTs] = [sequence + 1, end, commitTs];
@@ -72,7 +72,7 @@ async function findLastPosition(log: LogWithoutCheckpoint, file: ListedFile): Pr
   });
   await visited.catch(ignoreDamage);
   if (place === undefined) return undefined;
-  const checkpoint = { ...place, ...gtidStateOf(names.all, start.uuid), startTs, file: file.number, settings };
+  const checkpoint = { ...place, ...gtidStateOf(gtidsBefore, start.uuid), startTs, file: file.number, settings };
   return { checkpoint, commitTs: lastTs };
 }
 
@@ -84,7 +84,7 @@ function gtidStateOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNum
 
 /** Returns the state with which to continue at a position, which must be a transaction boundary. */
 export async function stateAtPosition(
-  { disk, directory }: Pick<LogWithoutCheckpoint, 'disk' | 'directory'>,
+  { disk, directory }: LogDirectory,
   { file: number, position }: Pick<Checkpoint, 'file' | 'position'>,
   uuid: string,
 ): Promise<Pick<Checkpoint, 'file' | 'position' | 'sequence' | 'nextNumber' | 'foreign'>> {

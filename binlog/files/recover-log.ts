@@ -6,7 +6,7 @@
  * has their history.
  */
 
-import { ExpectedError, type Logger, type Ts } from '../../base/index.ts';
+import { ExpectedError, type Ts } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import { findDamage } from './corruption-scan.ts';
@@ -20,8 +20,7 @@ export interface RecoveredLog {
 }
 
 export interface RecoverOptions extends LogWithoutCheckpoint {
-  readonly logger: Logger;
-  /** Returns whether the store still has every change after `ts`. */
+  /** Returns whether the store still has every change after `ts`, so that the binlog can be regenerated from there. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
 }
 

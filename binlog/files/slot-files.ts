@@ -3,18 +3,15 @@
  * records how far a named consumer has read.
  */
 
-import type { Disk, Logger } from '../../base/index.ts';
 import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_RETENTION_BYTES } from '../../sql/index.ts';
-import type { ListedFile } from './listed-files.ts';
+import type { ListedFile, LogDirectory } from './listed-files.ts';
 import { logName, logNumber } from './log-names.ts';
 
 /** With less free disk space than this, slots retain no files. */
 const RESERVED_DISK_BYTES = 1 << 30;
 
-export interface SlotRetentionOptions {
-  readonly disk: Disk;
-  readonly logger: Logger;
-  readonly directory: string;
+export interface SlotRetentionOptions extends LogDirectory {
+  /** Returns the replication slots by name. */
   readonly slots?: (() => Promise<ReadonlyMap<string, BinlogSlot>>) | undefined;
 }
 

@@ -6,17 +6,18 @@
  * tables.
  */
 
-import { physicalMsOf, type Ts } from '../../base/index.ts';
+import type { Ts } from '../../base/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { xid } from '../format/events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 import { LEGACY_FRAME } from '../translate/transaction-frame.ts';
+import { secondsOf } from './checkpoint.ts';
 
 export function syncPoint(commitTs: Ts, gtid: NonNullable<LogEntry['gtid']>, serverId: number): LogEntry {
-  const seconds = Math.floor(physicalMsOf(commitTs) / 1000);
+  const origin = { seconds: secondsOf(commitTs), serverId };
   const out = new EventBuffer(256);
-  out.repeat(LEGACY_FRAME.first, seconds, serverId);
-  xid(out, { seconds: seconds, serverId }, commitTs);
+  out.repeat(LEGACY_FRAME.first, origin);
+  xid(out, origin, commitTs);
   const pieces = [out.copy()];
   return {
     startTs: commitTs,

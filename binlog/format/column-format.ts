@@ -12,6 +12,8 @@ import {
   encodeMysqlJson,
   type FieldType,
   type Json,
+  MICROS_PER_SECOND,
+  packTimeOfDay,
 } from '../../engine/index.ts';
 import type { EventBuffer } from './event-buffer.ts';
 
@@ -48,20 +50,20 @@ export interface FieldCode {
   readonly metadata: readonly number[];
 }
 
-const NUMERIC_TYPES: ReadonlySet<number> = new Set([
-  MYSQL_TYPE.tiny,
-  MYSQL_TYPE.short,
-  MYSQL_TYPE.int24,
-  MYSQL_TYPE.long,
-  MYSQL_TYPE.longLong,
-  MYSQL_TYPE.decimal,
-  MYSQL_TYPE.float,
-  MYSQL_TYPE.double,
-  MYSQL_TYPE.year,
-]);
+/** The SQL names of the integer and floating-point types. Each family is ordered from its narrowest type up. */
+export const NUMBER_TYPE_NAMES: ReadonlyMap<number, keyof typeof INTEGER_FORMATS | 'bigint' | 'float' | 'double'> =
+  new Map([
+    [MYSQL_TYPE.tiny, 'tinyint'],
+    [MYSQL_TYPE.short, 'smallint'],
+    [MYSQL_TYPE.int24, 'mediumint'],
+    [MYSQL_TYPE.long, 'int'],
+    [MYSQL_TYPE.longLong, 'bigint'],
+    [MYSQL_TYPE.float, 'float'],
+    [MYSQL_TYPE.double, 'double'],
+  ]);
 
 export function isNumeric({ type }: FieldCode): boolean {
-  return NUMERIC_TYPES.has(type);
+  return NUMBER_TYPE_NAMES.has(type) || type === MYSQL_TYPE.decimal || type === MYSQL_TYPE.year;
 }
 
 export function isEnum({ type, metadata }: FieldCode): boolean {
@@ -74,6 +76,12 @@ export function isSet({ type, metadata }: FieldCode): boolean {
 
 export function isEnumOrSet(code: FieldCode): boolean {
   return isEnum(code) || isSet(code);
+}
+
+/** Returns the maximum size of a value of a column for which `isText` is true. */
+export function maxBytesOf({ type, metadata: [first = 0, second = 0] }: FieldCode): number {
+  if (type === MYSQL_TYPE.blob) return 256 ** first - 1;
+  return type === MYSQL_TYPE.varchar ? first + second * 256 : second + (((first ^ MYSQL_TYPE.string) & 0x30) << 4);
 }
 
 /** Returns whether the column is a character or binary string. */
@@ -95,19 +103,9 @@ const INTEGER_FORMATS = {
   int: [MYSQL_TYPE.long, 4],
 } as const;
 
-/** The size of the length prefix of each type. */
-const BLOB_LENGTH_PREFIX_BYTES = {
-  tinytext: 1,
-  text: 2,
-  mediumtext: 3,
-  longtext: 4,
-  tinyblob: 1,
-  blob: 2,
-  mediumblob: 3,
-  longblob: 4,
-} as const;
+/** The BLOB types by the size of their length prefix, from one to four bytes. The TEXT types are like them. */
+export const BLOB_TYPE_NAMES = ['tinyblob', 'blob', 'mediumblob', 'longblob'];
 
-const MICROS_PER_SECOND = 1_000_000;
 export const TWO_24 = 2 ** 24;
 /** Added to TIME and DATETIME values, so that their bytes sort like the values. */
 export const TIME_OFFSET = 0x80_0000;
@@ -172,16 +170,12 @@ export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
     case 'blob':
     case 'mediumblob':
     case 'longblob': {
-      const size = BLOB_LENGTH_PREFIX_BYTES[type.name];
+      const size = BLOB_TYPE_NAMES.indexOf(type.name.replace('text', 'blob')) + 1;
       return { type: MYSQL_TYPE.blob, metadata: [size], write: textWriter(type, size) };
     }
     case 'enum': {
       const size = type.elements.length > 255 ? 2 : 1;
-      return {
-        type: MYSQL_TYPE.string,
-        metadata: [MYSQL_TYPE.enum, size],
-        write: (out, value) => void out.le(value as number, size),
-      };
+      return { type: MYSQL_TYPE.string, metadata: [MYSQL_TYPE.enum, size], write: integerWriter(size) };
     }
     case 'set': {
       const bytes = (type.elements.length + 7) >> 3;
@@ -284,13 +278,6 @@ function timeWriter(scale: number): ValueWriter {
       writeFraction(out, signed % TWO_24, scale);
     }
   };
-}
-
-/** hour << 12 | minute << 6 | second */
-function packTimeOfDay(micros: number): number {
-  const seconds = Math.floor(micros / MICROS_PER_SECOND);
-  const minutes = Math.floor(seconds / 60);
-  return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
 }
 
 /** Writes fractional seconds, two decimal digits per byte. The fraction of a negative TIME is negative too. */

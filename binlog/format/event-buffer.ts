@@ -6,6 +6,7 @@
 
 import { maxUtf8Bytes, partOf } from '../../base/index.ts';
 import { CHECKSUM_BYTES, type EventType, HEADER_BYTES } from './event-types.ts';
+import type { EventOrigin } from './events.ts';
 
 const INITIAL_BYTES = 4096;
 const TWO_32 = 2 ** 32;
@@ -69,7 +70,7 @@ export class EventBuffer {
   }
 
   /** Appends a previously encoded event with a new timestamp and server id. */
-  repeat(event: Uint8Array, seconds: number, serverId: number): this {
+  repeat(event: Uint8Array, { seconds, serverId }: EventOrigin): this {
     const at = this.#length;
     this.bytes(event);
     this.#bytes.writeUInt32LE(seconds, at);
@@ -153,12 +154,7 @@ export class EventBuffer {
 
   /** Writes the low `size` bytes of an integer up to 2^53, little-endian. */
   le(value: number, size: number): this {
-    const at = this.#allocateBytes(size);
-    let rest = value;
-    for (let i = 0; i < size; i++) {
-      this.#bytes[at + i] = rest % 256;
-      rest = Math.floor(rest / 256);
-    }
+    this.#putLittleEndian(this.#allocateBytes(size), value, size);
     return this;
   }
 
@@ -216,15 +212,13 @@ export class EventBuffer {
       this.#reserve(maxUtf8Bytes(value));
       this.#length = start + this.#bytes.write(value, start);
     }
-    this.#putLength(at, this.#length - start, lengthBytes);
+    this.#putLittleEndian(at, this.#length - start, lengthBytes);
     return this;
   }
 
   /** Writes bytes with a length prefix of `lengthBytes`. */
   sizedBytes(value: Uint8Array, lengthBytes: number): this {
-    const at = this.#allocateBytes(lengthBytes);
-    this.#putLength(at, value.length, lengthBytes);
-    return this.bytes(value);
+    return this.le(value.length, lengthBytes).bytes(value);
   }
 
   /** Writes `count` zero bytes and returns their offset, for use with `setBit`. */
@@ -259,8 +253,8 @@ export class EventBuffer {
     return true;
   }
 
-  #putLength(at: number, length: number, size: number): void {
-    for (let i = 0, rest = length; i < size; i++, rest = Math.floor(rest / 256)) this.#bytes[at + i] = rest;
+  #putLittleEndian(at: number, value: number, size: number): void {
+    for (let i = 0, rest = value; i < size; i++, rest = Math.floor(rest / 256)) this.#bytes[at + i] = rest;
   }
 
   #allocateBytes(count: number): number {

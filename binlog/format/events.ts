@@ -108,15 +108,9 @@ export function gtid(out: EventBuffer, { seconds, serverId }: EventOrigin, event
 
 /** Returns `rest` plus the size of the length-encoded integer that holds the result. */
 function lengthIncludingPrefix(rest: number): number {
-  for (const size of [1, 3, 4, 9]) {
-    const length = rest + size;
-    if (size === packedSize(length)) return length;
-  }
-  return rest + 9;
-}
-
-function packedSize(value: number): number {
-  return value < 251 ? 1 : value < 0x1_0000 ? 3 : value < 0x100_0000 ? 4 : 9;
+  if (rest + 1 < 251) return rest + 1;
+  if (rest + 3 < 0x1_0000) return rest + 3;
+  return rest + 4 < 0x100_0000 ? rest + 4 : rest + 9;
 }
 
 /** A statement and the session state on which its meaning depends. */
@@ -195,17 +189,8 @@ export function query(out: EventBuffer, { seconds, serverId }: EventOrigin, even
 }
 
 function writeStatusVariables(out: EventBuffer, event: QueryEvent): void {
-  const {
-    increments,
-    timeZone,
-    locale,
-    changedTables,
-    invoker,
-    changedDatabases,
-    microseconds,
-    ddlXid,
-    defaultCollation,
-  } = event;
+  const { increments, timeZone, locale, changedTables, invoker, changedDatabases, microseconds } = event;
+  const { timestampsAreNullable, ddlXid, defaultCollation, requiresPrimaryKey, encryptsByDefault } = event;
   out.u8(STATUS.options).u32(event.options ?? 0);
   out.u8(STATUS.sqlMode).u64(event.sqlMode);
   out.u8(STATUS.catalog).sizedText('std', 1);
@@ -218,18 +203,11 @@ function writeStatusVariables(out: EventBuffer, event: QueryEvent): void {
   if (invoker !== undefined) out.u8(STATUS.invoker).sizedText(invoker.user, 1).sizedText(invoker.host, 1);
   if (changedDatabases !== undefined) writeDatabases(out.u8(STATUS.changedDatabases), changedDatabases);
   if (microseconds !== undefined) out.u8(STATUS.microseconds).u24(microseconds);
-  if (event.timestampsAreNullable !== undefined)
-    writeBooleanStatusVariable(out, STATUS.timestampsAreNullable, event.timestampsAreNullable);
+  if (timestampsAreNullable !== undefined) out.u8(STATUS.timestampsAreNullable).u8(Number(timestampsAreNullable));
   if (ddlXid !== undefined) out.u8(STATUS.ddlXid).u64(ddlXid);
   if (defaultCollation !== undefined) out.u8(STATUS.defaultCollation).u16(defaultCollation);
-  if (event.requiresPrimaryKey !== undefined)
-    writeBooleanStatusVariable(out, STATUS.requiresPrimaryKey, event.requiresPrimaryKey);
-  if (event.encryptsByDefault !== undefined)
-    writeBooleanStatusVariable(out, STATUS.encryptsByDefault, event.encryptsByDefault);
-}
-
-function writeBooleanStatusVariable(out: EventBuffer, code: number, isSet: boolean): void {
-  out.u8(code).u8(isSet ? 1 : 0);
+  if (requiresPrimaryKey !== undefined) out.u8(STATUS.requiresPrimaryKey).u8(Number(requiresPrimaryKey));
+  if (encryptsByDefault !== undefined) out.u8(STATUS.encryptsByDefault).u8(Number(encryptsByDefault));
 }
 
 function writeDatabases(out: EventBuffer, names: readonly string[] | 'all'): void {

@@ -1,8 +1,9 @@
 /** Converts MySQL 8 features that MariaDB lacks (collations, JSON columns and some statements) for MariaDB replicas. */
 
 import { type ColumnInfo, findCollation, textFunction } from '../../engine/index.ts';
-import { type ColumnFormat, columnFormat, MYSQL_TYPE } from './column-format.ts';
+import { columnFormat, MYSQL_TYPE, type ValueWriter } from './column-format.ts';
 import type { QueryEvent } from './events.ts';
+import type { ColumnFormatAndCollation } from './table-format.ts';
 
 /** Collation ids above this one differ between MySQL and MariaDB, or do not exist in MariaDB. */
 const LAST_SHARED_COLLATION_ID = 247;
@@ -20,21 +21,12 @@ export function mariaDbCollation(id: number): number {
 }
 
 /** Returns a column's format for MariaDB, which stores JSON as text. */
-export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
-  readonly format: ColumnFormat;
-  readonly collationId: number;
-} {
+export function mariaDbColumn({ type, declaredType }: ColumnInfo): ColumnFormatAndCollation {
   if (type.name !== 'json' || declaredType !== undefined)
     return { format: columnFormat(type, declaredType), collationId: mariaDbCollation(type.collation.id) };
   const textOf = textFunction(type);
-  return {
-    format: {
-      type: MYSQL_TYPE.blob,
-      metadata: [4],
-      write: (out, value) => void out.sizedText(textOf(value) ?? '', 4),
-    },
-    collationId: BINARY_COLLATION.id,
-  };
+  const write: ValueWriter = (out, value) => void out.sizedText(textOf(value) ?? '', 4);
+  return { format: { type: MYSQL_TYPE.blob, metadata: [4], write }, collationId: BINARY_COLLATION.id };
 }
 
 /**

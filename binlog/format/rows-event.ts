@@ -23,7 +23,7 @@ export type ChangeKind = keyof typeof KINDS;
 /** The length of an empty extra-data section, which counts its own two bytes. */
 const EMPTY_EXTRA_DATA_LENGTH = 2;
 
-/** Starts a rows event. Add rows with `writeImage`, and end the event with `finishRows`. */
+/** Starts a rows event. Add rows with `writeImage`, and end the event with `out.end()`. */
 export function beginRows(
   out: EventBuffer,
   { seconds, serverId }: EventOrigin,
@@ -41,10 +41,6 @@ export function beginRows(
   out.packed(table.columns.length);
   if (kind !== 'write') writeBitmap(out, images.before, table.columns.length);
   if (kind !== 'delete') writeBitmap(out, images.after, table.columns.length, images.isNamed);
-}
-
-export function finishRows(out: EventBuffer): void {
-  out.end();
 }
 
 /** The positions of the columns in an event's before and after images. */

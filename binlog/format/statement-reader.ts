@@ -97,67 +97,37 @@ export function readQuery(body: Uint8Array, flags: number): QueryEvent {
     sqlMode: 0n,
     collations: [0, 0, 0],
   };
-  while (!status.atEnd && readStatus(status, event));
+  while (!status.atEnd) {
+    const read = STATUS_READERS[status.u8()];
+    if (read === undefined) break;
+    read(status, event);
+  }
   return event;
 }
 
-function readStatus(status: ByteReader, event: Writable<QueryEvent>): boolean {
-  const sized = (): string => status.utf8(status.u8());
-  switch (status.u8()) {
-    case STATUS.options:
-      event.options = status.u32le();
-      return true;
-    case STATUS.sqlMode:
-      event.sqlMode = status.u64le();
-      return true;
-    case STATUS.catalog:
-      sized();
-      return true;
-    case STATUS.increments:
-      event.increments = [status.u16le(), status.u16le()];
-      return true;
-    case STATUS.locale:
-      event.locale = status.u16le();
-      return true;
-    case COLLATION_DATABASE:
-      status.skip(2);
-      return true;
-    case STATUS.collations:
-      event.collations = [status.u16le(), status.u16le(), status.u16le()];
-      return true;
-    case STATUS.timeZone:
-      event.timeZone = sized();
-      return true;
-    case STATUS.changedTables:
-      event.changedTables = status.u64le();
-      return true;
-    case STATUS.invoker:
-      event.invoker = { user: sized(), host: sized() };
-      return true;
-    case STATUS.changedDatabases:
-      event.changedDatabases = readDatabases(status);
-      return true;
-    case STATUS.microseconds:
-      event.microseconds = status.u16le() + status.u8() * 0x1_0000;
-      return true;
-    case STATUS.timestampsAreNullable:
-      event.timestampsAreNullable = status.u8() === 1;
-      return true;
-    case STATUS.ddlXid:
-      event.ddlXid = status.u64le();
-      return true;
-    case STATUS.defaultCollation:
-      event.defaultCollation = status.u16le();
-      return true;
-    case STATUS.requiresPrimaryKey:
-      event.requiresPrimaryKey = status.u8() === 1;
-      return true;
-    case STATUS.encryptsByDefault:
-      event.encryptsByDefault = status.u8() === 1;
-      return true;
-    default:
-      return false;
-  }
+/** Each function reads the value of one status variable into the event. */
+const STATUS_READERS: Readonly<Record<number, (status: ByteReader, event: Writable<QueryEvent>) => void>> = {
+  [STATUS.options]: (status, event) => (event.options = status.u32le()),
+  [STATUS.sqlMode]: (status, event) => (event.sqlMode = status.u64le()),
+  [STATUS.catalog]: readSizedText,
+  [STATUS.increments]: (status, event) => (event.increments = [status.u16le(), status.u16le()]),
+  [STATUS.locale]: (status, event) => (event.locale = status.u16le()),
+  [COLLATION_DATABASE]: (status) => status.skip(2),
+  [STATUS.collations]: (status, event) => (event.collations = [status.u16le(), status.u16le(), status.u16le()]),
+  [STATUS.timeZone]: (status, event) => (event.timeZone = readSizedText(status)),
+  [STATUS.changedTables]: (status, event) => (event.changedTables = status.u64le()),
+  [STATUS.invoker]: (status, event) => (event.invoker = { user: readSizedText(status), host: readSizedText(status) }),
+  [STATUS.changedDatabases]: (status, event) => (event.changedDatabases = readDatabases(status)),
+  [STATUS.microseconds]: (status, event) => (event.microseconds = status.u16le() + status.u8() * 0x1_0000),
+  [STATUS.timestampsAreNullable]: (status, event) => (event.timestampsAreNullable = status.u8() === 1),
+  [STATUS.ddlXid]: (status, event) => (event.ddlXid = status.u64le()),
+  [STATUS.defaultCollation]: (status, event) => (event.defaultCollation = status.u16le()),
+  [STATUS.requiresPrimaryKey]: (status, event) => (event.requiresPrimaryKey = status.u8() === 1),
+  [STATUS.encryptsByDefault]: (status, event) => (event.encryptsByDefault = status.u8() === 1),
+};
+
+function readSizedText(status: ByteReader): string {
+  return status.utf8(status.u8());
 }
 
 function readDatabases(status: ByteReader): readonly string[] | 'all' {

@@ -36,7 +36,7 @@ export interface TableFormat {
   readonly isNearForeignKey: boolean;
 }
 
-type ColumnFormatAndCollation = Pick<EventColumn, 'format' | 'collationId'>;
+export type ColumnFormatAndCollation = Pick<EventColumn, 'format' | 'collationId'>;
 
 function defaultColumnFormat({ type, declaredType }: ColumnInfo): ColumnFormatAndCollation {
   return { format: columnFormat(type, declaredType), collationId: type.collation.id };

@@ -44,18 +44,13 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
   const texts = columns.filter(({ format }) => isText(format));
   const numbers = columns.filter(({ format }) => isNumeric(format));
   const shapes = columns.filter(({ format }) => format.type === MYSQL_TYPE.geometry);
-  writeBitmapField(
-    out,
-    METADATA_FIELD_TYPE.signedness,
-    numbers.map(({ type }) => type.unsigned || type.name === 'year'),
+  const unsigned = numbers.map(({ type }) => type.unsigned || type.name === 'year');
+  const geometryTypes = shapes.map(({ declaredType = 'geometry' }) =>
+    Math.max(0, GEOMETRY_TYPES.indexOf(declaredType)),
   );
+  writeBitmapField(out, METADATA_FIELD_TYPE.signedness, unsigned);
   writeCharsetField(out, texts, METADATA_FIELD_TYPE.defaultCharset, METADATA_FIELD_TYPE.columnCharset);
-  if (shapes.length > 0) {
-    writeMetadataField(out, METADATA_FIELD_TYPE.geometryType, (value) => {
-      for (const { declaredType = 'geometry' } of shapes)
-        value.packed(Math.max(0, GEOMETRY_TYPES.indexOf(declaredType)));
-    });
-  }
+  writeIntegersField(out, METADATA_FIELD_TYPE.geometryType, geometryTypes);
   if (metadata === 'minimal') return;
   writeMetadataField(out, METADATA_FIELD_TYPE.columnName, (value) => {
     for (const { name } of columns) writeLengthPrefixed(value, Buffer.from(name));
@@ -69,30 +64,25 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
   );
   writeEnumSetValues(out, METADATA_FIELD_TYPE.setValues, sets ?? []);
   writeEnumSetValues(out, METADATA_FIELD_TYPE.enumValues, enums ?? []);
-  if (primaryKey.length > 0) {
-    const hasPrefix = primaryKey.some(({ prefix }) => prefix > 0);
-    writeMetadataField(
-      out,
-      hasPrefix ? METADATA_FIELD_TYPE.primaryKeyWithPrefix : METADATA_FIELD_TYPE.simplePrimaryKey,
-      (value) => {
-        for (const { column, prefix } of primaryKey) {
-          value.packed(column);
-          if (hasPrefix) value.packed(prefix);
-        }
-      },
-    );
-  }
-  writeBitmapField(
-    out,
-    METADATA_FIELD_TYPE.visibility,
-    columns.map(({ isVisible }) => isVisible),
-  );
+  const hasPrefix = primaryKey.some(({ prefix }) => prefix > 0);
+  const keyParts = primaryKey.flatMap(({ column, prefix }) => (hasPrefix ? [column, prefix] : [column]));
+  writeIntegersField(out, METADATA_FIELD_TYPE[hasPrefix ? 'primaryKeyWithPrefix' : 'simplePrimaryKey'], keyParts);
+  const visible = columns.map(({ isVisible }) => isVisible);
+  writeBitmapField(out, METADATA_FIELD_TYPE.visibility, visible);
 }
 
 function writeMetadataField(out: EventBuffer, code: number, write: (value: EventBuffer) => void): void {
   const value = new EventBuffer(64);
   write(value);
   out.u8(code).packed(value.length).bytes(value.view);
+}
+
+/** Writes a field of length-encoded integers, unless there are none. */
+function writeIntegersField(out: EventBuffer, code: number, integers: readonly number[]): void {
+  if (integers.length === 0) return;
+  writeMetadataField(out, code, (value) => {
+    for (const integer of integers) value.packed(integer);
+  });
 }
 
 /** Writes a field with one bit per column, starting with the highest bit of the first byte. */
@@ -118,18 +108,9 @@ function writeCharsetField(
   for (const id of ids.toSorted((left, right) => left - right)) counts.set(id, (counts.get(id) ?? 0) + 1);
   let [common, count] = [0, 0];
   for (const [id, uses] of counts) if (uses > count) [common, count] = [id, uses];
-  if (ids.length < 1 + (ids.length - count) * 2) {
-    writeMetadataField(out, columnCode, (value) => {
-      for (const id of ids) value.packed(id);
-    });
-    return;
-  }
-  writeMetadataField(out, defaultCode, (value) => {
-    value.packed(common);
-    ids.forEach((id, i) => {
-      if (id !== common) value.packed(i).packed(id);
-    });
-  });
+  const withDefault = [common, ...ids.flatMap((id, i) => (id === common ? [] : [i, id]))];
+  if (ids.length < withDefault.length) writeIntegersField(out, columnCode, ids);
+  else writeIntegersField(out, defaultCode, withDefault);
 }
 
 function writeEnumSetValues(out: EventBuffer, code: number, columns: readonly EventColumn[]): void {

@@ -21,6 +21,8 @@ import {
   isSet,
   isText,
   MYSQL_TYPE,
+  maxBytesOf,
+  NUMBER_TYPE_NAMES,
 } from './column-format.ts';
 import { DamagedLog } from './event-reader.ts';
 import type { EventColumn, PrimaryKeyPart, TableFormat } from './table-format.ts';
@@ -120,8 +122,7 @@ function readOptionalMetadata(reader: ByteReader, columns: readonly RawColumn[])
   while (!reader.atEnd) {
     const code = reader.u8();
     const value = new ByteReader(reader.bytes(readPackedInteger(reader)));
-    if (code === METADATA_FIELD_TYPE.signedness)
-      readBits(value, numbers, (column, bit) => Object.assign(column, { unsigned: bit }));
+    if (code === METADATA_FIELD_TYPE.signedness) readBits(value, numbers, 'unsigned');
     if (code === METADATA_FIELD_TYPE.defaultCharset || code === METADATA_FIELD_TYPE.enumAndSetDefaultCharset)
       readDefaultCharset(value, code === METADATA_FIELD_TYPE.defaultCharset ? texts : lists);
     if (code === METADATA_FIELD_TYPE.columnCharset || code === METADATA_FIELD_TYPE.enumAndSetColumnCharset) {
@@ -138,30 +139,20 @@ function readOptionalMetadata(reader: ByteReader, columns: readonly RawColumn[])
       for (const column of columns.filter(({ type }) => type === MYSQL_TYPE.geometry))
         column.shape = readPackedInteger(value);
     }
-    while (
-      (code === METADATA_FIELD_TYPE.simplePrimaryKey || code === METADATA_FIELD_TYPE.primaryKeyWithPrefix) &&
-      !value.atEnd
-    ) {
-      primaryKey.push({
-        column: readPackedInteger(value),
-        prefix: code === METADATA_FIELD_TYPE.primaryKeyWithPrefix ? readPackedInteger(value) : 0,
-      });
+    const hasPrefixes = code === METADATA_FIELD_TYPE.primaryKeyWithPrefix;
+    while ((hasPrefixes || code === METADATA_FIELD_TYPE.simplePrimaryKey) && !value.atEnd) {
+      primaryKey.push({ column: readPackedInteger(value), prefix: hasPrefixes ? readPackedInteger(value) : 0 });
     }
-    if (code === METADATA_FIELD_TYPE.visibility)
-      readBits(value, columns, (column, bit) => Object.assign(column, { isVisible: bit }));
+    if (code === METADATA_FIELD_TYPE.visibility) readBits(value, columns, 'isVisible');
   }
   return primaryKey;
 }
 
-function readBits(
-  value: ByteReader,
-  columns: readonly RawColumn[],
-  set: (column: RawColumn, bit: boolean) => void,
-): void {
+function readBits(value: ByteReader, columns: readonly RawColumn[], field: 'unsigned' | 'isVisible'): void {
   let byte = 0;
   columns.forEach((column, i) => {
     if (i % 8 === 0) byte = value.u8();
-    set(column, (byte & (0x80 >> (i % 8))) !== 0);
+    column[field] = (byte & (0x80 >> (i % 8))) !== 0;
   });
 }
 
@@ -195,21 +186,9 @@ function eventColumn(column: RawColumn, i: number): EventColumn {
 function fieldType(column: RawColumn): FieldType {
   const { type, unsigned, metadata } = column;
   const [first = 0, second = 0] = metadata;
+  const numberType = NUMBER_TYPE_NAMES.get(type);
+  if (numberType !== undefined) return fieldTypes[numberType]({ unsigned });
   switch (type) {
-    case MYSQL_TYPE.tiny:
-      return fieldTypes.tinyint({ unsigned });
-    case MYSQL_TYPE.short:
-      return fieldTypes.smallint({ unsigned });
-    case MYSQL_TYPE.int24:
-      return fieldTypes.mediumint({ unsigned });
-    case MYSQL_TYPE.long:
-      return fieldTypes.int({ unsigned });
-    case MYSQL_TYPE.longLong:
-      return fieldTypes.bigint({ unsigned });
-    case MYSQL_TYPE.float:
-      return fieldTypes.float({ unsigned });
-    case MYSQL_TYPE.double:
-      return fieldTypes.double({ unsigned });
     case MYSQL_TYPE.decimal:
       return fieldTypes.decimal(first, second, { unsigned });
     case MYSQL_TYPE.bit:
@@ -236,17 +215,14 @@ function fieldType(column: RawColumn): FieldType {
 function textType(column: RawColumn): FieldType {
   const { type, metadata } = column;
   const collation = column.collation ?? (isEnumOrSet(column) ? defaultCollation : binaryCollation);
-  const [first = 0, second = 0] = metadata;
+  const [first = 0] = metadata;
+  const { charset } = fieldTypes.char(1, collation);
   if (isEnumOrSet(column)) {
-    const { charset } = fieldTypes.char(1, collation);
     const elements = column.elements.map((element) => charset.decode(element) ?? '');
     return isEnum(column) ? fieldTypes.enum(elements, collation) : fieldTypes.set(elements, collation);
   }
-  const characters = (maxBytes: number): number => maxBytes / fieldTypes.char(1, collation).charset.maxBytes;
-  if (type === MYSQL_TYPE.varchar) return fieldTypes.varchar(characters(first + second * 256), collation);
-  if (type === MYSQL_TYPE.string) {
-    return fieldTypes.char(characters(second + (((first ^ MYSQL_TYPE.string) & 0x30) << 4)), collation);
-  }
+  if (type === MYSQL_TYPE.varchar) return fieldTypes.varchar(maxBytesOf(column) / charset.maxBytes, collation);
+  if (type === MYSQL_TYPE.string) return fieldTypes.char(maxBytesOf(column) / charset.maxBytes, collation);
   if (type !== MYSQL_TYPE.blob) throw new DamagedLog(`unknown column type ${type}`);
   const make = [fieldTypes.tinytext, fieldTypes.text, fieldTypes.mediumtext, fieldTypes.longtext][first - 1];
   if (make === undefined) throw new DamagedLog(`invalid BLOB length size ${first}`);

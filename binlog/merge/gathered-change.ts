@@ -4,12 +4,11 @@
  */
 
 import type { Key, Ts } from '../../base/index.ts';
+import { SortedRuns, type TemporaryFiles } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
 import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 
-export interface BufferedChange {
-  readonly commitTs: Ts;
-  readonly startTs: Ts;
+export interface BufferedChange extends TransactionTimestamps {
   readonly order: number;
   readonly isNote: boolean;
   /** `value` is an order record, and `key` is the first key that it covers. See `recorded-order.ts`. */
@@ -20,14 +19,8 @@ export interface BufferedChange {
 }
 
 /** Returns undefined for the cleanup of an order record. */
-export function toBufferedChange({
-  commitTs,
-  startTs,
-  order,
-  key,
-  value,
-  oldValue,
-}: CommittedChange): BufferedChange | undefined {
+export function toBufferedChange(change: CommittedChange): BufferedChange | undefined {
+  const { commitTs, startTs, order, key, value, oldValue } = change;
   if (isOrderRecord(key)) {
     const contents = orderRecordContents(key, value);
     const [first] = contents === undefined ? [] : decodeOrderRecord(contents);
@@ -79,7 +72,7 @@ const IS_METADATA_RECORD = 4;
 const IS_WRITE_ORDER_RECORD = 8;
 
 /** commit_ts(8) start_ts(8) order(8) flags(1) key length(4) value length(4) key value old value */
-export function encodeBufferedChange(change: BufferedChange): Buffer {
+function encodeBufferedChange(change: BufferedChange): Buffer {
   const { key, value, oldValue } = change;
   const bytes = Buffer.allocUnsafeSlow(HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
   bytes.writeBigUInt64BE(change.commitTs, 0);
@@ -99,7 +92,7 @@ export function encodeBufferedChange(change: BufferedChange): Buffer {
   return bytes;
 }
 
-export function decodeBufferedChange(record: Uint8Array): BufferedChange {
+function decodeBufferedChange(record: Uint8Array): BufferedChange {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
   const flags = bytes[24]!;
   const keyEnd = HEADER_BYTES + bytes.readUInt32BE(25);
@@ -114,4 +107,9 @@ export function decodeBufferedChange(record: Uint8Array): BufferedChange {
     value: flags & HAS_VALUE ? bytes.subarray(keyEnd, valueEnd) : undefined,
     oldValue: flags & HAS_OLD_VALUE ? bytes.subarray(valueEnd) : undefined,
   };
+}
+
+/** Returns an empty set of spill files whose changes are sorted by `compare`. */
+export function changeRuns(files: TemporaryFiles, compare: typeof compareChanges): SortedRuns<BufferedChange> {
+  return new SortedRuns(files, { compare, encode: encodeBufferedChange, decode: decodeBufferedChange });
 }

@@ -1,17 +1,22 @@
 /** Reads a transaction that does not fit in memory from spill files, in statement order. */
 
-import { type Key, type RecordOrder, SortedRuns, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
+import type { Key, TemporaryFiles, ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   type BufferedChange,
+  changeRuns,
   compareInTransaction,
-  decodeBufferedChange,
-  encodeBufferedChange,
   type TransactionTimestamps,
 } from './gathered-change.ts';
-import { type DecodedChange, decodeChange, isPreTransactionImage, toTransactionItem } from './images.ts';
+import { decodeChange, isPreTransactionImage, toTransactionItem } from './images.ts';
 
 const ITEMS_PER_PAGE = 1024;
+
+export interface SpillOptions {
+  readonly files: TemporaryFiles;
+  /** The memory limit for buffered changes. */
+  readonly maxBytes: number;
+}
 
 /** Returns the next change of a transaction, or undefined at the end. */
 export type ChangeSource = () => ValueOrPromise<BufferedChange | undefined>;
@@ -38,138 +43,89 @@ export function largeTransaction(name: TransactionTimestamps, { source, close }:
 }
 
 /** Orders by key. The final change of a key comes first, because it carries the value from before the transaction. */
-const byKey: RecordOrder<BufferedChange> = {
-  compare(left, right) {
-    const [one, other] = [decodeChange(left), decodeChange(right)];
-    if (one.subject !== other.subject) return one.subject < other.subject ? -1 : 1;
-    if (left.isNote !== right.isNote) return left.isNote ? 1 : -1;
-    return left.order - right.order;
-  },
-  encode: encodeBufferedChange,
-  decode: decodeBufferedChange,
-};
-
-const byWriteOrder: RecordOrder<BufferedChange> = {
-  compare: compareInTransaction,
-  encode: encodeBufferedChange,
-  decode: decodeBufferedChange,
-};
+function compareByKey(left: BufferedChange, right: BufferedChange): number {
+  const [one, other] = [decodeChange(left), decodeChange(right)];
+  if (one.subject !== other.subject) return one.subject < other.subject ? -1 : 1;
+  if (left.isNote !== right.isNote) return left.isNote ? 1 : -1;
+  return left.order - right.order;
+}
 
 /**
- * Gives each change its previous value, like `unfold` but with two external sorts: by key, and then back into statement
+ * Gives each change its previous value, like `expandChanges` but with two external sorts: by key, and then back into statement
  * order.
  */
-export async function expandLargeTransaction(
-  source: ChangeSource,
-  files: TemporaryFiles,
-  pieceBytes: number,
-): Promise<SortedChanges> {
-  const chains = new ChangeSorter(files, byKey, pieceBytes);
-  for (let change = await source(); change !== undefined; change = await source()) await chains.add(change);
-  return sortInStatementOrder(withPreviousValues(chains.read()), files, pieceBytes);
+export async function expandLargeTransaction(source: ChangeSource, spill: SpillOptions): Promise<SortedChanges> {
+  const byKey = await sortOnDisk(changesOf(source), compareByKey, spill);
+  return sortInStatementOrder(withPreviousValues(byKey), spill);
+}
+
+async function* changesOf(source: ChangeSource): AsyncGenerator<BufferedChange> {
+  for (let change = await source(); change !== undefined; change = await source()) yield change;
 }
 
 /** Gives changes that are sorted by key their previous values. */
 async function* withPreviousValues(changes: AsyncIterable<BufferedChange>): AsyncGenerator<BufferedChange> {
-  let chain: KeyHistory | undefined;
+  let key: Key | undefined;
+  // The final change of a key is read first and emitted last.
+  let finalChange: BufferedChange | undefined;
+  let oldValue: Uint8Array | undefined;
   for await (const change of changes) {
-    const reading = decodeChange(change);
-    if (chain?.key !== reading.subject) {
-      yield* chain?.end() ?? [];
-      chain = new KeyHistory(reading);
+    const { subject, note } = decodeChange(change);
+    if (subject !== key) {
+      if (finalChange !== undefined) yield { ...finalChange, oldValue };
+      key = subject;
+      finalChange = change.isNote ? undefined : change;
+      oldValue = finalChange?.oldValue;
       if (!change.isNote) continue;
     }
-    const followed = chain.follow(reading);
-    if (followed !== undefined) yield followed;
+    if (note?.kind === 'image') {
+      // An image represents a change, unless it holds the original value.
+      if (!isPreTransactionImage(change)) yield { ...change, isNote: false, key, value: note.value, oldValue };
+      oldValue = note.value;
+    } else yield change;
   }
-  yield* chain?.end() ?? [];
+  if (finalChange !== undefined) yield { ...finalChange, oldValue };
 }
 
 export async function sortInStatementOrder(
   unsorted: AsyncIterable<BufferedChange>,
-  files: TemporaryFiles,
-  pieceBytes: number,
+  spill: SpillOptions,
 ): Promise<SortedChanges> {
-  const sorted = new ChangeSorter(files, byWriteOrder, pieceBytes);
-  for await (const change of unsorted) await sorted.add(change);
-  const changes = sorted.read();
+  const changes = await sortOnDisk(unsorted, compareInTransaction, spill);
   return {
     source: async () => (await changes.next()).value ?? undefined,
     close: () => void changes.return(undefined),
   };
 }
 
-/** The successive values of one key. Its final change is read first and emitted last. */
-class KeyHistory {
-  readonly key: Key;
-  readonly #finalChange: BufferedChange | undefined;
-  #currentValue: Uint8Array | undefined;
-
-  constructor({ change, subject }: DecodedChange) {
-    this.key = subject;
-    this.#finalChange = change.isNote ? undefined : change;
-    this.#currentValue = this.#finalChange?.oldValue;
+/** An external sort that keeps at most `maxBytes` of changes in memory. */
+async function sortOnDisk(
+  changes: AsyncIterable<BufferedChange>,
+  compare: typeof compareInTransaction,
+  { files, maxBytes }: SpillOptions,
+): Promise<AsyncGenerator<BufferedChange, void>> {
+  const runs = changeRuns(files, compare);
+  const batch: BufferedChange[] = [];
+  let bytes = 0;
+  for await (const change of changes) {
+    batch.push(change);
+    bytes += sizeOf(change);
+    if (bytes < maxBytes) continue;
+    await runs.add(batch.splice(0).sort(compare));
+    bytes = 0;
   }
-
-  /**
-   * Converts an image note to the change that it represents, and returns other notes unchanged. Returns undefined for
-   * an original value.
-   */
-  follow({ change, note }: DecodedChange): BufferedChange | undefined {
-    if (note?.kind !== 'image') return change;
-    const { value } = note;
-    if (isPreTransactionImage(change)) {
-      this.#currentValue = value;
-      return undefined;
-    }
-    const unfolded = { ...change, isNote: false, key: this.key, value, oldValue: this.#currentValue };
-    this.#currentValue = value;
-    return unfolded;
-  }
-
-  end(): readonly BufferedChange[] {
-    return this.#finalChange === undefined ? [] : [{ ...this.#finalChange, oldValue: this.#currentValue }];
-  }
-}
-
-/** An external sort that keeps at most `pieceBytes` of changes in memory. */
-class ChangeSorter {
-  readonly #runs: SortedRuns<BufferedChange>;
-  readonly #order: RecordOrder<BufferedChange>;
-  readonly #batchBytes: number;
-  #batch: BufferedChange[] = [];
-  #bytes = 0;
-
-  constructor(files: TemporaryFiles, order: RecordOrder<BufferedChange>, pieceBytes: number) {
-    this.#runs = new SortedRuns(files, order);
-    this.#order = order;
-    this.#batchBytes = pieceBytes;
-  }
-
-  add(change: BufferedChange): Promise<void> | undefined {
-    this.#batch.push(change);
-    this.#bytes += sizeOf(change);
-    return this.#bytes < this.#batchBytes ? undefined : this.#spillBatch();
-  }
-
-  async *read(): AsyncGenerator<BufferedChange, void> {
+  async function* merged(): AsyncGenerator<BufferedChange, void> {
     try {
-      await this.#spillBatch();
-      for (let { head } = this.#runs; head !== undefined; { head } = this.#runs) {
+      await runs.add(batch.splice(0).sort(compare));
+      for (let { head } = runs; head !== undefined; { head } = runs) {
         yield head;
-        await this.#runs.shift();
+        await runs.shift();
       }
     } finally {
-      await this.#runs.close();
+      await runs.close();
     }
   }
-
-  async #spillBatch(): Promise<void> {
-    const piece = this.#batch.sort((left, right) => this.#order.compare(left, right));
-    this.#batch = [];
-    this.#bytes = 0;
-    await this.#runs.add(piece);
-  }
+  return merged();
 }
 
 /** Returns the approximate memory size of a change. */

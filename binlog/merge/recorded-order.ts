@@ -6,10 +6,10 @@
  * covers. One pass that holds one record at a time can therefore give every change its order.
  */
 
-import type { Key, TemporaryFiles } from '../../base/index.ts';
+import type { Key } from '../../base/index.ts';
 import { decodeOrderRecord } from '../../tikv-lite/index.ts';
 import { type BufferedChange, compareInTransaction } from './gathered-change.ts';
-import { type ChangeSource, type SortedChanges, sortInStatementOrder } from './large-transaction.ts';
+import { type ChangeSource, type SortedChanges, type SpillOptions, sortInStatementOrder } from './large-transaction.ts';
 
 class RecordedWriteOrder {
   #writeOrderByKey: ReadonlyMap<Key, number> = new Map();
@@ -31,12 +31,8 @@ export function inRecordedOrder(changes: readonly BufferedChange[]): BufferedCha
 }
 
 /** Like `inRecordedOrder`, with an external sort. */
-export function inRecordedOrderOnDisk(
-  source: ChangeSource,
-  files: TemporaryFiles,
-  pieceBytes: number,
-): Promise<SortedChanges> {
-  return sortInStatementOrder(withWriteOrder(source), files, pieceBytes);
+export function inRecordedOrderOnDisk(source: ChangeSource, spill: SpillOptions): Promise<SortedChanges> {
+  return sortInStatementOrder(withWriteOrder(source), spill);
 }
 
 async function* withWriteOrder(source: ChangeSource): AsyncGenerator<BufferedChange> {

@@ -6,37 +6,28 @@
  * region delays many small ones.
  */
 
-import {
-  GcFriendlyMap,
-  Heap,
-  reportIfBug,
-  SortedRuns,
-  type TemporaryFiles,
-  type Ts,
-  type ValueOrPromise,
-} from '../../base/index.ts';
+import { GcFriendlyMap, Heap, reportIfBug, type SortedRuns, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isRowImageKey } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   type BufferedChange,
+  changeRuns,
   compareChanges,
   compareInTransaction,
   compareTransactions,
-  decodeBufferedChange,
-  encodeBufferedChange,
   type TransactionTimestamps,
   toBufferedChange,
 } from './gathered-change.ts';
 import { expandChanges } from './images.ts';
-import { expandLargeTransaction, largeTransaction, type SortedChanges, sizeOf } from './large-transaction.ts';
+import {
+  expandLargeTransaction,
+  largeTransaction,
+  type SortedChanges,
+  type SpillOptions,
+  sizeOf,
+} from './large-transaction.ts';
 import { inRecordedOrder, inRecordedOrderOnDisk } from './recorded-order.ts';
-
-export interface MergeOptions {
-  readonly files: TemporaryFiles;
-  /** The memory limit for buffered changes. */
-  readonly maxBytes: number;
-}
 
 /** The changes of a transaction that are buffered in memory. */
 export interface PendingTransaction extends TransactionTimestamps {
@@ -46,7 +37,7 @@ export interface PendingTransaction extends TransactionTimestamps {
 }
 
 export class TransactionMerge {
-  readonly #options: MergeOptions;
+  readonly #options: SpillOptions;
   readonly #queue = new Heap<PendingTransaction>((left, right) => compareTransactions(left, right) < 0);
   readonly #pendingTransactions = new GcFriendlyMap<Ts, PendingTransaction>();
   readonly #runs: SortedRuns<BufferedChange>;
@@ -58,13 +49,9 @@ export class TransactionMerge {
   /** True while changes are being spilled and are readable neither in memory nor on disk. */
   #isSpilling = false;
 
-  constructor(options: MergeOptions) {
+  constructor(options: SpillOptions) {
     this.#options = options;
-    this.#runs = new SortedRuns(options.files, {
-      compare: compareChanges,
-      encode: encodeBufferedChange,
-      decode: decodeBufferedChange,
-    });
+    this.#runs = changeRuns(options.files, compareChanges);
   }
 
   /** Buffers changes. If it returns a promise, a spill is running, and the caller must wait before adding more. */
@@ -124,7 +111,7 @@ export class TransactionMerge {
     return transaction.changes.sort(compareInTransaction);
   }
 
-  /** Like `takeFirst`, for changes that are about to be spilled. */
+  /** Like `#dequeueFirstTransaction`, for changes that are about to be spilled. */
   #takeForSpill(transaction: PendingTransaction): BufferedChange[] {
     if (transaction.hasImages) this.#transactionsWithRowImages.add(transaction.startTs);
     if (transaction.hasOrderRecords) this.#transactionsWithWriteOrder.add(transaction.startTs);
@@ -166,17 +153,17 @@ export class TransactionMerge {
         await this.#runs.shift();
         return head;
       });
-    const { files, maxBytes } = this.#options;
+    const spill = { files: this.#options.files, maxBytes: this.#options.maxBytes / 4 };
     const known: BufferedChange[] = [];
     let bytes = 0;
     for (let change = await nextChange(); change !== undefined; change = await nextChange()) {
       known.push(change);
       bytes += sizeOf(change);
-      if (bytes <= maxBytes / 4) continue;
+      if (bytes <= spill.maxBytes) continue;
       const first = known.values();
       let sorted: SortedChanges = { source: () => first.next().value ?? nextChange(), close: () => undefined };
-      if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, files, maxBytes / 4);
-      if (hasImages) sorted = await expandLargeTransaction(sorted.source, files, maxBytes / 4);
+      if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, spill);
+      if (hasImages) sorted = await expandLargeTransaction(sorted.source, spill);
       return largeTransaction({ startTs, commitTs }, sorted);
     }
     return new SmallTransaction({ startTs, commitTs }, hasOrderRecords ? inRecordedOrder(known) : known, hasImages);

@@ -3,7 +3,7 @@
 import type { Ts } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import { GtidSet, SqlError } from '../../engine/index.ts';
-import type { BinaryLog, DumpClient, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
+import type { BinaryLog, DumpClient, DumpRequest, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
 import type { BinlogNode } from '../binlog-node.ts';
 
 const LISTED_EVENTS_PER_MESSAGE = 100;
@@ -21,21 +21,21 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
       return await request();
     } catch (error) {
       requireAvailable(name);
-      throw error;
+      throw error instanceof SqlError ? asStatus(error) : error;
     }
   };
   server.add(binlogpb.BinaryLogDefinition, {
     status: ({ at, log: name }) =>
-      withRpcErrors(ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto)),
+      ifAvailable(name, () => log.status(at === 0n ? undefined : (at as Ts), name)).then(statusToProto),
     files: async ({ log: wanted }) => {
-      const files = await withRpcErrors(ifAvailable(wanted, () => log.files(wanted)));
+      const files = await ifAvailable(wanted, () => log.files(wanted));
       return { files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) };
     },
     purge: ({ until }) => {
       if (until === undefined)
         throw new RpcError('invalid-argument', 'the request to purge binlog files has neither a file name nor a time');
       const place = until.$case === 'file' ? { file: until.value } : { beforeMs: Number(until.value) };
-      return withRpcErrors(ifAvailable('', () => log.purge(place)).then(() => ({})));
+      return ifAvailable('', () => log.purge(place)).then(() => ({}));
     },
     showEvents: (stream, { file, position }) => {
       const from = { ...(file === '' ? {} : { file }), ...(position === 0n ? {} : { position: Number(position) }) };
@@ -43,27 +43,20 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
       endStreamAfter(stream, sent);
     },
     dump: (stream, request) => {
-      const { file, position, hasGtids, gtids, waits, checksum, heartbeatMs } = request;
       const client = new RemoteDumpClient(stream);
-      const dump = ifAvailable(file, () =>
-        log.dump(
-          {
-            file,
-            position: Number(position),
-            gtids: hasGtids ? GtidSet.fromBytes(gtids) : undefined,
-            waits,
-            checksum: checksum === 'NONE' || checksum === 'CRC32' ? checksum : undefined,
-            heartbeatMs,
-          },
-          client,
-        ),
-      );
-      endStreamAfter(
-        stream,
-        dump.then(() => client.pass()),
-      );
+      const sent = ifAvailable(request.file, () => log.dump(dumpRequestOf(request), client)).then(() => client.pass());
+      endStreamAfter(stream, sent);
     },
   });
+}
+
+function dumpRequestOf({ position, hasGtids, gtids, checksum, ...rest }: binlogpb.DumpRequest): DumpRequest {
+  return {
+    ...rest,
+    position: Number(position),
+    gtids: hasGtids ? GtidSet.fromBytes(gtids) : undefined,
+    checksum: checksum === 'NONE' || checksum === 'CRC32' ? checksum : undefined,
+  };
 }
 
 function statusToProto({ file, position, executed, purged }: LogStatus): binlogpb.LogStatus {
@@ -77,12 +70,6 @@ function statusToProto({ file, position, executed, purged }: LogStatus): binlogp
 }
 
 /** Converts a SqlError to a gRPC status whose message holds the error number, SQLSTATE and text. */
-function withRpcErrors<T>(answer: Promise<T>): Promise<T> {
-  return answer.catch((error: unknown) => {
-    throw error instanceof SqlError ? asStatus(error) : error;
-  });
-}
-
 function asStatus({ errno, sqlState, message }: SqlError): RpcError {
   return new RpcError('failed-precondition', `${errno} ${sqlState} ${message}`);
 }
@@ -90,10 +77,7 @@ function asStatus({ errno, sqlState, message }: SqlError): RpcError {
 function endStreamAfter(stream: MessageStream<never, never>, work: Promise<void>): void {
   work.then(
     () => stream.end(),
-    (error: unknown) => {
-      const status = error instanceof SqlError ? asStatus(error) : error;
-      stream.cancel(status instanceof RpcError ? status : new RpcError('internal', String(error)));
-    },
+    (error: unknown) => stream.cancel(error instanceof RpcError ? error : new RpcError('internal', String(error))),
   );
 }
 
@@ -104,11 +88,11 @@ async function sendEventListing(
   const flow = new FlowControl(stream);
   const waiting: binlogpb.EventLine[] = [];
   for await (const line of lines) {
-    if (flow.isOver) return;
+    if (flow.isGone) return;
     waiting.push({ ...line, position: BigInt(line.position), end: BigInt(line.end) });
-    if (waiting.length >= LISTED_EVENTS_PER_MESSAGE) await flow.send({ lines: waiting.splice(0) });
+    if (waiting.length >= LISTED_EVENTS_PER_MESSAGE) await flow.sendMessage({ lines: waiting.splice(0) });
   }
-  await flow.send({ lines: waiting });
+  await flow.sendMessage({ lines: waiting });
 }
 
 /** Wraps a gRPC stream with backpressure. */
@@ -116,26 +100,26 @@ class FlowControl<Message> {
   readonly #stream: MessageStream<never, Message>;
   readonly #endListeners: (() => void)[] = [];
   #resume: (() => void) | undefined;
-  isOver = false;
+  isGone = false;
 
   constructor(stream: MessageStream<never, Message>) {
     this.#stream = stream;
     stream.onDrain(() => this.#resume?.());
     stream.onClose(() => {
-      this.isOver = true;
+      this.isGone = true;
       this.#resume?.();
       for (const ended of this.#endListeners) ended();
     });
   }
 
-  onEnd(ended: () => void): void {
-    if (this.isOver) ended();
+  onGone(ended: () => void): void {
+    if (this.isGone) ended();
     else this.#endListeners.push(ended);
   }
 
   /** Sends a message. Returns a promise to wait for if the receiver is lagging. */
-  send(message: Message): Promise<void> | undefined {
-    if (this.#stream.send(message) || this.isOver) return undefined;
+  sendMessage(message: Message): Promise<void> | undefined {
+    if (this.#stream.send(message) || this.isGone) return undefined;
     return new Promise((resolve) => {
       this.#resume = resolve;
     });
@@ -143,22 +127,9 @@ class FlowControl<Message> {
 }
 
 /** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
-class RemoteDumpClient implements DumpClient {
-  readonly #flow: FlowControl<binlogpb.Events>;
+class RemoteDumpClient extends FlowControl<binlogpb.Events> implements DumpClient {
   #events: Uint8Array[] = [];
   #bytes = 0;
-
-  constructor(stream: MessageStream<never, binlogpb.Events>) {
-    this.#flow = new FlowControl(stream);
-  }
-
-  get isGone(): boolean {
-    return this.#flow.isOver;
-  }
-
-  onGone(wake: () => void): void {
-    this.#flow.onEnd(wake);
-  }
 
   send(event: Uint8Array): Promise<void> | undefined {
     if (this.#events.length === 0) queueMicrotask(() => void this.pass());
@@ -173,6 +144,6 @@ class RemoteDumpClient implements DumpClient {
     const events = this.#events;
     this.#events = [];
     this.#bytes = 0;
-    return this.#flow.send({ events });
+    return this.sendMessage({ events });
   }
 }

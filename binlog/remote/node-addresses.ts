@@ -12,7 +12,7 @@ import {
   NEWEST_FEATURE_VERSION,
   prefixRange,
 } from '../../base/index.ts';
-import { CHANNEL_FORMAT, NEWEST_EVENT_FORMAT } from '../../sql/index.ts';
+import { CHANNEL_FORMAT, NEWEST_EVENT_FORMAT, scanLatest } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
@@ -30,15 +30,10 @@ export async function binlogAddresses(storage: Storage): Promise<readonly string
 
 /** Returns the newest feature version that each node supports, by address. */
 export async function nodeVersions(storage: Storage): Promise<ReadonlyMap<string, number>> {
-  const scanner = storage.snapshot(await storage.currentTs()).scan(NODE_KEY_RANGE, { limit: MAX_NODES });
-  try {
-    const pairs = await scanner.next(MAX_NODES);
-    return new Map(
-      pairs.map(({ key, value }) => [keyToBytes(key).toString().slice(PREFIX.length), versionOf(Buffer.from(value))]),
-    );
-  } finally {
-    scanner.close();
-  }
+  const pairs = await scanLatest(storage, NODE_KEY_RANGE, { limit: MAX_NODES });
+  return new Map(
+    pairs.map(({ key, value }) => [keyToBytes(key).toString().slice(PREFIX.length), versionOf(Buffer.from(value))]),
+  );
 }
 
 /** Nodes up to 0.8.0 store their event format, or only their address. */

@@ -2,9 +2,8 @@
 
 import { quoteShownString } from '../../parser/index.ts';
 import { type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
+import { OPTION } from '../translate/status-variables.ts';
 
-const FOREIGN_KEYS_OFF = 1 << 26;
-const UNIQUE_CHECKS_OFF = 1 << 27;
 /** The modes of MySQL 5.7 and MariaDB that MySQL 8.0 has removed, such as NO_AUTO_CREATE_USER. */
 const REMOVED_SQL_MODES = 0x1003_ff00n;
 
@@ -19,8 +18,8 @@ export function querySettings(
   const [client, connection, server] = collations;
   const [increment, offset] = event.increments ?? [1, 1];
   return {
-    foreign_key_checks: isOn(FOREIGN_KEYS_OFF),
-    unique_checks: isOn(UNIQUE_CHECKS_OFF),
+    foreign_key_checks: isOn(OPTION.noForeignKeyChecks),
+    unique_checks: isOn(OPTION.relaxedUniqueChecks),
     timestamp: `${seconds}.${String(event.microseconds ?? 0).padStart(6, '0')}`,
     sql_mode: String(sqlMode & ~REMOVED_SQL_MODES),
     character_set_client: String(client),

@@ -5,22 +5,24 @@
 
 import type { ColumnInfo, FieldType } from '../../engine/index.ts';
 import type { ColumnMatch } from '../../sql/index.ts';
-import { columnFormat, type FieldCode, isEnumOrSet, MYSQL_TYPE } from '../format/column-format.ts';
+import {
+  BLOB_TYPE_NAMES,
+  columnFormat,
+  type FieldCode,
+  isEnumOrSet,
+  isText,
+  MYSQL_TYPE,
+  maxBytesOf,
+  NUMBER_TYPE_NAMES,
+} from '../format/column-format.ts';
 
 export interface SourceColumnType extends FieldCode {
   readonly fieldType: FieldType;
 }
 
-/** The integer types from the smallest to the largest. */
-const INTEGERS: readonly number[] = [
-  MYSQL_TYPE.tiny,
-  MYSQL_TYPE.short,
-  MYSQL_TYPE.int24,
-  MYSQL_TYPE.long,
-  MYSQL_TYPE.longLong,
-];
 const REALS: readonly number[] = [MYSQL_TYPE.float, MYSQL_TYPE.double];
-const STRING_TYPES: readonly number[] = [MYSQL_TYPE.string, MYSQL_TYPE.varchar, MYSQL_TYPE.blob];
+/** The integer types from the smallest to the largest. */
+const INTEGERS: readonly number[] = [...NUMBER_TYPE_NAMES.keys()].filter((type) => !REALS.includes(type));
 
 export function matchTypes(sent: SourceColumnType, column: ColumnInfo): ColumnMatch {
   const own = columnFormat(column.type, column.declaredType);
@@ -44,16 +46,14 @@ function compareTypeWidths(sent: FieldCode, own: FieldCode): number | undefined 
   for (const family of [INTEGERS, REALS]) {
     if (rank(sent, family) >= 0 && rank(own, family) >= 0) return rank(sent, family) - rank(own, family);
   }
-  const isNumber = (code: FieldCode): boolean =>
-    code.type === MYSQL_TYPE.decimal || rank(code, REALS) >= 0 || rank(code, INTEGERS) >= 0;
+  const isNumber = (code: FieldCode): boolean => code.type === MYSQL_TYPE.decimal || NUMBER_TYPE_NAMES.has(code.type);
   if (sent.type === MYSQL_TYPE.decimal && own.type === MYSQL_TYPE.decimal) {
     const [precision = 0, scale = 0] = sent.metadata;
     const [ownPrecision = 0, ownScale = 0] = own.metadata;
     return scale > ownScale || precision - scale > ownPrecision - ownScale ? 1 : -1;
   }
   if (isNumber(sent) && isNumber(own)) return 1;
-  if (STRING_TYPES.includes(sent.type) && STRING_TYPES.includes(own.type))
-    return maxBytes(sent) > maxBytes(own) ? 1 : -1;
+  if (isText(sent) && isText(own)) return maxBytesOf(sent) > maxBytesOf(own) ? 1 : -1;
   if (sent.type === MYSQL_TYPE.bit && own.type === MYSQL_TYPE.bit)
     return bitColumnWidth(sent) > bitColumnWidth(own) ? 1 : -1;
   const isTemporal =
@@ -65,37 +65,15 @@ function bitColumnWidth({ metadata: [rest = 0, bytes = 0] }: FieldCode): number 
   return bytes * 8 + rest;
 }
 
-function maxBytes({ type, metadata: [first = 0, second = 0] }: FieldCode): number {
-  if (type === MYSQL_TYPE.blob) return 256 ** first - 1;
-  return type === MYSQL_TYPE.varchar ? first + second * 256 : second + (((first ^ MYSQL_TYPE.string) & 0x30) << 4);
-}
-
-const TYPE_NAMES: Readonly<Record<number, string>> = {
-  [MYSQL_TYPE.tiny]: 'tinyint',
-  [MYSQL_TYPE.short]: 'smallint',
-  [MYSQL_TYPE.int24]: 'mediumint',
-  [MYSQL_TYPE.long]: 'int',
-  [MYSQL_TYPE.longLong]: 'bigint',
-  [MYSQL_TYPE.float]: 'float',
-  [MYSQL_TYPE.double]: 'double',
-  [MYSQL_TYPE.date]: 'date',
-  [MYSQL_TYPE.year]: 'year',
-  [MYSQL_TYPE.timestamp]: 'timestamp',
-  [MYSQL_TYPE.datetime]: 'datetime',
-  [MYSQL_TYPE.time]: 'time',
-  [MYSQL_TYPE.json]: 'json',
-  [MYSQL_TYPE.geometry]: 'geometry',
-};
-const BLOBS = ['tinyblob', 'blob', 'mediumblob', 'longblob'];
-
-function sourceTypeName(sent: FieldCode): string {
+function sourceTypeName(sent: SourceColumnType): string {
   const { type, metadata } = sent;
   if (type === MYSQL_TYPE.decimal) return `decimal(${metadata[0]},${metadata[1]})`;
   if (type === MYSQL_TYPE.bit) return `bit(${bitColumnWidth(sent)})`;
-  if (type === MYSQL_TYPE.blob) return BLOBS[(metadata[0] ?? 4) - 1] ?? 'blob';
+  if (type === MYSQL_TYPE.blob) return BLOB_TYPE_NAMES[(metadata[0] ?? 4) - 1] ?? 'blob';
   if (isEnumOrSet(sent)) return metadata[0] === MYSQL_TYPE.enum ? 'enum' : 'set';
-  if (type === MYSQL_TYPE.varchar) return `varchar(${maxBytes(sent)}(bytes))`;
-  return type === MYSQL_TYPE.string ? `char(${maxBytes(sent)}(bytes))` : (TYPE_NAMES[type] ?? `type ${type}`);
+  if (type === MYSQL_TYPE.varchar) return `varchar(${maxBytesOf(sent)}(bytes))`;
+  if (type === MYSQL_TYPE.string) return `char(${maxBytesOf(sent)}(bytes))`;
+  return type === MYSQL_TYPE.geometry ? 'geometry' : sent.fieldType.name;
 }
 
 function replicaTypeName({ type, declaredType }: ColumnInfo): string {

@@ -19,53 +19,46 @@ const [LENGTHS_AT, BARE_TEXT_AT] = [8, 14];
 const NO_OP_STATEMENT = 'FLUSH ENGINE LOGS';
 const TRANSACTION_CONTROL = /^(BEGIN$|XA )/;
 
-export class FilteredClient implements DumpClient {
-  readonly #client: DumpClient;
-  readonly #filter: StatementFilter;
-  readonly #hasChecksums: boolean;
-  /** A statement inside a transaction belongs to rows, which the replica filters itself. */
-  #isAfterGtid = false;
+/** Returns a client that passes on the result of `rewrite` instead of each event. */
+export function rewritingClient(client: DumpClient, rewrite: (event: Uint8Array) => Uint8Array): DumpClient {
+  return {
+    get isGone() {
+      return client.isGone;
+    },
+    onGone: (wake) => client.onGone(wake),
+    send: (event) => client.send(rewrite(event)),
+  };
+}
 
-  constructor(client: DumpClient, filter: StatementFilter, hasChecksums: boolean) {
-    this.#client = client;
-    this.#filter = filter;
-    this.#hasChecksums = hasChecksums;
-  }
-
-  get isGone(): boolean {
-    return this.#client.isGone;
-  }
-
-  onGone(wake: () => void): void {
-    this.#client.onGone(wake);
-  }
-
-  send(event: Uint8Array): Promise<void> | undefined {
+export function filteredClient(client: DumpClient, filter: StatementFilter, hasChecksums: boolean): DumpClient {
+  // A statement inside a transaction belongs to rows, which the replica filters itself.
+  let isAfterGtid = false;
+  return rewritingClient(client, (event) => {
     const type = event[EVENT_TYPE_OFFSET] as number;
-    if (isGtidEvent(type)) this.#isAfterGtid = true;
-    if (type !== EVENT.query || !this.#isAfterGtid) return this.#client.send(event);
-    this.#isAfterGtid = false;
-    return this.#client.send(this.#filtered(Buffer.from(event)));
-  }
+    if (isGtidEvent(type)) isAfterGtid = true;
+    if (type !== EVENT.query || !isAfterGtid) return event;
+    isAfterGtid = false;
+    return filterQueryEvent(Buffer.from(event), filter, hasChecksums);
+  });
+}
 
-  #filtered(event: Buffer): Buffer {
-    const { body, flags } = readEvent(event, 0, this.#hasChecksums);
-    const query = readQuery(body, flags);
-    if (TRANSACTION_CONTROL.test(query.text)) return event;
-    const { database, invoker, collations, sqlMode } = query;
-    const text = body.subarray(queryTextOffset(body));
-    const kept = this.#filter({
-      text,
-      database,
-      sqlMode,
-      invoker: invoker && `${invoker.user}@${invoker.host}`,
-      clientCollation: collations[0],
-    });
-    if (kept === text) return event;
-    if (kept === undefined) body.fill(0, LENGTHS_AT).fill(' ', BARE_TEXT_AT).write(NO_OP_STATEMENT, BARE_TEXT_AT);
-    else if (kept.length <= text.length) kept.copy(text.fill(' '));
-    else throw sqlErrors.sourceFatalErrorReadingBinlog('A filtered statement does not fit into its event; skip it');
-    if (this.#hasChecksums) writeEventChecksum(event);
-    return event;
-  }
+function filterQueryEvent(event: Buffer, filter: StatementFilter, hasChecksums: boolean): Buffer {
+  const { body, flags } = readEvent(event, 0, hasChecksums);
+  const query = readQuery(body, flags);
+  if (TRANSACTION_CONTROL.test(query.text)) return event;
+  const { database, invoker, collations, sqlMode } = query;
+  const text = body.subarray(queryTextOffset(body));
+  const kept = filter({
+    text,
+    database,
+    sqlMode,
+    invoker: invoker && `${invoker.user}@${invoker.host}`,
+    clientCollation: collations[0],
+  });
+  if (kept === text) return event;
+  if (kept === undefined) body.fill(0, LENGTHS_AT).fill(' ', BARE_TEXT_AT).write(NO_OP_STATEMENT, BARE_TEXT_AT);
+  else if (kept.length <= text.length) kept.copy(text.fill(' '));
+  else throw sqlErrors.sourceFatalErrorReadingBinlog('A filtered statement does not fit into its event; skip it');
+  if (hasChecksums) writeEventChecksum(event);
+  return event;
 }

@@ -8,7 +8,7 @@ import { EVENT, EVENT_TYPE_OFFSET, HEADER_BYTES } from '../format/event-types.ts
 import { STATUS } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
 import { writeEventChecksum } from '../format/place-events.ts';
-import { FilteredClient } from './filtered-client.ts';
+import { filteredClient, rewritingClient } from './filtered-client.ts';
 
 /** Offsets in a QUERY event: the length of the database name, the length of the status variables, and their start. */
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
@@ -20,43 +20,23 @@ const STATUS_VARIABLE_SIZES: Readonly<Record<number, number>> = {
 };
 const START_TRANSACTION_SUFFIX = '\n) START TRANSACTION';
 
-export class MariaDbClient implements DumpClient {
-  readonly #client: DumpClient;
-  readonly #hasChecksums: boolean;
-
-  constructor(client: DumpClient, hasChecksums: boolean) {
-    this.#client = client;
-    this.#hasChecksums = hasChecksums;
-  }
-
-  get isGone(): boolean {
-    return this.#client.isGone;
-  }
-
-  onGone(wake: () => void): void {
-    this.#client.onGone(wake);
-  }
-
-  send(event: Uint8Array): Promise<void> | undefined {
-    return this.#client.send(event[EVENT_TYPE_OFFSET] === EVENT.query ? this.#translated(event) : event);
-  }
-
-  #translated(event: Uint8Array): Uint8Array {
-    const bytes = Buffer.from(event);
-    replaceCollations(bytes);
-    const text = STATUS_AT + bytes.readUInt16LE(STATUS_LENGTH_AT) + (bytes[DATABASE_LENGTH_AT] ?? 0) + 1;
-    const words = bytes.lastIndexOf(START_TRANSACTION_SUFFIX);
-    if (words > text && /^CREATE TABLE /i.test(bytes.toString('latin1', text, words)))
-      bytes.fill(' ', words + 2, words + START_TRANSACTION_SUFFIX.length);
-    if (this.#hasChecksums) writeEventChecksum(bytes);
-    return bytes;
-  }
+function rewriteForMariaDb(event: Uint8Array, hasChecksums: boolean): Uint8Array {
+  if (event[EVENT_TYPE_OFFSET] !== EVENT.query) return event;
+  const bytes = Buffer.from(event);
+  replaceCollations(bytes);
+  const text = STATUS_AT + bytes.readUInt16LE(STATUS_LENGTH_AT) + (bytes[DATABASE_LENGTH_AT] ?? 0) + 1;
+  const words = bytes.lastIndexOf(START_TRANSACTION_SUFFIX);
+  if (words > text && /^CREATE TABLE /i.test(bytes.toString('latin1', text, words)))
+    bytes.fill(' ', words + 2, words + START_TRANSACTION_SUFFIX.length);
+  if (hasChecksums) writeEventChecksum(bytes);
+  return bytes;
 }
 
 /** Wraps the client in those that rewrite events for it. */
 export function wrapDumpClient({ isMariaDb, checksum, filterStatement }: DumpRequest, client: DumpClient): DumpClient {
-  const reader = isMariaDb === true ? new MariaDbClient(client, checksum === 'CRC32') : client;
-  return filterStatement === undefined ? reader : new FilteredClient(reader, filterStatement, checksum !== undefined);
+  const reader =
+    isMariaDb === true ? rewritingClient(client, (event) => rewriteForMariaDb(event, checksum === 'CRC32')) : client;
+  return filterStatement === undefined ? reader : filteredClient(reader, filterStatement, checksum !== undefined);
 }
 
 function replaceCollations(bytes: Buffer): void {

@@ -72,14 +72,9 @@ export class ServedLog implements BinaryLog {
     const start = (await files.hasEventAt(found.number, wanted)) ? wanted : MAGIC.length;
     const reader = files.read(found.number, start);
     try {
-      for (
-        let from = reader.position, events = await reader.next();
-        events !== undefined;
-        events = await reader.next()
-      ) {
-        for (const line of linesOf(logName(found.number, files.name), events, from))
+      for (let events = await reader.next(); events !== undefined; events = await reader.next()) {
+        for (const line of linesOf(logName(found.number, files.name), events, reader.position - events.length))
           if (line.position >= wanted) yield line;
-        from = reader.position;
       }
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;

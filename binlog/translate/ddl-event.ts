@@ -3,7 +3,7 @@
  * meaning depends. Like MySQL, it regenerates some statements so that their text is self-contained.
  */
 
-import { reportIfBug, type Ts } from '../../base/index.ts';
+import { type Ts, tryOr } from '../../base/index.ts';
 import {
   type AlterTable,
   type ColumnDefinition,
@@ -36,21 +36,15 @@ import {
   populatedTableCreateSql,
   viewText,
 } from './ddl-text.ts';
-import { hasTransactionalEngine, type TableNames, type TrackedSchema } from './followed-schema.ts';
-import { clientCollation, collationId, statusVariablesOf } from './status-variables.ts';
-
-const NO_FOREIGN_KEY_CHECKS = 1 << 26;
+import { hasTransactionalEngine, type TableNames } from './followed-schema.ts';
+import { OPTION, statusVariablesOf } from './status-variables.ts';
 
 /** The parts of a DDL job that describe its statement, regardless of the outcome. */
 export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table' | 'logged'>;
 
 /** Returns the record of a statement that has no DDL job. */
-export function statementRecordOf({
-  text,
-  database = '',
-  variables = {},
-  connectionId = 0,
-}: TextNote): StatementRecord {
+export function statementRecordOf(note: TextNote): StatementRecord {
+  const { text, database = '', variables = {}, connectionId = 0 } = note;
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
 
@@ -90,48 +84,43 @@ export interface DdlEventOptions {
   readonly invoker?: string | undefined;
 }
 
-/** Returns the QUERY event of a DDL statement. `schema` must already include the change. */
-export function ddlEvent(
-  job: StatementRecord,
-  commitTs: Ts,
-  schema: TrackedSchema,
-  eventOptions: DdlEventOptions,
-): DdlEvent {
+type DdlContext = DdlTextContext & DdlEventOptions & { readonly job: StatementRecord };
+
+/** Returns the QUERY event of a DDL statement. The schema must already include the change. */
+export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
+  const { job, database } = context;
   const { session, query: text } = job;
   const sqlMode = String(session['sql_mode'] ?? '');
-  const database = String(session['database'] ?? '');
-  const statement = readStatement(text, sqlMode);
+  // A statement that only a later version can parse is logged unchanged.
+  const statement = tryOr(undefined, () => parse(text, { sqlMode: parseSqlMode(sqlMode) }));
   if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
-  const isExact = eventOptions.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
-  const isIdle = isExact && !eventOptions.hasChanged && statement?.kind === 'create-table';
+  const isExact = context.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
+  const isIdle = isExact && !context.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
   const renamed = statement?.kind === 'alter-table' ? renamingOf(statement, database) : undefined;
+  const { collations, defaultCollation } = statusVariablesOf(session, charsetOf(session, text));
   const event: QueryEvent = {
     threadId: job.connectionId % 2 ** 32,
     database,
     text,
-    options: session['foreign_key_checks'] === 0 ? NO_FOREIGN_KEY_CHECKS : 0,
+    options: session['foreign_key_checks'] === 0 ? OPTION.noForeignKeyChecks : 0,
     sqlMode: sqlModeNumber(sqlMode),
-    collations: [
-      clientCollation(charsetOf(session, text), session),
-      collationId(session['collation_connection']),
-      collationId(session['collation_server']),
-    ],
+    collations,
     ddlXid: commitTs,
-    defaultCollation: collationId(session['default_collation_for_utf8mb4']),
-    ...(statement === undefined || isLegacyStoredProgramDdl(statement, eventOptions)
+    defaultCollation,
+    ...(statement === undefined || isLegacyStoredProgramDdl(statement, context)
       ? {}
-      : statementSpecificFields(statement, { job, database, schema }, eventOptions)),
-    ...(eventOptions.invoker === undefined ? {} : { invoker: accountOf(eventOptions.invoker) }),
-    ...(eventOptions.usesClock === true
+      : statementSpecificFields(statement, context)),
+    ...(context.invoker === undefined ? {} : { invoker: accountOf(context.invoker) }),
+    ...(context.usesClock === true
       ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
       : {}),
   };
-  const formed = isExact ? matchMysqlExactly(event, statement, { job, database, schema }, eventOptions) : event;
+  const formed = isExact ? matchMysqlExactly(event, statement, context) : event;
   return {
-    event: eventOptions.eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? withReplayHints(formed, statement, job) : formed,
+    event: context.eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? withReplayHints(formed, statement, job) : formed,
     renaming: renamed,
   };
 }
@@ -162,29 +151,24 @@ function isLegacyStoredProgramDdl({ kind }: Statement, { eventFormat }: DdlEvent
 }
 
 /** Adjusts the event to match MySQL 9.7 exactly. */
-function matchMysqlExactly(
-  event: QueryEvent,
-  statement: Statement | undefined,
-  place: DdlTextContext,
-  eventOptions: DdlEventOptions,
-): QueryEvent {
+function matchMysqlExactly(event: QueryEvent, statement: Statement | undefined, context: DdlContext): QueryEvent {
   const { ddlXid, ...rest } = event;
-  const { options = 0, increments, locale } = statusVariablesOf(place.job.session);
+  const { options = 0, increments, locale } = statusVariablesOf(context.job.session);
   const exact = {
     ...rest,
-    ...(place.job.session[READS_TEMPORARY_TABLES_FLAG] === 1 ? { flags: EVENT_FLAG.threadSpecific } : {}),
+    ...(context.job.session[READS_TEMPORARY_TABLES_FLAG] === 1 ? { flags: EVENT_FLAG.threadSpecific } : {}),
     options,
-    ...(increments === undefined ? {} : { increments }),
-    ...(locale === undefined ? {} : { locale }),
+    increments,
+    locale,
   };
-  if (eventOptions.hasRows === true && statement?.kind === 'create-table') {
+  if (context.hasRows === true && statement?.kind === 'create-table') {
     const { changedDatabases: _, timeZone: __, ...withRows } = exact;
-    return { ...withRows, text: populatedTableCreateSql(statement, place) };
+    return { ...withRows, text: populatedTableCreateSql(statement, context) };
   }
   const isNumbered =
     statement === undefined ||
-    isLegacyStoredProgramDdl(statement, eventOptions) ||
-    (eventOptions.hasChanged ? isTransactional(statement, place) : !KINDS_WITHOUT_XID.has(statement.kind));
+    isLegacyStoredProgramDdl(statement, context) ||
+    (context.hasChanged ? isTransactional(statement, context) : !KINDS_WITHOUT_XID.has(statement.kind));
   // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };
 }
@@ -228,23 +212,9 @@ function charsetOf(session: StatementRecord['session'], text: string): string {
   return isAscii ? String(session['character_set_client']) : 'utf8mb4';
 }
 
-/** Returns undefined for a statement that only a later version can parse. It is then logged unchanged. */
-function readStatement(text: string, sqlMode: string): Statement | undefined {
-  try {
-    return parse(text, { sqlMode: parseSqlMode(sqlMode) });
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
-}
-
 /** Returns the fields of the event that depend on the kind of statement. */
-function statementSpecificFields(
-  statement: Statement,
-  place: DdlTextContext,
-  { hasChanged }: DdlEventOptions,
-): Partial<QueryEvent> {
-  const { job, database } = place;
+function statementSpecificFields(statement: Statement, context: DdlContext): Partial<QueryEvent> {
+  const { job, database, hasChanged } = context;
   const timeZone = String(job.session['time_zone'] ?? 'SYSTEM');
   switch (statement.kind) {
     case 'create-database':
@@ -257,8 +227,8 @@ function statementSpecificFields(
     }
     case 'create-table':
       return {
-        text: createTableSql(statement, place),
-        ...changedDatabasesOf(place, [statement.table]),
+        text: createTableSql(statement, context),
+        ...changedDatabasesOf(context, [statement.table]),
         ...(statement.columns.some(isTimestamp) ? { timestampsAreNullable: true } : {}),
         ...(statement.columns.some(hasTimeDefault) ? { timeZone } : {}),
         requiresPrimaryKey: false,
@@ -272,36 +242,36 @@ function statementSpecificFields(
           : [],
       );
       return {
-        ...changedDatabasesOf(place, [statement.table]),
+        ...changedDatabasesOf(context, [statement.table]),
         text: withoutIfExistsClauses(job.query),
         ...(columns.some(isTimestamp) ? { timestampsAreNullable: true } : {}),
-        ...(dependsOnTime(statement, place) ? { timeZone } : {}),
+        ...(dependsOnTime(statement, context) ? { timeZone } : {}),
         ...(columns.some(defaultsToFractionalNow) ? { microseconds: microsecondsOf(job) } : {}),
         requiresPrimaryKey: false,
       };
     }
     case 'rename-table':
       return changedDatabasesOf(
-        place,
+        context,
         statement.renames.flatMap(({ from, to }) => [from, to]),
       );
     case 'create-index':
     case 'drop-index':
-      return { ...changedDatabasesOf(place, [statement.table]), text: withoutIfExistsClauses(job.query) };
+      return { ...changedDatabasesOf(context, [statement.table]), text: withoutIfExistsClauses(job.query) };
     case 'drop-table':
       return {
-        ...changedDatabasesOf(place, statement.tables),
+        ...changedDatabasesOf(context, statement.tables),
         text: dropText(statement, database),
         flags: EVENT_FLAG.threadSpecific,
       };
     case 'create-view':
       return {
-        ...changedDatabasesOf(place, [statement.view]),
-        text: viewText(statement, place),
-        ...(statement.mode === 'alter' ? {} : { invoker: definerOf(statement, place) }),
+        ...changedDatabasesOf(context, [statement.view]),
+        text: viewText(statement, context),
+        ...(statement.mode === 'alter' ? {} : { invoker: definerOf(statement, context) }),
       };
     case 'drop-view':
-      return changedDatabasesOf(place, statement.views);
+      return changedDatabasesOf(context, statement.views);
     case 'create-program':
       // SHOW TRIGGERS displays the creation time to a hundredth of a second.
       if (statement.type === 'trigger') return hasChanged ? { microseconds: microsecondsOf(job) } : {};

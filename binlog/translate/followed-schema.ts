@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { appendTo } from '../../base/index.ts';
+import { groupBy } from '../../base/index.ts';
 import { type ForeignKeyInfo, storedIds, type TableInfo, textFunction } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
@@ -264,7 +264,13 @@ export class TrackedSchema {
   }
 
   childrenOf(database: string, name: string): readonly ChildForeignKey[] {
-    const children = this.#foreignKeysReferencing(database, name);
+    this.#references ??= groupBy(
+      [...this.#tables.values()].flatMap(({ info }) =>
+        info.foreignKeys.map((foreignKey) => ({ table: info, foreignKey })),
+      ),
+      ({ foreignKey }) => `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`,
+    );
+    const children = this.#references.get(`${database}\0${name}`) ?? [];
     return children.flatMap(({ table, foreignKey }) => {
       const child = this.table(table.id);
       return child === undefined ? [] : [{ table: child, foreignKey }];
@@ -278,8 +284,6 @@ export class TrackedSchema {
         if (value === undefined) this.#databases.delete(definition.id);
         else this.#databases.set(definition.id, decodeDatabase(value).name);
       }
-    }
-    for (const { definition, value } of changes) {
       if (definition.kind !== 'table') continue;
       const { databaseId, id } = definition;
       const known = this.#tables.get(id);
@@ -292,22 +296,6 @@ export class TrackedSchema {
     this.#references = undefined;
     this.#tableIdByPartition = undefined;
     for (const known of this.#tables.values()) known.followed = undefined;
-  }
-
-  #foreignKeysReferencing(
-    database: string,
-    name: string,
-  ): readonly { readonly table: TableInfo; readonly foreignKey: ForeignKeyInfo }[] {
-    if (this.#references === undefined) {
-      this.#references = new Map();
-      for (const { info } of this.#tables.values()) {
-        for (const foreignKey of info.foreignKeys) {
-          const target = `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`;
-          appendTo(this.#references, target, { table: info, foreignKey });
-        }
-      }
-    }
-    return this.#references.get(`${database}\0${name}`) ?? [];
   }
 }
 

@@ -9,7 +9,7 @@ const DEFAULT_SQL_MODE = 1_168_113_696n;
 /** MySQL's session option bits in QUERY events. */
 export const OPTION = { autoIsNull: 1 << 14, noForeignKeyChecks: 1 << 26, relaxedUniqueChecks: 1 << 27 } as const;
 
-export function collationId(name: string | number | null | undefined): number {
+function collationId(name: string | number | null | undefined): number {
   return findCollation(String(name ?? ''))?.id ?? DEFAULT_COLLATION;
 }
 
@@ -17,7 +17,7 @@ export function collationId(name: string | number | null | undefined): number {
  * Returns the client's collation id. SET NAMES and the handshake set the same collation for the client and the
  * connection.
  */
-export function clientCollation(charset: string, settings: SessionSettings): number {
+function clientCollation(charset: string, settings: SessionSettings): number {
   const named = settings[CLIENT_COLLATION] ?? settings['collation_connection'] ?? 'utf8mb4_0900_ai_ci';
   const collation = findCollation(String(named));
   return collation?.charset === charset ? collation.id : collationId(findCharset(charset)?.defaultCollation);
@@ -30,10 +30,7 @@ export function clientCollation(charset: string, settings: SessionSettings): num
 export function statusVariablesOf(
   settings: SessionSettings,
   charset = String(settings['character_set_client'] ?? 'utf8mb4'),
-): Pick<
-  QueryEvent,
-  'threadId' | 'options' | 'sqlMode' | 'collations' | 'defaultCollation' | 'increments' | 'locale' | 'timeZone'
-> {
+): Omit<QueryEvent, 'text' | 'database'> {
   const mode = settings['sql_mode'];
   const increments = ['auto_increment_increment', 'auto_increment_offset'].map((name) => Number(settings[name] ?? 1));
   const locale = localeNumber(String(settings['lc_time_names'] ?? 'en_US'));

@@ -15,7 +15,6 @@ import { type EventOrigin, type QueryEvent, query, rowsQuery } from '../format/e
 import {
   beginRows,
   type ChangeKind,
-  finishRows,
   type ImageRules,
   imagesOf,
   type RowImage,
@@ -159,13 +158,9 @@ export class TransactionEvents {
   query(order: number, database: string, text: string, session?: StatusVariables): void {
     this.#endStatement();
     const frame = this.begin(order);
-    this.#loggedTimeZone = (session ?? frame.session).timeZone ?? this.#loggedTimeZone;
-    query(this.#out, this.#metadata.origin, {
-      ...(session ?? frame.session),
-      database,
-      text,
-      flags: EVENT_FLAG.suppressUse,
-    });
+    const variables = session ?? frame.session;
+    this.#loggedTimeZone = variables.timeZone ?? this.#loggedTimeZone;
+    query(this.#out, this.#metadata.origin, { ...variables, database, text, flags: EVENT_FLAG.suppressUse });
   }
 
   /** Adds the CREATE TABLE statement of a transaction that also fills the table. */
@@ -302,11 +297,7 @@ export class TransactionEvents {
     const statement = this.#statement as OpenStatement;
     if (statement.mapped === undefined) {
       statement.mapsAt = out.length;
-      out.repeat(
-        table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
-        this.#metadata.origin.seconds,
-        this.#metadata.origin.serverId,
-      );
+      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), this.#metadata.origin);
       statement.mapsEnd = out.length;
       statement.mapped = table;
     }
@@ -323,7 +314,7 @@ export class TransactionEvents {
 
   #closeEvent(): void {
     if (this.#event === undefined) return;
-    finishRows(this.#out);
+    this.#out.end();
     this.#event = undefined;
   }
 
@@ -387,11 +378,10 @@ export class TransactionEvents {
   }
 
   #tableMapEventsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
-    const { seconds, serverId } = this.#metadata.origin;
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
-      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), seconds, serverId);
+      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), this.#metadata.origin);
       if (isNearForeignKey) out.flag(at + ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG.nearForeignKey);
     }
     return out.view;
@@ -406,7 +396,7 @@ export class TransactionEvents {
     this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
     this.#loggedTimeZone = this.#frame.session.timeZone;
     this.#beginEventState = 'open';
-    this.#out.repeat(this.#frame.first, this.#metadata.origin.seconds, this.#metadata.origin.serverId);
+    this.#out.repeat(this.#frame.first, this.#metadata.origin);
     return this.#frame;
   }
 

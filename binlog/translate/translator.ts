@@ -91,18 +91,15 @@ type MetadataRecord<Kind> = Extract<BinlogMetadataRecord, { readonly kind: Kind 
 
 export class Translator {
   readonly #context: TranslationContext;
-  readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
-  readonly #task: Task;
   #settings: BinlogSettings;
 
   constructor(options: TranslatorOptions) {
-    const { databases, sessionKinds = [], settings, temporaryFiles, storage, task, form } = options;
-    const schema = new TrackedSchema(databases, form?.isForMariaDb);
-    const sessions = new TransactionFrameCache(sessionKinds, form?.isForMariaDb === true);
-    this.#context = { schema, sessions, out: new EventBuffer(), temporaryFiles, form };
+    const { databases, sessionKinds = [], settings, ...shared } = options;
+    const isForMariaDb = options.form?.isForMariaDb === true;
+    const schema = new TrackedSchema(databases, isForMariaDb);
+    const sessions = new TransactionFrameCache(sessionKinds, isForMariaDb);
+    this.#context = { ...shared, schema, sessions, out: new EventBuffer() };
     this.#settings = settings;
-    this.#storage = storage;
-    this.#task = task;
   }
 
   /**
@@ -139,7 +136,7 @@ export class Translator {
       const next = at + ITEMS_PER_YIELD_CHECK;
       reading.take(items, at, Math.min(next, items.length));
       const pause =
-        reading.whenWritten() ?? (items.length > ITEMS_PER_YIELD_CHECK ? this.#task.yieldIfDue() : undefined);
+        reading.whenWritten() ?? (items.length > ITEMS_PER_YIELD_CHECK ? this.#context.task.yieldIfDue() : undefined);
       if (pause !== undefined) return pause.then(() => this.#consumeItems(reading, items, next));
     }
     return undefined;
@@ -150,7 +147,7 @@ export class Translator {
     this.#settings = settings;
     if (definitions.length > 0) {
       this.#context.schema.apply(definitions);
-      const source = { storage: this.#storage, task: this.#task, commitTs: reading.transaction.commitTs };
+      const source = { ...this.#context, commitTs: reading.transaction.commitTs };
       if (reading.steps.length > 0) {
         const later = recoveryEntries(reading.steps, reading.entryBuilder(), source);
         return { entries: [], later, isLogged: true, settings, rotates, start };
@@ -170,13 +167,11 @@ export class Translator {
   }
 }
 
-interface TranslationContext {
+interface TranslationContext extends Pick<TranslatorOptions, 'temporaryFiles' | 'storage' | 'task' | 'form'> {
   readonly schema: TrackedSchema;
   readonly sessions: TransactionFrameCache;
   /** The buffer is reused for one transaction at a time. */
   readonly out: EventBuffer;
-  readonly temporaryFiles: TemporaryFiles;
-  readonly form: SecondaryLogFormat | undefined;
 }
 
 /** The state of one transaction while it is translated. */
@@ -280,12 +275,9 @@ class TranslationState {
 
   /** Ends the batched transactions whose changes all precede `order`. */
   #splitBatchBefore(order: number): void {
-    for (
-      let next = this.#remainingBatchedTransactions.at(-1);
-      next !== undefined && next.order <= order;
-      next = this.#remainingBatchedTransactions.at(-1)
-    ) {
-      this.#remainingBatchedTransactions.pop();
+    const remaining = this.#remainingBatchedTransactions;
+    for (let next = remaining.at(-1); next !== undefined && next.order <= order; next = remaining.at(-1)) {
+      remaining.pop();
       this.#finishedBatchEntries.push(...this.#finishTransaction());
       this.#finishedEntries.length = 0;
       this.#events = undefined;
@@ -509,7 +501,11 @@ class TranslationState {
 
   #ddlEvent(record: StatementRecord, options?: Partial<DdlEventOptions>): DdlEvent {
     const eventOptions = { eventFormat: this.#eventFormat, hasChanged: true, ...options };
-    return ddlEvent(record, this.transaction.commitTs, this.#context.schema, eventOptions);
+    const database = String(record.session['database'] ?? '');
+    return ddlEvent(
+      { ...eventOptions, job: record, database, schema: this.#context.schema },
+      this.transaction.commitTs,
+    );
   }
 
   /** Returns the event of a schema change. If the change renames its table, later rows get the new name. */

@@ -7,7 +7,6 @@ import {
   assignEventPositions,
   beginRows,
   EventBuffer,
-  finishRows,
   HEADER_BYTES,
   readEvents,
   readRows,
@@ -117,7 +116,7 @@ test('values in row images are encoded as in MySQL', () => {
     all,
     VALUES.map(() => null),
   );
-  finishRows(out);
+  out.end();
   assignEventPositions(out.view, 4);
   const [map, rows] = [...readEvents(out.view, 0)];
   assert.ok(map !== undefined && rows !== undefined);

@@ -6,7 +6,7 @@ import { EventBuffer } from '../../../binlog/format/event-buffer.ts';
 import { gtid, query } from '../../../binlog/format/events.ts';
 import { assignEventPositions } from '../../../binlog/format/place-events.ts';
 import { readQuery } from '../../../binlog/index.ts';
-import { FilteredClient } from '../../../binlog/serve/filtered-client.ts';
+import { filteredClient } from '../../../binlog/serve/filtered-client.ts';
 import { CollectingClient } from './collecting-client.ts';
 
 const ORIGIN = { seconds: 1, serverId: 1 };
@@ -32,7 +32,7 @@ function eventOf(write: (out: EventBuffer) => void): Buffer {
 test('a statement that the filter for a replica excludes is sent as a no-op, whether or not its GTID has a tag', async () => {
   for (const tag of [undefined, 'job']) {
     const replica = new CollectingClient();
-    const client = new FilteredClient(replica, () => undefined, true);
+    const client = filteredClient(replica, () => undefined, true);
     const statement = {
       threadId: 1,
       database: '',

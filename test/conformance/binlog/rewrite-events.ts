@@ -10,7 +10,6 @@ import {
   CHECKSUM_BYTES,
   EVENT,
   EventBuffer,
-  finishRows,
   gtid,
   HEADER_BYTES,
   type MappedTable,
@@ -94,6 +93,6 @@ function writeAgain(out: EventBuffer, event: ParsedEvent, tables: Map<number, Ma
     if (before !== null) writeImage(out, table, images.before, before);
     if (after !== null) writeImage(out, table, images.after, after);
   }
-  finishRows(out);
+  out.end();
   return true;
 }
