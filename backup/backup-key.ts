@@ -5,7 +5,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
 import { isAbsolute } from 'node:path';
-import { DiskError, type Env, type Random, reportIfBug } from '../base/index.ts';
+import { DiskError, type Env, type Random, tryOr, withResource } from '../base/index.ts';
 import { BackupError } from './target.ts';
 
 const CIPHER = 'aes-256-gcm';
@@ -39,13 +39,8 @@ export class FileCipher {
     const decipher = createDecipheriv(CIPHER, this.#key, segment.subarray(0, NONCE_BYTES));
     decipher.setAAD(Buffer.from(position)).setAuthTag(segment.subarray(-TAG_BYTES));
     const plain = decipher.update(segment.subarray(NONCE_BYTES, -TAG_BYTES));
-    try {
-      decipher.final();
-      return plain;
-    } catch (error) {
-      reportIfBug(error);
-      return undefined;
-    }
+    const isAuthentic = tryOr(undefined, () => decipher.final()) !== undefined;
+    return isAuthentic ? plain : undefined;
   }
 }
 
@@ -67,11 +62,7 @@ export class BackupKey {
     let text: string;
     try {
       const file = await disk.open(path, { create: false, isReadOnly: true });
-      try {
-        text = Buffer.from(await file.read(0, MAX_KEY_FILE_BYTES)).toString('latin1');
-      } finally {
-        await file.close();
-      }
+      text = Buffer.from(await withResource(file, () => file.read(0, MAX_KEY_FILE_BYTES))).toString('latin1');
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       const problem = error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.message}`;

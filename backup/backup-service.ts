@@ -2,27 +2,23 @@
  * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
  */
 
-import { type Env, type Logger, messageOf, physicalMsOf, type Ts } from '../base/index.ts';
+import { type Env, type Logger, messageOf, physicalMsOf, type Ts, withResource } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BackupOptions,
   type BackupRecord,
   type Backups,
-  type BinaryLog,
-  type ClockHistory,
   disableTtl,
-  type JobLeases,
   type LogBackupStatus,
   NO_CLIENT,
   type ObjectRestoreOptions,
   RESTORE_LOCK,
   type RestoreOptions,
   resultOf,
-  type SkewedPeriod,
   type SqlLayer,
   serverUuid,
 } from '../sql/index.ts';
-import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { TransactionError } from '../tikv-lite/index.ts';
 import { createMarker, type Manifest, requireMarker } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
@@ -30,22 +26,17 @@ import { restoreObjects } from './partial/restore-objects.ts';
 import type { ScratchOptions } from './partial/scratch-server.ts';
 import { adoptGtids, binlogToReplay, chooseBackup, replayLog } from './replay.ts';
 import type { RestoreDestination } from './restore.ts';
-import { requireEmpty, restoreSnapshot } from './restore.ts';
+import { type RestoreJob, requireEmpty, restoreSnapshot } from './restore.ts';
+import type { Scope } from './scope.ts';
 import { uploadedUpToWallTime } from './shipped-log.ts';
-import { type GcHold, takeBackup } from './take-backup.ts';
+import { type BackupSource, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import type { JobControl } from './worker-pool.ts';
 
-export interface BackupServiceOptions {
+export interface BackupServiceOptions
+  extends Pick<BackupSource, 'storage' | 'cluster' | 'binlog' | 'garbage' | 'version'> {
   readonly env: Env;
   readonly logger: Logger;
-  readonly storage: Storage;
-  readonly cluster: ClusterView;
-  readonly binlog: BinaryLog | undefined;
-  readonly garbage: GcHold;
-  /** Identifies this gateway within the cluster. */
-  readonly owner: string;
-  readonly version: string;
   /** Where a point-in-time restore of single databases or tables replays the binlog. */
   readonly scratch: ScratchOptions;
 }
@@ -75,28 +66,17 @@ export class BackupService implements Backups {
   readonly #options: BackupServiceOptions;
   readonly #jobRecords: Writable<BackupRecord>[] = [];
   #sql: SqlLayer | undefined;
-  readonly #binlogShipper: LogShipper | undefined;
+  #binlogShipper: LogShipper | undefined;
 
   constructor(options: BackupServiceOptions) {
     this.#options = options;
-    const { binlog } = options;
-    const skewedPeriods = async (): Promise<readonly SkewedPeriod[]> => {
-      await this.#clockHistory.observe();
-      return this.#clockHistory.periods();
-    };
-    const timestampNowMs = (): number => this.#clockHistory.skew.nowMs();
-    const leases = (): JobLeases => (this.#sql as SqlLayer).catalog.leases;
-    this.#binlogShipper = binlog && new LogShipper({ ...options, binlog, leases, skewedPeriods, timestampNowMs });
-  }
-
-  get #clockHistory(): ClockHistory {
-    return (this.#sql as SqlLayer).context.clockHistory;
   }
 
   /** Connects the service to the SQL layer, which is created after it. No statement runs before this call. */
   attach(sql: SqlLayer): void {
     this.#sql = sql;
-    this.#binlogShipper?.start();
+    const { binlog } = this.#options;
+    this.#binlogShipper = binlog && new LogShipper({ ...this.#options, binlog, sql });
   }
 
   get records(): readonly BackupRecord[] {
@@ -110,8 +90,7 @@ export class BackupService implements Backups {
       const lock = await target.lock();
       try {
         const source = {
-          ...this.#options,
-          ...env,
+          ...this.#place,
           systemTimeZone: this.#place.sql.context.systemTimeZone.name,
           serverUuid: await serverUuid(storage, env.random),
         };
@@ -128,92 +107,60 @@ export class BackupService implements Backups {
   }
 
   restore(options: RestoreOptions): Promise<BackupRecord> {
-    return this.#exclusiveRestore(options, (target, record) => this.#restore(options, target, record));
+    return this.#runRestore(options, undefined, (job) => this.#restoreAll(job));
   }
 
   restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord> {
-    return this.#exclusiveRestore(options, async (target, record) => {
-      const { until, objects } = options;
-      const manifest = await chooseBackup(target, options, objects);
-      const log = until && (await binlogToReplay(target, manifest, until));
-      const warnings = this.#warningCollectorFor(target, options);
-      await restoreObjects(this.#place, {
-        ...progressOf(options, record),
-        target,
-        manifest,
-        log,
-        objects,
-        warn: warnings.add,
-        scratch: this.#options.scratch,
-        create: (contents) => options.create(contents),
-        report: (message) => Object.assign(record, { message }),
-      });
-      record.message = warnings.first();
-      return manifest;
-    });
+    return this.#runRestore(options, options.objects, (job) => restoreObjects(job, options, this.#options.scratch));
   }
 
-  get #place(): RestoreDestination {
+  get #place(): RestoreDestination & BackupServiceOptions & Env {
     return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
   }
 
-  #exclusiveRestore(options: RestoreOptions, restore: BackupJobBody): Promise<BackupRecord> {
-    return this.#runJob('restore', options, async (target, record) => {
-      const session = (this.#sql as SqlLayer).sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT);
-      try {
+  #runRestore(
+    options: RestoreOptions,
+    scope: Scope,
+    restore: (job: RestoreJob) => Promise<void>,
+  ): Promise<BackupRecord> {
+    const place = this.#place;
+    return this.#runJob('restore', options, (target, record) =>
+      withResource(place.sql.sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT), async (session) => {
         // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
         // writes.
         const [row] = await resultOf(session, `SELECT GET_LOCK('${RESTORE_LOCK.name}', 0) AS isOurs`);
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
         await requireMarker(target);
-        return await restore(target, record);
-      } finally {
-        await session.close();
-      }
-    });
+        const manifest = await chooseBackup(target, options, scope);
+        const log = options.until && (await binlogToReplay(target, manifest, options.until));
+        // All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first.
+        let firstWarning = '';
+        const warn = (message: string): void => {
+          firstWarning ||= message;
+          options.warn?.(message);
+          place.logger.warn({ target: target.url }, message);
+        };
+        const report = (message: string): unknown => Object.assign(record, { message });
+        await restore({ ...place, ...progressOf(options, record), target, manifest, log, warn, report });
+        report(firstWarning);
+        return manifest;
+      }),
+    );
   }
 
-  async #restore(options: RestoreOptions, target: BackupTarget, record: Writable<BackupRecord>): Promise<Manifest> {
-    const place = this.#place;
-    const { sql } = place;
-    const { until } = options;
-    const manifest = await chooseBackup(target, options, undefined);
-    const log = until && (await binlogToReplay(target, manifest, until));
-    await requireEmpty(place);
+  async #restoreAll(job: RestoreJob): Promise<void> {
+    const { sql, manifest, log, checkInterrupted, warn } = job;
+    await requireEmpty(job);
     // The new cluster does not inherit timestamps that a clock jump had put ahead.
     const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
     await this.#advanceTimestampOracle(Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to)) + 1);
-    await restoreSnapshot(place, target, manifest, progressOf(options, record));
+    await restoreSnapshot(job);
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
-    if (log !== undefined) {
-      const warnings = this.#warningCollectorFor(target, options);
-      record.message = 'replaying the binary log';
-      try {
-        await replayLog(sql, log, { checkInterrupted: () => options.checkInterrupted(), warn: warnings.add });
-      } finally {
-        await disableTtl(sql.catalog);
-      }
-      record.message = warnings.first();
-    }
-    return manifest;
-  }
-
-  /** All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first. */
-  #warningCollectorFor(
-    { url }: BackupTarget,
-    options: RestoreOptions,
-  ): { add(message: string): void; first(): string } {
-    let first = '';
-    return {
-      add: (message) => {
-        first ||= message;
-        options.warn?.(message);
-        this.#options.logger.warn({ target: url }, message);
-      },
-      first: () => first,
-    };
+    if (log === undefined) return;
+    job.report('replaying the binary log');
+    await replayLog(sql, log, { checkInterrupted, warn }).finally(() => disableTtl(sql.catalog));
   }
 
   /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */

@@ -33,13 +33,6 @@ export interface FileSummary {
   readonly checksum: string;
 }
 
-export interface BlockWriterOptions {
-  /** The name of the file in the backup target. */
-  readonly name: string;
-  /** The blocks of the base backup. An unchanged block is referenced instead of being written again. */
-  readonly base?: BaseBackupBlocks | undefined;
-}
-
 /**
  * Computes the CRC32 and SHA-256 of a block as it fills. Hashing a whole block at once would block the event loop for a
  * millisecond.
@@ -80,7 +73,8 @@ export class BlockWriter {
   #newlyAddedBytes = 0;
   #checksum = 0;
 
-  constructor(writer: TargetWriter, { name, base }: BlockWriterOptions) {
+  /** `name` is that of the file in the target. A block that `base` has unchanged is referenced instead of written again. */
+  constructor(writer: TargetWriter, name: string, base: BaseBackupBlocks | undefined) {
     this.#writer = writer;
     this.#name = name;
     this.#baseBackupBlocks = base;

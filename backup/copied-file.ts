@@ -15,9 +15,14 @@ import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
  * Yields the contents of each block, valid until the next one. Throws BackupError for missing or corrupt data, possibly
  * only after the last block.
  */
-export function blocksOf(target: BackupTarget, manifest: Manifest, file: BackupDataFile): AsyncGenerator<Buffer> {
+export async function* blocksOf(
+  target: BackupTarget,
+  manifest: Manifest,
+  file: BackupDataFile,
+): AsyncGenerator<Buffer> {
   const name = `${folderOf(manifest)}/${file.file}`;
-  return manifest.base === undefined ? blocksStoredInFile(target, name, file) : readBlocksViaIndex(target, name);
+  if (manifest.base === undefined) yield* blocksStoredInFile(target, name, file);
+  else yield* readGivenBlocks(target, await indexedBlocks(target, name));
 }
 
 /**
@@ -76,16 +81,16 @@ export async function* blocksStoredInFile(
   }
 }
 
-async function requireFile(target: BackupTarget, name: string): Promise<TargetReader> {
+export async function requireFile(target: BackupTarget, name: string): Promise<TargetReader> {
   const reader = await target.open(name);
   if (reader === undefined) throw new BackupError(`${target.url}/${name} is missing: use another backup`);
   return reader;
 }
 
-async function* readBlocksViaIndex(target: BackupTarget, name: string): AsyncGenerator<Buffer> {
+export async function indexedBlocks(target: BackupTarget, name: string): Promise<readonly IndexedBlock[]> {
   const index = await readIndex(target, name);
   if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);
-  yield* readGivenBlocks(target, index.blocks);
+  return index.blocks;
 }
 
 async function* readGivenBlocks(target: BackupTarget, listed: readonly IndexedBlock[]): AsyncGenerator<Buffer> {

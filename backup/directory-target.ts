@@ -1,7 +1,7 @@
 /** A backup target in a directory, on a local disk or on a network file system that several machines share. */
 
 import { isAbsolute, join } from 'node:path';
-import { type Disk, DiskError, type Env, realEnv } from '../base/index.ts';
+import { type Disk, DiskError, type Env, realEnv, withResource } from '../base/index.ts';
 import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
@@ -38,6 +38,7 @@ function toBackupError(error: unknown, url: string): unknown {
   if (!(error instanceof DiskError)) return error;
   if (error.code === 'ENOSPC')
     return new BackupError(`there is no space left in ${url}: free some space and try again`);
+  if (error.code === 'ELOCKED') return lockedError(url, error.message);
   if (error.code === 'EACCES') return new BackupError(`${url} may not be accessed by this process (${error.message})`);
   return new BackupError(`failed to access ${url}: ${error.message}`);
 }
@@ -151,11 +152,7 @@ export class DirectoryTarget implements BackupTarget {
   extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
     return this.#withBackupErrors(async () => {
       const file = await this.#disk.open(await this.#makeFolderOf(name), { create: true });
-      try {
-        await file.writeDurably(at, bytes);
-      } finally {
-        await file.close();
-      }
+      await withResource(file, () => file.writeDurably(at, bytes));
     });
   }
 
@@ -169,31 +166,15 @@ export class DirectoryTarget implements BackupTarget {
    */
   async lock(): Promise<{ release(): Promise<void> }> {
     const machine = this.#env.host.processSpaceId?.();
-    const local = await this.#lockLocally(`LOCK.${machine ?? 'local'}.pid`);
+    const local = await this.#withBackupErrors(async () =>
+      this.#disk.lock(await this.#makeFolderOf(`LOCK.${machine ?? 'local'}.pid`)),
+    );
     try {
       const lease = await LeaseLock.take(this.#env, this, machine);
-      return {
-        release: async () => {
-          try {
-            await lease.release();
-          } finally {
-            await local.release();
-          }
-        },
-      };
+      return { release: () => lease.release().finally(() => local.release()) };
     } catch (error) {
       await local.release();
       throw error;
     }
-  }
-
-  #lockLocally(name: string): Promise<{ release(): Promise<void> }> {
-    return this.#withBackupErrors(async () => {
-      try {
-        return await this.#disk.lock(await this.#makeFolderOf(name));
-      } catch (error) {
-        throw error instanceof DiskError && error.code === 'ELOCKED' ? lockedError(this.url, error.message) : error;
-      }
-    });
   }
 }

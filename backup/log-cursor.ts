@@ -12,6 +12,7 @@ import {
   readGtid,
 } from '../binlog/index.ts';
 import type { RestoreOptions } from '../sql/index.ts';
+import { requireFile } from './copied-file.ts';
 import type { BackupLogPosition } from './layout.ts';
 import { eventsOf, filesBetween } from './log-events.ts';
 import { logFolder, type UploadProgress } from './shipped-log.ts';
@@ -40,7 +41,6 @@ function* splitIntoEvents(events: Buffer): Generator<LoggedEvent> {
 
 export class LogCursor {
   readonly #log: LogToReplay;
-  #file = '';
   #currentGtid: ParsedGtidEvent | undefined;
 
   constructor(log: LogToReplay) {
@@ -65,18 +65,17 @@ export class LogCursor {
     const { target, from, to } = this.#log;
     for (const file of filesBetween(from.file, to.file)) {
       const name = `${logFolder(from.start)}/${file}`;
-      this.#file = `${target.url}/${name}`;
-      const reader = await target.open(name);
-      if (reader === undefined) throw new BackupError(`${this.#file} is missing: use another backup`);
+      const shown = `${target.url}/${name}`;
+      const reader = await requireFile(target, name);
       try {
         // Each file begins with a format description event, which is needed to decode the others.
-        for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, this.#file)) {
+        for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, shown)) {
           yield* splitIntoEvents(start.subarray(0, start.readUInt32LE(LENGTH_AT)));
           break;
         }
         const begin = file === from.file ? from.position : MAGIC.length;
         const end = file === to.file ? to.position : reader.bytes;
-        for await (const events of eventsOf(reader, begin, end, this.#file)) {
+        for await (const events of eventsOf(reader, begin, end, shown)) {
           for (const event of splitIntoEvents(events)) {
             if (isGtidEvent(event.type) && !this.#enterTransaction(readGtid(event.type, event.body))) return;
             yield event;
@@ -84,7 +83,7 @@ export class LogCursor {
         }
       } catch (error) {
         throw error instanceof DamagedLog
-          ? new BackupError(`${this.#file} is damaged, ${error.message}: use another backup`)
+          ? new BackupError(`${shown} is damaged, ${error.message}: use another backup`)
           : error;
       } finally {
         await reader.close();

@@ -20,11 +20,11 @@ import {
   type BinaryLog,
   binlogStartKey,
   decodeBinlogStart,
-  type JobLeases,
   type LogBackupStatus,
   type LogPosition,
   persistedSettingKeyRanges,
-  type SkewedPeriod,
+  type SqlLayer,
+  scanAll,
 } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { createMarker, manifestsIn, readMarker } from './layout.ts';
@@ -50,15 +50,11 @@ import {
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface LogShipperOptions {
-  /** Returns the periods of clock skew, including one that has only just begun. */
-  skewedPeriods(): Promise<readonly SkewedPeriod[]>;
-  /** Estimates the physical time of a fresh timestamp. */
-  timestampNowMs(): number;
   readonly env: Env;
   readonly logger: Logger;
   readonly storage: Storage;
   readonly binlog: BinaryLog;
-  leases(): JobLeases;
+  readonly sql: SqlLayer;
 }
 
 const POLL_MS = 1000;
@@ -71,7 +67,6 @@ const LEASE_RENEW_MS = 5000;
 const MAX_SETTINGS_HISTORY_MS = 300_000;
 /** A warning is logged after this many consecutive failures. */
 const FAILURES_BEFORE_WARNING = 3;
-const SCAN_PAGE_SIZE = 256;
 
 /** The upload of one binlog to one target. */
 class LogUpload {
@@ -151,9 +146,11 @@ class LogUpload {
   /** Uploads the events received so far and records the progress in the target. */
   async round(): Promise<void> {
     if (this.failure !== undefined) throw this.failure;
-    const { storage, binlog, env } = this.#options;
+    const { storage, binlog, env, sql } = this.#options;
     const ts = await storage.currentTs();
-    const skewedPeriods = await this.#options.skewedPeriods();
+    // A new observation includes a period of clock skew that has only just begun.
+    await sql.context.clockHistory.observe();
+    const skewedPeriods = await sql.context.clockHistory.periods();
     const end = await binlog.status();
     if (end.file === '') return;
     const record = await storage.getLatest(binlogStartKey);
@@ -218,12 +215,7 @@ class LogUpload {
   async #settingsAt(ms: number): Promise<readonly KvPair[]> {
     const snapshot = this.#options.storage.snapshot(composeTs(ms, 0));
     const pairs: KvPair[] = [];
-    for (const range of persistedSettingKeyRanges) {
-      const scanner = snapshot.scan(range, {});
-      for (let page = await scanner.next(SCAN_PAGE_SIZE); page.length > 0; page = await scanner.next(SCAN_PAGE_SIZE))
-        pairs.push(...page);
-      scanner.close();
-    }
+    for (const range of persistedSettingKeyRanges) pairs.push(...(await scanAll(snapshot, range)));
     return pairs;
   }
 
@@ -254,9 +246,6 @@ export class LogShipper {
   constructor(options: LogShipperOptions) {
     this.#options = options;
     this.#pollTask = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#poll() });
-  }
-
-  start(): void {
     this.#pollTask.start();
   }
 
@@ -293,7 +282,7 @@ export class LogShipper {
   }
 
   #withCurrentLag(status: LogBackupStatus): LogBackupStatus {
-    const lagMs = this.#options.timestampNowMs() - status.reachedMs;
+    const lagMs = this.#options.sql.context.clockHistory.skew.nowMs() - status.reachedMs;
     return { ...status, lagSeconds: Math.max(0, Math.round(lagMs / 1000)) };
   }
 
@@ -351,7 +340,7 @@ export class LogShipper {
     const nowMs = env.clock.monotonicMs();
     if (this.#activeUpload !== undefined && nowMs - this.#leaseRenewedAtMs < LEASE_RENEW_MS) return true;
     if (this.#activeUpload === undefined && !(await this.#canReachTarget(order))) return false;
-    if (!(await acquireShipperLease(storage, this.#options.leases(), this.own))) return false;
+    if (!(await acquireShipperLease(storage, this.#options.sql.catalog.leases, this.own))) return false;
     this.#leaseRenewedAtMs = nowMs;
     return true;
   }

@@ -3,6 +3,7 @@
  * snapshot backup.
  */
 
+import { withResource } from '../base/index.ts';
 import { MAGIC, SourceDecoder } from '../binlog/index.ts';
 import { GtidSet, parseGtid } from '../engine/index.ts';
 import { quoteString } from '../parser/index.ts';
@@ -69,12 +70,8 @@ function isBeforeRestorePoint({ timeMs, log }: Manifest, until: RestorePoint | u
 
 /** Adds the GTIDs of the backup to gtid_purged, so that this server and its replicas treat them as executed. */
 export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise<void> {
-  const session = openInternalSession(sessions);
-  try {
-    await resultOf(session, `SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`);
-  } finally {
-    await session.close();
-  }
+  const statement = `SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`;
+  await withResource(openInternalSession(sessions), (session) => resultOf(session, statement));
 }
 
 /** Returns the part of the binlog to replay. Throws BackupError if the binlog does not reach the recovery point. */

@@ -27,6 +27,7 @@ import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/i
 import { pairsOf } from './block-file.ts';
 import { blocksOf } from './copied-file.ts';
 import type { Manifest } from './layout.ts';
+import type { LogToReplay } from './log-cursor.ts';
 import { rangeOf } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import { type JobControl, WorkerPool } from './worker-pool.ts';
@@ -36,6 +37,15 @@ export interface RestoreDestination {
   readonly storage: Storage;
   readonly cluster: ClusterView;
   readonly sql: SqlLayer;
+}
+
+export interface RestoreJob extends RestoreDestination, JobControl {
+  readonly target: BackupTarget;
+  readonly manifest: Manifest;
+  readonly log: LogToReplay | undefined;
+  /** Reports the current step in SHOW RESTORES. */
+  report(step: string): void;
+  warn(message: string): void;
 }
 
 /** The size of one transaction, which must fit into the messages between stores. */
@@ -53,24 +63,17 @@ function notEmpty(reason: string): BackupError {
   return new BackupError(`the cluster is not empty, ${reason}: restore into a new cluster with empty data directories`);
 }
 
-export async function restoreSnapshot(
-  place: RestoreDestination,
-  target: BackupTarget,
-  manifest: Manifest,
-  options: JobControl,
-): Promise<void> {
-  const { storage, sql } = place;
+export async function restoreSnapshot(job: RestoreJob): Promise<void> {
+  const { storage, cluster, sql, target, manifest } = job;
   const last = await lastAllocatedIdOf(target, manifest);
   if (!(await reserveTableIds(sql.catalog, last))) throw notEmpty('a database was created during the restore');
   // These table ids are reserved, so any rows in their range were left by an interrupted restore.
   const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
   await storage.destroyRange(rows);
   try {
-    await splitAndScatterRegions(
-      place.cluster,
-      manifest.files.slice(1).map((file) => rangeOf(file).start),
-    );
-    const schema = await restoreRows(place, target, manifest, options);
+    const boundaries = manifest.files.slice(1).map((file) => rangeOf(file).start);
+    await splitAndScatterRegions(cluster, boundaries);
+    const schema = await restoreRows(job);
     schema.sort((left, right) => (left.key < right.key ? -1 : 1));
     if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('a database was created during the restore');
   } catch (error) {
@@ -100,16 +103,12 @@ export async function splitAndScatterRegions(cluster: ClusterView, boundaries: r
 }
 
 /** Reads the data files concurrently and writes their rows. Returns the pairs of the schema, which it does not write. */
-async function restoreRows(
-  { timers, storage }: RestoreDestination,
-  target: BackupTarget,
-  manifest: Manifest,
-  options: JobControl,
-): Promise<KvPair[]> {
+async function restoreRows(job: RestoreJob): Promise<KvPair[]> {
+  const { timers, storage, target, manifest } = job;
   const schema: KvPair[] = [];
   const workers = new WorkerPool();
   const done = { bytes: 0, pairs: 0 };
-  await workers.run(manifest.files, options.concurrency, async (file) => {
+  await workers.run(manifest.files, job.concurrency, async (file) => {
     for await (const block of blocksOf(target, manifest, file)) {
       const pairs = pairsOf(block);
       for (const pair of pairs) if (isSchemaKey(pair.key)) schema.push(pair);
@@ -117,8 +116,8 @@ async function restoreRows(
       await writeRows(storage, rows, (key) => tableNameIn(schema, key));
       done.bytes += block.length;
       done.pairs += pairs.length;
-      options.progress(done.bytes, done.pairs / Math.max(1, manifest.pairs));
-      options.checkInterrupted();
+      job.progress(done.bytes, done.pairs / Math.max(1, manifest.pairs));
+      job.checkInterrupted();
       workers.checkOthers();
       await yieldNow(timers);
     }

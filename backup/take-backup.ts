@@ -86,6 +86,12 @@ export interface CopyOptions extends JobControl {
   readonly maxBytesPerSecond: number;
 }
 
+interface BackupJob extends BackupSource, CopyOptions {
+  readonly target: BackupTarget;
+  /** The base of an incremental backup. */
+  readonly base: Manifest | undefined;
+}
+
 const GC_HOLD_RENEW_MS = 60_000;
 /** The number of pairs to read between yields to the event loop. */
 const KV_PAIRS_PER_PAGE = 256;
@@ -93,9 +99,10 @@ const KV_PAIRS_PER_PAGE = 256;
 export async function takeBackup(source: BackupSource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
   try {
     const base = await findBaseBackup(target, options);
-    const plan = (await resumablePlan(source, target, base, options)) ?? (await newPlan(source, target, base, options));
+    const job = { ...source, ...options, target, base };
+    const plan = (await resumablePlan(job)) ?? (await newPlan(job));
     const { ranges, ...rest } = plan;
-    const copying = new SnapshotBackup(source, target, plan, base, options);
+    const copying = new SnapshotBackup(job, plan);
     const files = await copying.run();
     const sum = (of: (file: BackupDataFile) => number): number => files.reduce((total, file) => total + of(file), 0);
     const manifest: Manifest = {
@@ -140,15 +147,10 @@ async function requiredFormatVersion(storage: Storage, ts: Ts, scope: Scope): Pr
   return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;
 }
 
-async function newPlan(
-  source: BackupSource,
-  target: BackupTarget,
-  base: Manifest | undefined,
-  { scope }: CopyOptions,
-): Promise<BackupPlan> {
-  const { storage, cluster, binlog, garbage, serverUuid } = source;
+async function newPlan(job: BackupJob): Promise<BackupPlan> {
+  const { clock, storage, cluster, binlog, garbage, serverUuid, target, base, scope } = job;
   const ts = await storage.currentTs();
-  const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
+  const clockSkewMs = physicalMsOf(ts) - clock.nowMs();
   await garbage.hold(ts);
   const contents = await keyRangesToBackUp(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
@@ -175,19 +177,15 @@ async function logPositionAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promi
 }
 
 /** Returns the plan of the newest interrupted backup that can be resumed, and deletes the other incomplete backups. */
-async function resumablePlan(
-  source: BackupSource,
-  target: BackupTarget,
-  base: Manifest | undefined,
-  { scope }: CopyOptions,
-): Promise<BackupPlan | undefined> {
+async function resumablePlan(job: BackupJob): Promise<BackupPlan | undefined> {
+  const { target, base, scope } = job;
   let found: BackupPlan | undefined;
   for (const folder of [...(await listBackupFolders(target))].reverse()) {
     if ((await target.get(manifestName(folder))) !== undefined) continue;
     const isWanted = found === undefined && folder.startsWith(folderOf({ ts: '', base: base?.ts, scope }));
     const plan = isWanted ? await readRecord<BackupPlan>(target, planName(folder)) : undefined;
-    const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
-    if (isOurs && (await isSnapshotReadable(source, BigInt(plan.ts) as Ts))) found = plan;
+    const isOurs = plan?.serverUuid === job.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
+    if (isOurs && (await isSnapshotReadable(job, BigInt(plan.ts) as Ts))) found = plan;
     else await target.remove(folder);
   }
   return found;
@@ -208,12 +206,9 @@ async function isSnapshotReadable({ storage, garbage }: BackupSource, ts: Ts): P
 
 /** Writes the data files of a plan concurrently. */
 class SnapshotBackup {
-  readonly #source: BackupSource;
-  readonly #target: BackupTarget;
+  readonly #job: BackupJob;
   readonly #plan: BackupPlan;
-  readonly #baseManifest: Manifest | undefined;
   readonly #referencedBackupFolders = new Set<string>();
-  readonly #options: CopyOptions;
   readonly #snapshot: Snapshot;
   readonly #startedAtMs: number;
   readonly #workers = new WorkerPool();
@@ -222,23 +217,13 @@ class SnapshotBackup {
   #processedBytes = 0;
   #completedCount = 0;
 
-  constructor(
-    source: BackupSource,
-    target: BackupTarget,
-    plan: BackupPlan,
-    base: Manifest | undefined,
-    options: CopyOptions,
-  ) {
-    this.#source = source;
-    this.#target = target;
+  constructor(job: BackupJob, plan: BackupPlan) {
+    this.#job = job;
     this.#plan = plan;
-    this.#baseManifest = base;
-    this.#options = options;
-    const { checkInterrupted } = options;
-    this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
-    this.#startedAtMs = source.clock.monotonicMs();
+    this.#snapshot = job.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted: job.checkInterrupted });
+    this.#startedAtMs = job.clock.monotonicMs();
     this.#gcHoldRenewedMs = this.#startedAtMs;
-    this.#task = new Task(source, { priority: 'low' });
+    this.#task = new Task(job, { priority: 'low' });
   }
 
   async run(): Promise<readonly BackupDataFile[]> {
@@ -246,8 +231,8 @@ class SnapshotBackup {
     const files: BackupDataFile[] = [];
     const release = this.#snapshot.hold();
     try {
-      const contents = await keyRangesToBackUp(this.#source.storage, this.#snapshot.ts, this.#plan.scope);
-      await this.#workers.run(ranges, this.#options.concurrency, async (range, at) => {
+      const contents = await keyRangesToBackUp(this.#job.storage, this.#snapshot.ts, this.#plan.scope);
+      await this.#workers.run(ranges, this.#job.concurrency, async (range, at) => {
         const { blocks, ...summary } = (await this.#existingFileIndex(range)) ?? (await this.#write(range, contents));
         files[at] = { ...range, ...summary };
         for (const { file } of blocks) this.#referencedBackupFolders.add(file.slice(0, file.lastIndexOf('/')));
@@ -274,12 +259,12 @@ class SnapshotBackup {
    */
   async #existingFileIndex(range: PlannedRange): Promise<FileIndex | undefined> {
     const name = this.#nameOf(range);
-    const reader = await this.#target.open(name);
+    const reader = await this.#job.target.open(name);
     if (reader === undefined) return undefined;
     try {
       const blocks = new BlockReader(reader, name);
       while ((await blocks.next()) !== undefined) await this.#throttle(0);
-      const index = await readIndex(this.#target, name);
+      const index = await readIndex(this.#job.target, name);
       return index?.checksum === blocks.summary.checksum ? index : undefined;
     } catch (error) {
       if (error instanceof BackupError) return undefined;
@@ -291,13 +276,13 @@ class SnapshotBackup {
 
   async #write(range: PlannedRange, contents: readonly KeyRange[]): Promise<FileIndex> {
     const name = this.#nameOf(range);
-    const base = this.#baseManifest && (await readBaseBackupBlocks(this.#target, this.#baseManifest, range));
-    const writer = await this.#target.create(name);
+    const base = this.#job.base && (await readBaseBackupBlocks(this.#job.target, this.#job.base, range));
+    const writer = await this.#job.target.create(name);
     try {
-      const file = new BlockWriter(writer, { name, base });
+      const file = new BlockWriter(writer, name, base);
       for (const part of rangesWithin(rangeOf(range), contents)) await this.#writeKeyRange(file, part);
       const index = await file.finish();
-      await writeIndex(this.#target, name, index);
+      await writeIndex(this.#job.target, name, index);
       return index;
     } catch (error) {
       await writer.abandon().catch(reportIfBug);
@@ -331,8 +316,7 @@ class SnapshotBackup {
    * Reports progress, renews the GC hold and yields after each page. Sleeps if the backup is ahead of its rate limit.
    */
   async #throttle(bytes: number): Promise<void> {
-    const { clock, timers, garbage } = this.#source;
-    const { maxBytesPerSecond, checkInterrupted, progress } = this.#options;
+    const { clock, timers, garbage, maxBytesPerSecond, checkInterrupted, progress } = this.#job;
     this.#processedBytes += bytes;
     progress(this.#processedBytes, this.#completedCount / this.#plan.ranges.length);
     checkInterrupted();

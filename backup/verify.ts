@@ -1,8 +1,7 @@
 /** Verifies all checksums in a backup target, for `shoal verify`. It needs no server. */
 
 import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
-import { readIndex } from './block-index.ts';
-import { blocksStoredInFile } from './copied-file.ts';
+import { blocksStoredInFile, indexedBlocks } from './copied-file.ts';
 import {
   type BackupDataFile,
   folderOf,
@@ -99,9 +98,8 @@ async function verifyFile(
   sound.set(name, own);
   for await (const _ of blocksStoredInFile(target, name, file, ({ at, checksum }) => own.set(at, checksum)));
   if (manifest.base === undefined) return;
-  const index = await readIndex(target, name);
-  if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);
-  const lost = index.blocks.find((block) => sound.get(block.file)?.get(block.at) !== block.checksum);
+  const blocks = await indexedBlocks(target, name);
+  const lost = blocks.find((block) => sound.get(block.file)?.get(block.at) !== block.checksum);
   if (lost === undefined) return;
   const what = sound.has(lost.file) ? 'damaged' : 'missing';
   throw new BackupError(`${target.url}/${name} depends on ${lost.file}, which is ${what}: use another backup`);

@@ -8,29 +8,19 @@
 
 import { Task } from '../../base/index.ts';
 import { BackedUpSchema, type ObjectRestoreOptions, schemaKeyRanges } from '../../sql/index.ts';
-import type { Manifest } from '../layout.ts';
-import type { LogToReplay } from '../log-cursor.ts';
 import { applyBackedUpLog, timeText } from '../replay.ts';
-import type { RestoreDestination } from '../restore.ts';
-import type { BackupTarget } from '../target.ts';
-import type { JobControl } from '../worker-pool.ts';
+import type { RestoreJob } from '../restore.ts';
 import { NeededTables } from './needed-tables.ts';
 import { neededTablesFilter } from './needed-tables-filter.ts';
 import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
 import { backupSource, copyTables, type PairSource, readAll, type SourceOptions, storageSource } from './table-copy.ts';
 
-export interface ObjectRestore extends JobControl, Pick<ObjectRestoreOptions, 'objects' | 'create'> {
-  readonly target: BackupTarget;
-  readonly manifest: Manifest;
-  readonly log: LogToReplay | undefined;
-  readonly scratch: ScratchOptions;
-  /** Reports the current step in SHOW RESTORES. */
-  report(step: string): void;
-  warn(message: string): void;
-}
-
-export async function restoreObjects(place: RestoreDestination, restore: ObjectRestore): Promise<void> {
-  const { target, manifest, log, scratch } = restore;
+export async function restoreObjects(
+  restore: RestoreJob,
+  request: ObjectRestoreOptions,
+  scratch: ScratchOptions,
+): Promise<void> {
+  const { target, manifest, log } = restore;
   const task = new Task(scratch.env, { priority: 'low' });
   const pace = (): Promise<void> | undefined => {
     restore.checkInterrupted();
@@ -39,13 +29,13 @@ export async function restoreObjects(place: RestoreDestination, restore: ObjectR
   const options: SourceOptions = { ...restore, pace };
   const create = async (source: PairSource, description: string): Promise<void> => {
     const definitions = await readAll(source, schemaKeyRanges);
-    await restore.create({ description, definitions, copy: (copies) => copyTables(source, place, copies) });
+    await request.create({ description, definitions, copy: (copies) => copyTables(source, restore, copies) });
   };
   const backup = backupSource(target, manifest, options);
   if (log === undefined) return create(backup, `the backup taken at ${timeText(manifest.timeMs)}`);
 
   restore.report('reading the binary log');
-  const needed = await NeededTables.find(log, restore.objects, pace);
+  const needed = await NeededTables.find(log, request.objects, pace);
   const schema = new BackedUpSchema(await readAll(backup, schemaKeyRanges));
   const tables = [...schema.databases.values()].flatMap(({ info, tables }) =>
     [...tables.values()].filter(
@@ -55,11 +45,8 @@ export async function restoreObjects(place: RestoreDestination, restore: ObjectR
   await withScratchServer(scratch, manifest.version, async (sql) => {
     const { storage } = sql.catalog;
     restore.report('loading the backup');
-    await copyTables(
-      backup,
-      { storage },
-      tables.map((table) => ({ from: table, to: table })),
-    );
+    const unchangedIds = tables.map((table) => ({ from: table, to: table }));
+    await copyTables(backup, { storage }, unchangedIds);
     await sql.catalog.change((edit) => schema.putInto(edit));
     await sql.reload();
     restore.report('replaying the binary log');

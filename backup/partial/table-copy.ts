@@ -1,6 +1,6 @@
 /** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
 
-import { defined, type Key, type KeyRange, type KvPair, type TableId } from '../../base/index.ts';
+import { appendTo, defined, type Key, type KeyRange, type KvPair, type TableId } from '../../base/index.ts';
 import {
   isRecordKey,
   keyUnder,
@@ -10,7 +10,7 @@ import {
   tablePrefix,
   withEntryPartition,
 } from '../../engine/index.ts';
-import { dataRanges, type RestoredTableMapping } from '../../sql/index.ts';
+import { dataRanges, pagesOf, type RestoredTableMapping } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { pairsInKeyRanges } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
@@ -62,18 +62,9 @@ export function storageSource(storage: Storage, { pace }: SourceOptions): PairSo
     read: async (ranges, take) => {
       const snapshot = storage.snapshot(await storage.currentTs());
       for (const range of ranges) {
-        const scanner = snapshot.scan(range, {});
-        try {
-          for (
-            let page = await scanner.next(KV_PAIRS_PER_PAGE);
-            page.length > 0;
-            page = await scanner.next(KV_PAIRS_PER_PAGE)
-          ) {
-            await take(page);
-            await pace();
-          }
-        } finally {
-          scanner.close();
+        for await (const page of pagesOf(snapshot.scan(range, {}), KV_PAIRS_PER_PAGE)) {
+          await take(page);
+          await pace();
         }
       }
     },
@@ -127,9 +118,7 @@ export async function copyTables(
     const groups = new Map<Destination, KvPair[]>();
     for (const { key, value } of page) {
       const destination = destinations.get(tableIdOfKey(key)) as Destination;
-      const group = groups.get(destination) ?? [];
-      if (group.length === 0) groups.set(destination, group);
-      group.push({ key: keyUnder(destination.prefix, key), value });
+      appendTo(groups, destination, { key: keyUnder(destination.prefix, key), value });
     }
     for (const [{ copy, id }, pairs] of groups) {
       const isGlobal = id === copy.to.id && copy.to.partitioning !== undefined;

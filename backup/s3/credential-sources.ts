@@ -7,7 +7,7 @@
  */
 
 import { join } from 'node:path';
-import { type Disk, DiskError, type Network, reportIfBug } from '../../base/index.ts';
+import { type Disk, DiskError, type Network, tryOr } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { amazonUrl, type EnvironmentVariables, type S3Credentials } from './s3-location.ts';
 import { textIn } from './s3-xml.ts';
@@ -59,12 +59,8 @@ function toFoundCredentials(
   };
 }
 
-async function fromWebIdentity({
-  disk,
-  network,
-  variables,
-  region,
-}: SourceOptions): Promise<FoundCredentials | undefined> {
+async function fromWebIdentity(options: SourceOptions): Promise<FoundCredentials | undefined> {
+  const { disk, network, variables, region } = options;
   const { AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile, AWS_ROLE_ARN: role } = variables;
   if (!tokenFile) return undefined;
   if (!role) throw new BackupError('AWS_WEB_IDENTITY_TOKEN_FILE is set, but AWS_ROLE_ARN is not');
@@ -130,14 +126,8 @@ async function fromContainer({ disk, network, variables }: SourceOptions): Promi
   const tokenFile = variables['AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE'];
   const token = tokenFile ? await readToken(disk, tokenFile) : variables['AWS_CONTAINER_AUTHORIZATION_TOKEN'];
   const text = await request(network, source, url, { headers: token ? { Authorization: token } : {} });
-  let fields: Readonly<Record<string, unknown>>;
-  try {
-    fields = { ...JSON.parse(text) };
-  } catch (error) {
-    reportIfBug(error);
-    // The parser's message would quote the response, which may hold secrets.
-    return noCredentialsFrom(source);
-  }
+  // The parser's message would quote the response, which may hold secrets.
+  const fields: Readonly<Record<string, unknown>> = tryOr({}, () => ({ ...JSON.parse(text) }));
   const { AccessKeyId: id, SecretAccessKey: secret, Token: sessionToken, Expiration: expiration } = fields;
   return toFoundCredentials(id, secret, sessionToken, expiration) ?? noCredentialsFrom(source);
 }

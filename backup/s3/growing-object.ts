@@ -9,16 +9,11 @@
 import { BackupError } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
 import { deleteObject, listObjects } from './s3-objects.ts';
-import { type ObjectSegment, readPiece } from './s3-reader.ts';
+import { type ObjectSegment, readSegments } from './s3-reader.ts';
 
 /** Pieces of this size are not merged any further. */
 const MAX_MERGEABLE_SEGMENT_BYTES = 4 << 20;
 const OFFSET_DIGITS = 16;
-
-interface CachedSegment extends ObjectSegment {
-  /** The cached contents, for pieces that may still be merged. */
-  readonly contents?: Buffer | undefined;
-}
 
 interface SegmentListing {
   readonly pieces: readonly ObjectSegment[];
@@ -48,7 +43,7 @@ export async function listSegments(client: S3Client, folder: string): Promise<Se
 export class AppendableObject {
   readonly #client: S3Client;
   readonly #folder: string;
-  #segments: CachedSegment[] | undefined;
+  #segments: ObjectSegment[] | undefined;
 
   constructor(client: S3Client, folder: string) {
     this.#client = client;
@@ -71,8 +66,8 @@ export class AppendableObject {
     if (last === pieces.length) first = this.#firstIndexToMerge(pieces, first, to);
     const touched = pieces.slice(first, last);
     const start = Math.min(at, touched[0]?.at ?? at);
-    const before = await this.#contentsOf(touched, start, at);
-    const behind = await this.#contentsOf(touched, to, touched.at(-1)?.end ?? to);
+    const before = await readSegments(this.#client, touched, start, at);
+    const behind = await readSegments(this.#client, touched, to, touched.at(-1)?.end ?? to);
     const contents = Buffer.concat([before, bytes, behind]);
     const key = `${this.#folder}/${String(start).padStart(OFFSET_DIGITS, '0')}`;
     const { objectHeaders } = this.#client.location;
@@ -84,30 +79,19 @@ export class AppendableObject {
     this.#segments = pieces;
   }
 
-  async #findSegments(): Promise<CachedSegment[]> {
+  async #findSegments(): Promise<ObjectSegment[]> {
     const { pieces, superfluous } = await listSegments(this.#client, this.#folder);
     for (const key of superfluous) await deleteObject(this.#client, key);
     return [...pieces];
   }
 
   /** Returns the index of the first piece to merge into the new one, which ends at offset `to`. */
-  #firstIndexToMerge(pieces: readonly CachedSegment[], first: number, to: number): number {
+  #firstIndexToMerge(pieces: readonly ObjectSegment[], first: number, to: number): number {
     let from = first;
     for (; from > 0; from--) {
       const { at, end } = pieces[from - 1]!;
       if (end - at > to - end || to - at > MAX_MERGEABLE_SEGMENT_BYTES) break;
     }
     return from;
-  }
-
-  async #contentsOf(pieces: readonly CachedSegment[], from: number, to: number): Promise<Buffer> {
-    const parts: Buffer[] = [];
-    for (const piece of pieces) {
-      const [start, end] = [Math.max(from, piece.at), Math.min(to, piece.end)];
-      if (start >= end) continue;
-      const { contents, at } = piece;
-      parts.push(contents?.subarray(start - at, end - at) ?? (await readPiece(this.#client, piece, start, end)));
-    }
-    return Buffer.concat(parts);
   }
 }

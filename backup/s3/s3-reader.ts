@@ -10,17 +10,30 @@ export interface ObjectSegment {
   readonly at: number;
   readonly end: number;
   readonly skip: number;
+  /** The cached contents, for pieces that may still be merged. */
+  readonly contents?: Buffer | undefined;
 }
 
 const READ_WINDOW_BYTES = 4 << 20;
 
-export async function readPiece(
+/** Reads the bytes of a file from `from` to `to`, out of the segments that have them. */
+export async function readSegments(
   client: S3Client,
-  { key, at, end, skip }: ObjectSegment,
-  from = at,
-  to = end,
+  segments: readonly ObjectSegment[],
+  from: number,
+  to: number,
 ): Promise<Buffer> {
-  if (to <= from) return Buffer.alloc(0);
+  const parts: Buffer[] = [];
+  for (const segment of segments) {
+    const [start, end] = [Math.max(from, segment.at), Math.min(to, segment.end)];
+    if (start < end) parts.push(await readSegment(client, segment, start, end));
+  }
+  return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+}
+
+async function readSegment(client: S3Client, segment: ObjectSegment, from: number, to: number): Promise<Buffer> {
+  const { key, at, skip, contents } = segment;
+  if (contents !== undefined) return contents.subarray(from - at, to - at);
   const range = `bytes=${skip + from - at}-${skip + to - at - 1}`;
   const { body, status } = await client.ask({
     method: 'GET',
@@ -76,18 +89,10 @@ export class S3Reader implements TargetReader {
   #fetchReadWindow(number: number): Promise<Buffer> {
     let window = this.#cachedReadWindows.get(number);
     if (window === undefined) {
-      window = this.#read(number * READ_WINDOW_BYTES, Math.min(this.bytes, (number + 1) * READ_WINDOW_BYTES));
+      window = readSegments(this.#client, this.#segments, number * READ_WINDOW_BYTES, (number + 1) * READ_WINDOW_BYTES);
       this.#cachedReadWindows.set(number, window);
     }
     return window;
-  }
-
-  async #read(from: number, to: number): Promise<Buffer> {
-    const touched = this.#segments.filter(({ at, end }) => at < to && end > from);
-    const parts: Buffer[] = [];
-    for (const piece of touched)
-      parts.push(await readPiece(this.#client, piece, Math.max(from, piece.at), Math.min(to, piece.end)));
-    return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
 
   async close(): Promise<void> {

@@ -57,7 +57,6 @@ export async function openBackedServer(
     cluster,
     binlog,
     garbage,
-    owner: uuid,
     version: '0.1.0',
     scratch,
   });

@@ -26,7 +26,6 @@ test('an account with BACKUP_ADMIN is limited to secure_file_priv, and cannot us
     cluster,
     binlog: undefined,
     garbage: new LocalGcHold(),
-    owner: 'server',
     version: '0.1.0',
   });
   const variables = { secure_file_priv: `${allowed}${sep}` };
