@@ -3,8 +3,9 @@
  * itself. Each list is limited, because the reports travel through the KV store.
  */
 
+import { withResource } from '../../base/index.ts';
 import { openInternalSession, resultOf, type SqlLayer } from '../../sql/index.ts';
-import type { BackupJob, BinlogReader, ColumnarJob, Digest, FailedStatement } from './api.ts';
+import type { BackupJob, BinlogReader, ColumnarJob, FailedStatement, Statements } from './api.ts';
 
 export const MAX_DIGESTS = 100;
 export const MAX_FAILURES = 50;
@@ -12,11 +13,6 @@ const MAX_TEXT_CHARACTERS = 1024;
 
 /** The details that a process can add to its report, by topic. */
 export type ReportProviders = Readonly<Record<string, (sinceMs: number) => unknown>>;
-
-export interface StatementsReport {
-  readonly digests: readonly Digest[];
-  readonly failures: readonly FailedStatement[];
-}
 
 export interface JobsReport {
   readonly backups: readonly Omit<BackupJob, 'gateway'>[];
@@ -30,19 +26,13 @@ export type BinlogReadersReport = readonly Omit<BinlogReader, 'gateway'>[];
  * give each the type of a string or a number.
  */
 export async function systemRows<Row>({ sessions }: Pick<SqlLayer, 'sessions'>, query: string): Promise<Row[]> {
-  const session = openInternalSession(sessions);
-  try {
-    const plain = (value: unknown): unknown =>
-      value === null || typeof value === 'string' ? value : Number(String(value));
-    return (await resultOf(session, query)).map(
-      (row) => Object.fromEntries(Object.entries(row).map(([name, value]) => [name, plain(value)])) as Row,
-    );
-  } finally {
-    await session.close();
-  }
+  const rows = await withResource(openInternalSession(sessions), (session) => resultOf(session, query));
+  const plain = (value: unknown): unknown =>
+    value === null || typeof value === 'string' ? value : Number(String(value));
+  return rows.map((row) => Object.fromEntries(Object.entries(row).map(([name, value]) => [name, plain(value)])) as Row);
 }
 
-function statements({ context: { summaries } }: SqlLayer): StatementsReport {
+function statements({ context: { summaries } }: SqlLayer): Statements {
   const all = summaries.all();
   const busiest = all.toSorted((a, b) => b.totalMs - a.totalMs).slice(0, MAX_DIGESTS);
   const digests = busiest.map((summary) => ({

@@ -71,28 +71,22 @@ function processProblems(report: MemberReport, pd: PdHealth): readonly Problem[]
   const { failure, current } = metricsOf(report) ?? {};
   const { regionsWithoutMajority: regions = 0, binlogHistoryLost = 0, replicationErrno = 0 } = current ?? {};
   const found: Problem[] = [];
+  const add = (condition: Problem['condition'], message: string): unknown =>
+    found.push(problem(condition, message, { address }));
   if (failure !== undefined && !pd.problems.some((one) => one.address === address))
-    found.push(problem('process-failing', `${name} cannot serve: ${failure}`, { address }));
-  if (current?.isPdDiskFull === 1) found.push(problem('pd-disk-trouble', `${name} has a full disk`, { address }));
-  if (current?.isPdDiskSlow === 1) found.push(problem('pd-disk-trouble', `${name} has a slow disk`, { address }));
+    add('process-failing', `${name} cannot serve: ${failure}`);
+  if (current?.isPdDiskFull === 1) add('pd-disk-trouble', `${name} has a full disk`);
+  if (current?.isPdDiskSlow === 1) add('pd-disk-trouble', `${name} has a slow disk`);
   // A PD with the wrong data takes this cluster's own processes for foreign ones.
   const isPdWrong = pd.problems.some(({ condition }) => condition === 'pd-wrong-cluster');
   if ((current?.foreignRequests ?? 0) > 0 && !isPdWrong)
-    found.push(problem('foreign-cluster', `${name} is refusing requests from another cluster`, { address }));
-  if (regions > 0 && !pd.isAssessed)
-    found.push(
-      problem(
-        'quorum-lost',
-        regions === 1 ? '1 region has lost its quorum' : `${regions} regions have lost their quorum`,
-      ),
-    );
+    add('foreign-cluster', `${name} is refusing requests from another cluster`);
+  if (regions > 0 && !pd.isAssessed) {
+    const message = regions === 1 ? '1 region has lost its quorum' : `${regions} regions have lost their quorum`;
+    found.push(problem('quorum-lost', message));
+  }
   if (binlogHistoryLost > 0)
-    found.push(
-      problem('binlog-history-lost', 'The binlog has stopped because history that it needs was garbage collected', {
-        address,
-      }),
-    );
-  if (replicationErrno > 0)
-    found.push(problem('replication-error', `A replication channel has error ${replicationErrno}`, { address }));
+    add('binlog-history-lost', 'The binlog has stopped because history that it needs was garbage collected');
+  if (replicationErrno > 0) add('replication-error', `A replication channel has error ${replicationErrno}`);
   return found;
 }

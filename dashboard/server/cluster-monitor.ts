@@ -131,11 +131,7 @@ export class ClusterMonitor {
       const request = { topic: 'heat', sinceMs };
       return this.#isCluster ? ((await context.members?.others(request)) ?? []) : gatewayReports(context, request);
     };
-    return this.#heatMapHistories.update(
-      this.#env.clock.nowMs(),
-      collect,
-      (details) => details as readonly HeatSnapshot[],
-    );
+    return this.#heatMapHistories.update(this.#env.clock.nowMs(), collect);
   }
 }
 

@@ -4,13 +4,14 @@
  */
 
 import { HTTPException } from 'hono/http-exception';
-import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
+import { type Env, PeriodicTask, reportIfBug, withResource } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import {
   type AdmittedCredentials,
   type ClientSession,
   isStillAdmitted,
-  type SqlSessionFactory,
+  type MySqlServer,
+  type SqlLayer,
 } from '../../sql/index.ts';
 import type { QueryOutcome } from '../reports/api.ts';
 import { BoundedResults } from './bounded-results.ts';
@@ -23,9 +24,9 @@ const IDLE_CHECK_MS = 60_000;
 const UTF8MB4_COLLATION_ID = 255;
 
 export interface ConsoleOptions {
-  readonly env: Pick<Env, 'clock' | 'timers' | 'random'>;
-  readonly sessions: SqlSessionFactory;
-  newConnectionId(): number;
+  readonly env: Env;
+  readonly sql: SqlLayer;
+  readonly server: Pick<MySqlServer, 'newConnectionId'>;
 }
 
 export function errorText({ errno, sqlState, message }: SqlError): string {
@@ -135,7 +136,7 @@ export class ConsoleSessions {
   async find(id: string, host: string): Promise<ConsoleSession | undefined> {
     const session = this.#sessionsByLogin.get(id);
     if (session?.admission.host !== host) return undefined;
-    if (!(await isStillAdmitted(this.#options.sessions, session.admission))) await this.logOut(id);
+    if (!(await isStillAdmitted(this.#options.sql.sessions, session.admission))) await this.logOut(id);
     session.touch();
     return this.#sessionsByLogin.get(id);
   }
@@ -148,14 +149,7 @@ export class ConsoleSessions {
 
   /** Runs `work` in a new session of a client that has been authenticated. It does not disturb the console's session. */
   withSession<T>(client: Client, work: (session: ClientSession) => Promise<T>): Promise<T> {
-    return this.#withinSessionLimit(0, async () => {
-      const session = await this.#open(client, () => undefined);
-      try {
-        return await work(session);
-      } finally {
-        await session.close();
-      }
-    });
+    return this.#withinSessionLimit(0, async () => withResource(await this.#open(client, () => undefined), work));
   }
 
   async close(): Promise<void> {
@@ -175,18 +169,18 @@ export class ConsoleSessions {
   }
 
   #open({ user, host }: Client, disconnect: () => void): Promise<ClientSession> {
-    const { sessions, newConnectionId } = this.#options;
+    const { sql, server } = this.#options;
     const identity = {
       user,
       host,
-      connectionId: newConnectionId(),
+      connectionId: server.newConnectionId(),
       database: undefined,
       collationId: UTF8MB4_COLLATION_ID,
     };
     const requestLocalFile = (): never => {
       throw sqlErrors.notAllowedCommand();
     };
-    return sessions.open(
+    return sql.sessions.open(
       { ...identity, attributes: CLIENT_ATTRIBUTES, tls: false, capabilities: 0 },
       { disconnect, tlsDetails: () => undefined, requestLocalFile },
     );

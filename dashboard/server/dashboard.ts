@@ -12,9 +12,9 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import { type Address, DiskError, type Env, messageOf, reportIfBug } from '../../base/index.ts';
+import { type Address, DiskError, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
+import type { SqlLayer } from '../../sql/index.ts';
 import {
   type Actions,
   type ApiResponses,
@@ -26,15 +26,12 @@ import {
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
-import { type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
+import { type ConsoleOptions, type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
 import { TtlCachedResult } from './shared-result.ts';
 import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
 import { addressOf, type Client, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
-export interface DashboardOptions {
-  readonly env: Env;
-  readonly sql: SqlLayer;
-  readonly server: Pick<MySqlServer, 'newConnectionId'>;
+export interface DashboardOptions extends ConsoleOptions {
   /** The address of the MySQL port. */
   readonly address: Address;
 }
@@ -103,15 +100,10 @@ export class Dashboard {
   readonly #activity: TtlCachedResult<ApiResponses['activity']>;
 
   private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
-    const { env, sql, server } = options;
     this.#options = options;
     this.#staticFiles = files;
-    this.#authenticator = new VisitorAuthenticator(sql.sessions, env);
-    this.#consoles = new ConsoleSessions({
-      env,
-      sessions: sql.sessions,
-      newConnectionId: () => server.newConnectionId(),
-    });
+    this.#authenticator = new VisitorAuthenticator(options.sql.sessions, options.env);
+    this.#consoles = new ConsoleSessions(options);
     this.#activity = this.#cachedView(loadActivityView);
   }
 

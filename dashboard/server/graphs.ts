@@ -59,8 +59,11 @@ function alignSamplesToTimes(samples: readonly Sample[], timesMs: readonly numbe
   return timesMs.map((timeMs) => byTime.get(timeMs));
 }
 
-function series(name: string, values: readonly (number | null | undefined)[]): readonly Series[] {
-  const plain = values.map((value) => (typeof value === 'number' ? Number(value.toPrecision(4)) : null));
+type Figure<Point> = (point: Point) => number | null | undefined;
+
+/** Returns no series if no point has a value. */
+function series<Point>(name: string, points: readonly Point[], figure: Figure<Point>): readonly Series[] {
+  const plain = points.map(figure).map((value) => (typeof value === 'number' ? Number(value.toPrecision(4)) : null));
   return plain.some((value) => value !== null) ? [{ name, values: plain }] : [];
 }
 
@@ -71,32 +74,18 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
   const lines = members.map((member) => ({ ...member, samples: alignSamplesToTimes(member.samples, timesMs) }));
   const byTime = timesMs.map((_, at) => lines.flatMap(({ samples }) => samples[at] ?? []));
 
-  const ofGateways = (name: string, figure: (samples: readonly Sample[]) => number | null): readonly Series[] =>
-    series(
-      name,
-      byTime.map((samples) => (samples.some(({ queries }) => queries !== undefined) ? figure(samples) : null)),
-    );
+  const ofGateways = (name: string, figure: Figure<readonly Sample[]>): readonly Series[] =>
+    series(name, byTime, (samples) => (samples.some(({ queries }) => queries !== undefined) ? figure(samples) : null));
   const quantile = (percent: number): readonly Series[] =>
     ofGateways(`p${percent}`, (samples) => quantileMs(histogramOf(samples), percent / 100));
   const perMember = (field: GaugeName | 'cpuCores' | 'memoryBytes' | 'elections', some = lines): readonly Series[] =>
-    some.flatMap(({ name, samples }) =>
-      series(
-        name,
-        samples.map((sample) => sample?.[field]),
-      ),
-    );
+    some.flatMap(({ name, samples }) => series(name, samples, (sample) => sample?.[field]));
   const highest = (name: string, field: GaugeName): readonly Series[] => {
     const values = byTime.map((samples) => samples.flatMap((sample) => sample[field] ?? []));
-    return series(
-      name,
-      values.map((some) => (some.length === 0 ? null : Math.max(...some))),
-    );
+    return series(name, values, (some) => (some.length === 0 ? null : Math.max(...some)));
   };
   const queriesPerGateway = lines.flatMap(({ name, samples }) =>
-    series(
-      name,
-      samples.map((sample) => sample?.queries && loadOf([sample]).queriesPerSecond),
-    ),
+    series(name, samples, (sample) => sample?.queries && loadOf([sample]).queriesPerSecond),
   );
 
   return {

@@ -54,7 +54,7 @@ export class MemberHistories<Entry extends { readonly atMs: number }> {
   async update(
     nowMs: number,
     collect: (sinceMs: number) => Promise<readonly MemberReport[]>,
-    entriesOf: (details: unknown) => readonly Entry[],
+    entriesOf = (details: unknown) => details as readonly Entry[],
   ): Promise<readonly MemberReport[]> {
     const keyOf = ({ type, instance }: Omit<MemberHistory<Entry>, 'entries'>): string => `${type} ${instance}`;
     const hasDetails = ({ details }: MemberReport): boolean => details !== undefined;

@@ -8,7 +8,6 @@ import {
   type JobsReport,
   MAX_DIGESTS,
   MAX_FAILURES,
-  type StatementsReport,
   systemRows,
 } from '../reports/gateway-topics.ts';
 import { gatewayDetails } from './member-reports.ts';
@@ -68,7 +67,7 @@ function addDigests(a: api.Digest, b: api.Digest): api.Digest {
 }
 
 export async function statements({ context }: SqlLayer): Promise<api.Statements> {
-  const reports = (await gatewayDetails<StatementsReport>(context, 'statements')).map(([, report]) => report);
+  const reports = (await gatewayDetails<api.Statements>(context, 'statements')).map(([, report]) => report);
   const digests = mergeByKey(
     reports.flatMap((report) => report.digests),
     ({ database, text }) => `${database}\0${text}`,

@@ -10,11 +10,9 @@ interface Parent {
   readonly children: ComponentChildren;
 }
 
-export function Card({
-  title,
-  note,
-  children,
-}: Parent & { readonly title: string; readonly note?: ComponentChildren }) {
+type Titled = Partial<Parent> & { readonly title: string };
+
+export function Card({ title, note, children }: Titled & { readonly note?: ComponentChildren }) {
   const id = useId();
   return (
     <section class="card" aria-labelledby={id}>
@@ -27,7 +25,7 @@ export function Card({
   );
 }
 
-export function Empty({ title, children }: Partial<Parent> & { readonly title: string }) {
+export function Empty({ title, children }: Titled) {
   return (
     <div class="empty">
       <strong>{title}</strong>
@@ -127,7 +125,7 @@ export function SpanChoice() {
   );
 }
 
-export function ViewHead({ title, children }: Partial<Parent> & { readonly title: string }) {
+export function ViewHead({ title, children }: Titled) {
   return (
     <div class="view-head">
       <h1>{title}</h1>
@@ -136,9 +134,17 @@ export function ViewHead({ title, children }: Partial<Parent> & { readonly title
   );
 }
 
-export function Facts({ facts }: { readonly facts: readonly (readonly [name: string, value: ComponentChildren])[] }) {
+export type Fact = readonly [name: string, value: ComponentChildren];
+
+export function Facts({
+  facts,
+  kind = 'facts',
+}: {
+  readonly facts: readonly Fact[];
+  readonly kind?: 'facts' | 'tiles';
+}) {
   return (
-    <dl class="facts">
+    <dl class={kind}>
       {facts.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
@@ -150,11 +156,7 @@ export function Facts({ facts }: { readonly facts: readonly (readonly [name: str
 }
 
 /** A modal dialog. The browser keeps the focus inside it, and gives it back when the dialog closes. */
-export function Dialog({
-  title,
-  onClose,
-  children,
-}: Parent & { readonly title: string; readonly onClose: () => void }) {
+export function Dialog({ title, onClose, children }: Titled & { readonly onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => dialog.current?.showModal(), []);

@@ -7,9 +7,17 @@ import type { Format } from '../format.ts';
 export interface Column<Row> {
   readonly title: string;
   /** A wide column takes the spare width, and a line of its own on a narrow screen. */
-  readonly kind?: 'number' | 'wide' | 'action';
+  readonly kind?: 'number' | 'wide' | 'action' | undefined;
   readonly cell: (row: Row) => ComponentChildren;
   readonly sortKey?: (row: Row) => number;
+}
+
+export function column<Row>(title: string, cell: Column<Row>['cell'], kind?: 'action'): Column<Row> {
+  return { title, cell, kind };
+}
+
+export function wideColumn<Row>(title: string, cell: Column<Row>['cell']): Column<Row> {
+  return { title, cell, kind: 'wide' };
 }
 
 export function numeric<Row>(title: string, value: (row: Row) => number | null, format: Format): Column<Row> {

@@ -5,7 +5,7 @@ import type { Activity as Data, LockWait, OpenTransaction, RunningStatement, Sta
 import { count, duration, plural, seconds } from '../format.ts';
 import { Await, Badge, Card, Dialog, Empty, Failure, ViewHead } from '../parts/layout.tsx';
 import { LoginForm } from '../parts/login-form.tsx';
-import { numeric, Table } from '../parts/table.tsx';
+import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { kill, LoginRequired, useView } from '../server.ts';
 
 interface Victim {
@@ -26,13 +26,8 @@ function KillButton({ victim, choose }: { readonly victim: Victim; readonly choo
   );
 }
 
-function KillDialog({
-  victim: { target, id, account, statement },
-  onClose,
-}: {
-  readonly victim: Victim;
-  readonly onClose: () => void;
-}) {
+function KillDialog({ victim, onClose }: { readonly victim: Victim; readonly onClose: () => void }) {
+  const { target, id, account, statement } = victim;
   const [error, setError] = useState<Error>();
   const confirm = (): void => void kill(target, id).then(onClose, (thrown: unknown) => setError(thrown as Error));
   return (
@@ -109,15 +104,8 @@ function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs
   );
 }
 
-function Lists({
-  data: { waits, running, idle },
-  nowMs,
-  choose,
-}: {
-  readonly data: Data;
-  readonly nowMs: number;
-  readonly choose: Choose;
-}) {
+function Lists({ data, nowMs, choose }: { readonly data: Data; readonly nowMs: number; readonly choose: Choose }) {
+  const { waits, running, idle } = data;
   return (
     <>
       <Card title="Lock waits">
@@ -134,16 +122,12 @@ function Lists({
       <Card title="Running statements" note="longest first">
         <Table<RunningStatement>
           columns={[
-            { title: 'Statement', kind: 'wide', cell: ({ statement }) => <code class="clamped">{statement}</code> },
+            wideColumn('Statement', ({ statement }) => <code class="clamped">{statement}</code>),
             numeric('Time', (row) => row.seconds, seconds),
-            { title: 'State', cell: ({ state }) => state },
-            { title: 'Account', cell: ({ account }) => account },
-            { title: 'Gateway', cell: ({ gateway }) => gateway },
-            {
-              title: 'Action',
-              kind: 'action',
-              cell: (row) => <KillButton victim={{ ...row, target: 'query' }} choose={choose} />,
-            },
+            column('State', ({ state }) => state),
+            column('Account', ({ account }) => account),
+            column('Gateway', ({ gateway }) => gateway),
+            column('Action', (row) => <KillButton victim={{ ...row, target: 'query' }} choose={choose} />, 'action'),
           ]}
           rows={running}
           keyOf={({ id }) => id}
@@ -153,20 +137,14 @@ function Lists({
       <Card title="Idle transactions" note="oldest first">
         <Table<OpenTransaction>
           columns={[
-            {
-              title: 'Latest write, or latest statement',
-              kind: 'wide',
-              cell: ({ statement }) => <code class="clamped">{statement}</code>,
-            },
+            wideColumn('Latest write, or latest statement', ({ statement }) => (
+              <code class="clamped">{statement}</code>
+            )),
             numeric('Open for', ({ startedMs }) => Math.max(0, nowMs - startedMs), duration),
             numeric('Locks', ({ locks }) => locks, count),
             numeric('Writes', ({ writes }) => writes, count),
-            { title: 'Account', cell: ({ account }) => account },
-            {
-              title: 'Action',
-              kind: 'action',
-              cell: (row) => <KillButton victim={victimOf(row, 'connection')} choose={choose} />,
-            },
+            column('Account', ({ account }) => account),
+            column('Action', (row) => <KillButton victim={victimOf(row, 'connection')} choose={choose} />, 'action'),
           ]}
           rows={idle}
           keyOf={({ connectionId }) => connectionId}

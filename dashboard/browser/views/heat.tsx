@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { HeatGroup, HeatMap, Status } from '../../reports/api.ts';
 import { clockTime, compact, decimal } from '../format.ts';
 import { Await, Card, Choice, Empty, SpanChoice, ViewHead } from '../parts/layout.tsx';
-import { numeric, Table } from '../parts/table.tsx';
+import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 import { spanMinutes, type Theme, theme, useShared } from '../state.ts';
 
@@ -157,8 +157,8 @@ function Busiest({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) 
   return (
     <Table<(typeof ranges)[number]>
       columns={[
-        { title: 'Table', kind: 'wide', cell: ({ name }) => name },
-        { title: 'Keys', cell: ({ range }) => range || 'all' },
+        wideColumn('Table', ({ name }) => name),
+        column('Keys', ({ range }) => range || 'all'),
         numeric('Mean', ({ mean }) => mean, decimal),
         numeric('Peak', ({ peak }) => peak, decimal),
         numeric('Latest', ({ latest }) => latest, decimal),

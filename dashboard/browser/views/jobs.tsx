@@ -3,7 +3,7 @@
 import type { BackupJob, ColumnarJob, Jobs as Data, DdlJob, Status } from '../../reports/api.ts';
 import { bytes, count, duration, moment, plural } from '../format.ts';
 import { Await, Badge, Card, Empty, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
-import { type Column, numeric, Table } from '../parts/table.tsx';
+import { type Column, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 
 const DDL_STATES: Readonly<Record<string, readonly [Tone, string]>> = {
@@ -49,17 +49,13 @@ function Lists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Dat
       <Card title="Schema changes" note="running and recent">
         <Table<DdlJob>
           columns={[
-            {
-              title: 'Job',
-              kind: 'wide',
-              cell: ({ type, name }) => (
-                <>
-                  {type} <code>{name}</code>
-                </>
-              ),
-            },
-            { title: 'State', cell: (job) => <DdlState job={job} /> },
-            { title: 'Progress', cell: ddlProgress },
+            wideColumn('Job', ({ type, name }) => (
+              <>
+                {type} <code>{name}</code>
+              </>
+            )),
+            column('State', (job) => <DdlState job={job} />),
+            column('Progress', ddlProgress),
             ...timeColumns<DdlJob>(nowMs),
           ]}
           rows={ddl}
@@ -70,9 +66,9 @@ function Lists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Dat
       <Card title="Backups and restores" note="since each gateway started">
         <Table<BackupJob>
           columns={[
-            { title: 'Job', kind: 'wide', cell: backupCell },
-            { title: 'State', cell: ({ state }) => <Badge tone={BACKUP_TONES[state]}>{state}</Badge> },
-            { title: 'Progress', cell: ({ progress, state }) => <Meter share={progress} tone={BACKUP_TONES[state]} /> },
+            wideColumn('Job', backupCell),
+            column('State', ({ state }) => <Badge tone={BACKUP_TONES[state]}>{state}</Badge>),
+            column('Progress', ({ progress, state }) => <Meter share={progress} tone={BACKUP_TONES[state]} />),
             numeric('Size', (job) => job.bytes, bytes),
             ...timeColumns<BackupJob>(nowMs),
           ]}
@@ -88,18 +84,15 @@ function Lists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Dat
       <Card title="Columnar replicas" note="as each gateway sees them">
         <Table<ColumnarJob>
           columns={[
-            { title: 'Table', kind: 'wide', cell: ({ name }) => <code>{name}</code> },
-            { title: 'Gateway', cell: ({ gateway }) => gateway },
-            { title: 'Origin', cell: ({ origin }) => (origin === 'AUTOMATIC' ? 'automatic' : origin) },
-            {
-              title: 'State',
-              cell: ({ available }) =>
-                available === 1 ? <Badge tone="good">Ready</Badge> : <Badge tone="info">Not ready</Badge>,
-            },
-            {
-              title: 'Progress',
-              cell: ({ progress, available }) => <Meter share={progress} tone={available === 1 ? 'good' : 'info'} />,
-            },
+            wideColumn('Table', ({ name }) => <code>{name}</code>),
+            column('Gateway', ({ gateway }) => gateway),
+            column('Origin', ({ origin }) => (origin === 'AUTOMATIC' ? 'automatic' : origin)),
+            column('State', ({ available }) =>
+              available === 1 ? <Badge tone="good">Ready</Badge> : <Badge tone="info">Not ready</Badge>,
+            ),
+            column('Progress', ({ progress, available }) => (
+              <Meter share={progress} tone={available === 1 ? 'good' : 'info'} />
+            )),
             numeric('Size', (job) => job.bytes, bytes),
           ]}
           rows={columnar}

@@ -3,8 +3,8 @@
 import type { GraphName, History, Status, TableSize } from '../../reports/api.ts';
 import { bytes, compact, count, decimal, duration, type Format, percent, seconds } from '../format.ts';
 import { Graph } from '../parts/graph.tsx';
-import { Await, Card, CopyButton, Empty, SpanChoice, ViewHead } from '../parts/layout.tsx';
-import { numeric, Table } from '../parts/table.tsx';
+import { Await, Card, CopyButton, Empty, Facts, SpanChoice, ViewHead } from '../parts/layout.tsx';
+import { numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 import { spanMinutes, useShared } from '../state.ts';
 
@@ -36,16 +36,7 @@ function Tiles({ status: { load, members } }: { readonly status: Status }) {
     ['Connections', count(load.connections)],
     ['Processes up', `${up} of ${members.length}`],
   ] as const;
-  return (
-    <dl class="tiles">
-      {tiles.map(([name, value]) => (
-        <div key={name}>
-          <dt>{name}</dt>
-          <dd>{isKnown ? value : '–'}</dd>
-        </div>
-      ))}
-    </dl>
-  );
+  return <Facts kind="tiles" facts={tiles.map(([name, value]) => [name, isKnown ? value : '–'])} />;
 }
 
 function Graphs({ history: { timesMs, graphs }, status }: { readonly history: History; readonly status: Status }) {
@@ -123,7 +114,7 @@ export function Overview({ status }: { readonly status: Status }) {
             {(rows) => (
               <Table<TableSize>
                 columns={[
-                  { title: 'Table', kind: 'wide', cell: ({ database, name }) => `${database}.${name}` },
+                  wideColumn('Table', ({ database, name }) => `${database}.${name}`),
                   numeric('Rows', (table) => table.rows, count),
                   numeric('Size', (table) => table.bytes, bytes),
                 ]}

@@ -3,9 +3,9 @@
 import { useState } from 'preact/hooks';
 import type { Digest, FailedStatement, SlowQuery } from '../../reports/api.ts';
 import { count, decimal, digestText, duration, moment } from '../format.ts';
-import { Await, Badge, Card, Choice, Dialog, Empty, Facts, Meter, ViewHead } from '../parts/layout.tsx';
+import { Await, Badge, Card, Choice, Dialog, Empty, type Fact, Facts, Meter, ViewHead } from '../parts/layout.tsx';
 import { StatementPlan } from '../parts/plan.tsx';
-import { numeric, Table } from '../parts/table.tsx';
+import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 import { openInConsole, route, useShared } from '../state.ts';
 
@@ -23,7 +23,7 @@ interface Details {
   readonly text: string;
   /** The statement to explain. */
   readonly sample: string | null;
-  readonly facts: Parameters<typeof Facts>[0]['facts'];
+  readonly facts: readonly Fact[];
 }
 
 interface ListProps {
@@ -86,12 +86,8 @@ function Digests({ matches, show }: ListProps) {
         {({ digests }) => (
           <Table<Digest>
             columns={[
-              {
-                title: 'Statement',
-                kind: 'wide',
-                cell: (digest) => <Opener details={digestDetails(digest)} show={show} />,
-              },
-              { title: 'Database', cell: ({ database }) => database ?? '–' },
+              wideColumn('Statement', (digest) => <Opener details={digestDetails(digest)} show={show} />),
+              column('Database', ({ database }) => database ?? '–'),
               {
                 title: 'Total time',
                 sortKey: ({ totalMs }) => totalMs,
@@ -132,12 +128,8 @@ function SlowQueries({ matches, show }: ListProps) {
         {({ queries }) => (
           <Table<SlowQuery>
             columns={[
-              {
-                title: 'Statement',
-                kind: 'wide',
-                cell: (query) => <Opener details={slowDetails(query)} show={show} />,
-              },
-              { title: 'Account', cell: ({ account }) => account },
+              wideColumn('Statement', (query) => <Opener details={slowDetails(query)} show={show} />),
+              column('Account', ({ account }) => account),
               numeric('Duration', ({ tookMs }) => tookMs, duration),
               numeric('Rows read', ({ rowsExamined }) => rowsExamined, count),
               numeric('Finished', ({ atMs }) => atMs, moment),
@@ -175,8 +167,8 @@ function Failures({ matches }: ListProps) {
         {({ failures }) => (
           <Table<FailedStatement>
             columns={[
-              { title: 'Statement', kind: 'wide', cell },
-              { title: 'Database', cell: ({ database }) => database ?? '–' },
+              wideColumn('Statement', cell),
+              column('Database', ({ database }) => database ?? '–'),
               numeric('Failures', (failure) => failure.count, count),
               numeric('Latest', ({ atMs }) => atMs, moment),
             ]}
@@ -194,13 +186,8 @@ function Failures({ matches }: ListProps) {
   );
 }
 
-function DetailsDialog({
-  details: { database, text, sample, facts },
-  onClose,
-}: {
-  readonly details: Details;
-  readonly onClose: () => void;
-}) {
+function DetailsDialog({ details, onClose }: { readonly details: Details; readonly onClose: () => void }) {
+  const { database, text, sample, facts } = details;
   return (
     <Dialog title="Statement" onClose={onClose}>
       <pre>{text}</pre>

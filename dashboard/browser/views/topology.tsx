@@ -3,7 +3,7 @@
 import type { BinlogReader, Channel, Member, Replication, Role, Status } from '../../reports/api.ts';
 import { bytes, count, duration, percent, seconds } from '../format.ts';
 import { Await, Badge, Card, Empty, Facts, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
-import { numeric, Table } from '../parts/table.tsx';
+import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 
 const ROLES: readonly (readonly [role: Role, title: string])[] = [
@@ -101,9 +101,9 @@ function Links({ replication: { readers, channels } }: { readonly replication: R
       <Card title="Binlog readers">
         <Table<BinlogReader>
           columns={[
-            { title: 'Account', kind: 'wide', cell: ({ account }) => account },
-            { title: 'Gateway', cell: ({ gateway }) => gateway },
-            { title: 'Position', cell: ({ file, position }) => `${file}:${position}` },
+            wideColumn('Account', ({ account }) => account),
+            column('Gateway', ({ gateway }) => gateway),
+            column('Position', ({ file, position }) => `${file}:${position}`),
             numeric('Unread', ({ lagBytes }) => lagBytes, bytes),
             numeric('Lag', ({ lagSeconds }) => lagSeconds, seconds),
           ]}
@@ -117,18 +117,14 @@ function Links({ replication: { readers, channels } }: { readonly replication: R
       <Card title="Replication channels">
         <Table<Channel>
           columns={[
-            { title: 'Channel', cell: ({ name }) => name || '(default)' },
-            { title: 'Source', cell: ({ source }) => source },
-            {
-              title: 'Receiver',
-              cell: ({ receiver }) => <Badge tone={receiver === 'ON' ? 'good' : 'warning'}>{receiver}</Badge>,
-            },
-            {
-              title: 'Applier',
-              cell: ({ applier }) => <Badge tone={applier === 'ON' ? 'good' : 'warning'}>{applier}</Badge>,
-            },
+            column('Channel', ({ name }) => name || '(default)'),
+            column('Source', ({ source }) => source),
+            column('Receiver', ({ receiver }) => (
+              <Badge tone={receiver === 'ON' ? 'good' : 'warning'}>{receiver}</Badge>
+            )),
+            column('Applier', ({ applier }) => <Badge tone={applier === 'ON' ? 'good' : 'warning'}>{applier}</Badge>),
             numeric('Lag', ({ lagSeconds }) => lagSeconds, seconds),
-            { title: 'Error', kind: 'wide', cell: ({ error }) => error },
+            wideColumn('Error', ({ error }) => error),
           ]}
           rows={channels}
           keyOf={({ name }) => name}
