@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
+import { integerParser } from './config-flags.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
 interface EncryptionKeyFlags {
@@ -33,10 +34,7 @@ const TEMPORARY_CREDENTIALS_WARNING =
   'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the binlog backup needs the server to have its own credentials\n';
 const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(:\w+)?:\d+$/i;
 
-function parsePositiveNumber(text: string): number {
-  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('Expected a positive integer.');
-}
+const parsePositiveNumber = integerParser(/^[1-9]\d{0,5}$/, 'a positive integer');
 
 function keyOption({ keyFile }: EncryptionKeyFlags): string {
   return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShownString(resolve(keyFile))}`;

@@ -14,11 +14,6 @@ export function addressText({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns the address that other processes connect to: the configured one, or else the bound one. */
-export function advertisedAddress(configured: string, bound: Address): string {
-  return configured === '' ? addressText(bound) : configured;
-}
-
 /** Returns the addresses at which other processes connect to PD. */
 export function pdEndpoints({ pd }: Config): readonly string[] {
   return pd.endpoints.length > 0 ? pd.endpoints : [pd.addr];

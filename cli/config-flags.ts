@@ -1,7 +1,7 @@
 /** The command-line flags that set configuration keys. A flag takes its help text and its default from its key. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { assert, ConfigError } from '../base/index.ts';
+import { ConfigError, defined } from '../base/index.ts';
 import { CONFIG_KEYS, type ConfigKey, type ConfigurableCommand, type KeyName } from './config.ts';
 
 /** Maps a flag, as `--help` shows it, to the key that it sets. */
@@ -90,26 +90,20 @@ export function splitHostAndPort(text: string): { readonly host: string; readonl
   return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
 }
 
-export function parsePort(text: string): number {
-  const port = Number(text);
-  if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('Expected a port number from 0 to 65535.');
-  return port;
+/** Returns the parser of a flag whose text must match `pattern`. `expected` describes the valid values. */
+export function integerParser(pattern: RegExp, expected: string, max = Infinity): (text: string) => number {
+  return (text) => {
+    if (pattern.test(text) && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`Expected ${expected}.`);
+  };
 }
 
-export function parseCount(text: string): number {
-  if (!/^\d{1,3}$/.test(text)) throw new InvalidArgumentError('Expected a number from 0 to 999.');
-  return Number(text);
-}
-
-export function parseMegabytes(text: string): number {
-  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected a whole number of MiB, such as 2048.');
-  return Number(text);
-}
+export const parsePort = integerParser(/^\d+$/, 'a port number from 0 to 65535', 65_535);
+export const parseCount = integerParser(/^\d{1,3}$/, 'a number from 0 to 999');
+export const parseMegabytes = integerParser(/^\d+$/, 'a whole number of MiB, such as 2048');
 
 function keyNamed(name: KeyName): ConfigKey {
-  const key = CONFIG_KEYS.get(name);
-  assert(key !== undefined, `unknown configuration key ${name}`);
-  return key;
+  return defined(CONFIG_KEYS.get(name), `unknown configuration key ${name}`);
 }
 
 /** Returns the first sentence of the key's description, with its default, in the style of `--help`. */

@@ -23,22 +23,32 @@ function key<T extends z.ZodType>(schema: T, commands: readonly ConfigurableComm
   return schema;
 }
 
-const SQL_COMMANDS = ['start', 'sql'] as const;
-const SCHEDULING_COMMANDS = ['start', 'pd'] as const;
-const STORAGE_COMMANDS = ['start', 'store'] as const;
-const COLUMNAR_COMMANDS = ['start', 'sql', 'columnar'] as const;
+/** Returns `key` for the keys that these commands read. */
+function keyReadBy(commands: readonly ConfigurableCommand[]) {
+  return <T extends z.ZodType>(schema: T, description: string): T => key(schema, commands, description);
+}
+
+const processKey = keyReadBy(SERVER_COMMANDS);
+const startKey = keyReadBy(['start']);
+const pdKey = keyReadBy(['pd']);
+const sqlKey = keyReadBy(['start', 'sql']);
+const schedulingKey = keyReadBy(['start', 'pd']);
+const storageKey = keyReadBy(['start', 'store']);
+const columnarKey = keyReadBy(['start', 'sql', 'columnar']);
 const PD_CLIENT_COMMANDS = ['store', 'sql', 'binlog', 'columnar', 'ctl'] as const;
 const CLUSTER_COMMANDS = ['pd', ...PD_CLIENT_COMMANDS] as const;
 /** `shoal start` uses mutual TLS only as a node. */
-const MUTUAL_TLS_COMMANDS = ['start', ...CLUSTER_COMMANDS] as const;
+const mutualTlsKey = keyReadBy(['start', ...CLUSTER_COMMANDS]);
 
-const port = z.number().int().min(0).max(65_535);
-const megabytes = z.number().int().min(1).max(1_048_576);
-const optionalMegabytes = z.number().int().min(0).max(1_048_576);
+const integer = (min: number, max: number): z.ZodNumber => z.number().int().min(min).max(max);
+const onOrOff = z.enum(['on', 'off']);
+const port = integer(0, 65_535);
+const megabytes = integer(1, 1_048_576);
+const optionalMegabytes = integer(0, 1_048_576);
 const address = z.string().regex(/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/, 'expected an address of the form HOST:PORT');
 const optionalAddress = z.union([z.literal(''), address]);
 const path = z.string();
-const seconds = z.number().int().min(1).max(86_400);
+const seconds = integer(1, 86_400);
 
 /** TiKV's rules for the keys and values of labels. */
 const labelKey = z.string().regex(/^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'invalid label key');
@@ -81,69 +91,54 @@ function nodeKeys(command: ServerCommand, statusPort: number) {
 }
 
 const server = z.strictObject({
-  host: key(
-    z.string().min(1).default('127.0.0.1'),
-    SQL_COMMANDS,
-    'The address that the MySQL and status ports listen on.',
-  ),
-  'sql-port': key(port.default(4000), SQL_COMMANDS, 'The port for MySQL clients, or 0 for any free port.'),
-  socket: key(
+  host: sqlKey(z.string().min(1).default('127.0.0.1'), 'The address that the MySQL and status ports listen on.'),
+  'sql-port': sqlKey(port.default(4000), 'The port for MySQL clients, or 0 for any free port.'),
+  socket: sqlKey(
     path.default(''),
-    SQL_COMMANDS,
     'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With several gateways, the first one listens on it.',
   ),
-  'status-port': key(port.default(10_080), SQL_COMMANDS, STATUS_PORT_HELP),
-  'data-dir': key(
+  'status-port': sqlKey(port.default(10_080), STATUS_PORT_HELP),
+  'data-dir': sqlKey(
     z.string().min(1).default('shoal-data'),
-    SQL_COMMANDS,
     'The data directory. A gateway stores no table data there, only its certificate, logs and temporary files.',
   ),
-  stores: key(
-    z.number().int().min(0).max(20).default(0),
-    ['start'],
+  stores: startKey(
+    integer(0, 20).default(0),
     'The number of store processes, for a machine with many cores, or 0 to keep the current number. A new data directory has one store.',
   ),
-  gateways: key(
-    z.number().int().min(0).max(10).default(0),
-    ['start'],
+  gateways: startKey(
+    integer(0, 10).default(0),
     'The number of gateways when there are several stores (0 means one). They listen on consecutive ports from `sql-port`.',
   ),
-  memory: key(
+  memory: startKey(
     z.boolean().default(false),
-    ['start'],
     'Keep all data in memory, and lose it when the process exits. The flag also turns the binlog off, unless `--binlog on` is given.',
   ),
-  init: key(
+  init: sqlKey(
     path.default(''),
-    SQL_COMMANDS,
     'A SQL script to run at startup if the server has no databases yet. If a statement fails, the server exits and keeps the effects of the earlier statements.',
   ),
-  'hold-upgrade': key(
+  'hold-upgrade': sqlKey(
     z.boolean().default(false),
-    SQL_COMMANDS,
     'Keep the features of a new release off, so that the upgrade can be rolled back. In a cluster, set it on every gateway.',
   ),
-  'graceful-wait-s': key(
-    z.number().int().min(0).max(3600).default(0),
-    SQL_COMMANDS,
+  'graceful-wait-s': sqlKey(
+    integer(0, 3600).default(0),
     "How long a gateway or node keeps serving after SIGTERM while `/health` already fails, so that load balancers can notice. This is TiDB's `graceful-wait-before-shutdown`.",
   ),
-  'drain-s': key(
-    z.number().int().min(0).max(3600).default(15),
-    SQL_COMMANDS,
+  'drain-s': sqlKey(
+    integer(0, 3600).default(15),
     'How long a stopping gateway or node then waits for open transactions to finish before it closes their connections.',
   ),
-  'max-connections': key(
-    z.number().int().min(1).max(100_000).default(1000),
-    SQL_COMMANDS,
+  'max-connections': sqlKey(
+    integer(1, 100_000).default(1000),
     'The initial value of `max_connections`. It is lowered if the limit on open files is too small for it.',
   ),
-  'secure-file-priv': key(
+  'secure-file-priv': sqlKey(
     path.default('NULL'),
-    SQL_COMMANDS,
     'The directory that INTO OUTFILE, LOAD DATA and LOAD_FILE() may use: NULL for none, "" for any.',
   ),
-  'mysql-version': key(
+  'mysql-version': sqlKey(
     // TOML and environment variables give a number unless the version is quoted.
     z
       .preprocess(
@@ -151,12 +146,10 @@ const server = z.strictObject({
         z.enum(['stored', '8.0', '8.4']),
       )
       .default('stored'),
-    SQL_COMMANDS,
     'The MySQL version to announce, 8.0 or 8.4. The database stores the choice, and a new one starts with 8.4.',
   ),
-  'strict-compatibility': key(
+  'strict-compatibility': sqlKey(
     z.boolean().default(false),
-    SQL_COMMANDS,
     'Refuse statements that have no effect or that a MySQL replica cannot follow, instead of warning. This is the initial value of `shoal_strict_compatibility`.',
   ),
   labels: key(
@@ -167,30 +160,22 @@ const server = z.strictObject({
 });
 
 const node = z.strictObject({
-  addr: key(
+  addr: startKey(
     optionalAddress.default(''),
-    ['start'],
     'The address on which this server listens for other nodes, which makes it a node of a cluster.',
   ),
-  'advertise-addr': key(
+  'advertise-addr': startKey(
     optionalAddress.default(''),
-    ['start'],
     'The address that other nodes connect to, if it differs from the listening address.',
   ),
-  join: key(
+  join: startKey(
     addresses.default([]),
-    ['start'],
     'The addresses of nodes of the cluster that this node joins. If all [nodes](nodes.md) get the same list, the first one in it creates the cluster.',
   ),
-  'pd-members': key(
-    z
-      .number()
-      .int()
-      .min(3)
-      .max(5)
+  'pd-members': startKey(
+    integer(3, 5)
       .refine((count) => count !== 4, 'expected 3 or 5')
       .default(3),
-    ['start'],
     'A node also runs a PD member and a binlog node if PD has fewer members than this: 3 or 5.',
   ),
 });
@@ -201,19 +186,13 @@ const network = z.union(
 );
 
 const proxyProtocol = z.strictObject({
-  networks: key(
+  networks: sqlKey(
     z.preprocess(parseList, z.array(network)).default([]),
-    SQL_COMMANDS,
     'The addresses or CIDR networks of the load balancers that send PROXY protocol headers to the MySQL port. They can claim any client address, so list nothing else. `*` means all addresses.',
   ),
-  'header-timeout-s': key(
-    seconds.default(5),
-    SQL_COMMANDS,
-    'How long a load balancer may take to send the whole header.',
-  ),
-  fallbackable: key(
+  'header-timeout-s': sqlKey(seconds.default(5), 'How long a load balancer may take to send the whole header.'),
+  fallbackable: sqlKey(
     z.boolean().default(false),
-    SQL_COMMANDS,
     'Also accept connections without a header from these networks, as direct clients.',
   ),
 });
@@ -229,54 +208,45 @@ const pd = z.strictObject({
     PD_CLIENT_COMMANDS,
     'The addresses of all PD members (default: 127.0.0.1:2379, or `pd.addr` if that is set).',
   ),
-  name: key(
+  name: pdKey(
     z
       .string()
       .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/, 'a name may contain only letters, digits, dots, dashes and underscores')
       .default('pd'),
-    ['pd'],
     'The name of this PD member, unique in the cluster.',
   ),
-  'initial-cluster': key(
+  'initial-cluster': pdKey(
     z.string().default(''),
-    ['pd'],
     'The PD members that form a new cluster, including this one. The form is `NAME=HOST:PORT,NAME=HOST:PORT`.',
   ),
-  join: key(addresses.default([]), ['pd'], 'The addresses of the PD members of a running cluster to join.'),
-  'recover-from': key(
+  join: pdKey(addresses.default([]), 'The addresses of the PD members of a running cluster to join.'),
+  'recover-from': pdKey(
     addresses.default([]),
-    ['pd'],
     'The addresses of all stores, to rebuild PD from them after most PD members are permanently lost.',
   ),
   ...nodeKeys('pd', 2378),
-  'max-store-down-s': key(
-    z.number().int().min(30).max(604_800).default(1800),
-    SCHEDULING_COMMANDS,
+  'max-store-down-s': schedulingKey(
+    integer(30, 604_800).default(1800),
     'How long a store may be unreachable before PD recreates its replicas on other stores.',
   ),
-  'merge-schedule-limit': key(
-    z.number().int().min(0).max(64).default(8),
-    SCHEDULING_COMMANDS,
+  'merge-schedule-limit': schedulingKey(
+    integer(0, 64).default(8),
     'The maximum number of concurrent region merges. 0 turns merging off.',
   ),
-  'max-merge-region-mb': key(
+  'max-merge-region-mb': schedulingKey(
     megabytes.default(54),
-    SCHEDULING_COMMANDS,
     'A region is merged into a neighbor only if it is no larger than this.',
   ),
-  'max-merge-region-keys': key(
+  'max-merge-region-keys': schedulingKey(
     z.number().int().min(0).default(540_000),
-    SCHEDULING_COMMANDS,
     'A region is merged into a neighbor only if it has no more keys than this.',
   ),
-  'split-merge-interval-s': key(
-    z.number().int().min(0).max(604_800).default(3600),
-    SCHEDULING_COMMANDS,
+  'split-merge-interval-s': schedulingKey(
+    integer(0, 604_800).default(3600),
     'How long after a split a region is protected from merging.',
   ),
-  'tikv-only': key(
-    z.enum(['on', 'off']).default('off'),
-    ['pd'],
+  'tikv-only': pdKey(
+    onOrOff.default('off'),
     "For tests: serve only the methods and fields of TiKV's PD 8.5. `shoal ctl` does not work with such a PD.",
   ),
 });
@@ -288,67 +258,54 @@ const store = z.strictObject({
     'The address that the store serves gRPC on. The port cannot be 0, because the store is registered under it.',
   ),
   ...nodeKeys('store', 20_180),
-  labels: key(
+  labels: storageKey(
     labels.default({}),
-    STORAGE_COMMANDS,
     'The location of the store or node, such as zone=z1,host=h1. PD uses it to place replicas.',
   ),
-  'range-cache-mb': key(
+  'range-cache-mb': storageKey(
     optionalMegabytes.default(0),
-    STORAGE_COMMANDS,
     'The size of the in-memory cache of hot key ranges. 0 means a share of the memory budget.',
   ),
-  shortcuts: key(
-    z.enum(['on', 'off']).default('on'),
-    STORAGE_COMMANDS,
+  shortcuts: storageKey(
+    onOrOff.default('on'),
     'Caches and shortcuts of the storage layer: on or off. They include the range cache, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
   ),
   'tikv-only': key(
-    z.enum(['on', 'off']).default('off'),
+    onOrOff.default('off'),
     ['store'],
     "For tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
-  'block-cache-mb': key(
+  'block-cache-mb': storageKey(
     optionalMegabytes.default(0),
-    STORAGE_COMMANDS,
     'The memory for blocks, indexes and Bloom filters of the data files. 0 means a share of the memory budget.',
   ),
-  'region-split-mb': key(
+  'region-split-mb': storageKey(
     megabytes.default(256),
-    STORAGE_COMMANDS,
     'The target size of a region. A region is split when it reaches 1.5 times this size. A server with one store splits regions only if this key or `region-split-keys` is changed.',
   ),
-  'region-split-keys': key(
+  'region-split-keys': storageKey(
     z.number().int().min(2).default(2_560_000),
-    STORAGE_COMMANDS,
     'The target number of keys in a region. A region is split when it reaches 1.5 times this number.',
   ),
-  'split-check-interval-s': key(
-    seconds.default(10),
-    STORAGE_COMMANDS,
-    'How often the size of growing regions is checked.',
-  ),
-  'pd-heartbeat-interval-s': key(
+  'split-check-interval-s': storageKey(seconds.default(10), 'How often the size of growing regions is checked.'),
+  'pd-heartbeat-interval-s': storageKey(
     seconds.default(60),
-    STORAGE_COMMANDS,
     'How often each region is reported to PD even if it has not changed.',
   ),
-  'consistency-check-interval-s': key(
-    z.number().int().min(0).max(31_536_000).default(86_400),
-    STORAGE_COMMANDS,
+  'consistency-check-interval-s': storageKey(
+    integer(0, 31_536_000).default(86_400),
     'How often the replicas of each region are compared. 0 turns the periodic check off.',
   ),
 });
 
 const security = z
   .strictObject({
-    'ca-path': key(
+    'ca-path': mutualTlsKey(
       path.default(''),
-      MUTUAL_TLS_COMMANDS,
       'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
     ),
-    'cert-path': key(path.default(''), MUTUAL_TLS_COMMANDS, 'The certificate (PEM) of this process for mutual TLS.'),
-    'key-path': key(path.default(''), MUTUAL_TLS_COMMANDS, 'The private key (PEM) of this process for mutual TLS.'),
+    'cert-path': mutualTlsKey(path.default(''), 'The certificate (PEM) of this process for mutual TLS.'),
+    'key-path': mutualTlsKey(path.default(''), 'The private key (PEM) of this process for mutual TLS.'),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),
       ['start', 'pd', 'store', 'binlog', 'columnar'],
@@ -363,65 +320,54 @@ const security = z
   });
 
 const limits = z.strictObject({
-  'memory-budget-mb': key(
+  'memory-budget-mb': processKey(
     optionalMegabytes.default(0),
-    SERVER_COMMANDS,
     "The memory in MiB for the process and its children, or 0 for 80% of the machine's or the container's memory. It [sizes](memory.md) the caches, the write buffers, statements and helper processes.",
   ),
-  'statement-memory-mb': key(
+  'statement-memory-mb': sqlKey(
     optionalMegabytes.default(0),
-    SQL_COMMANDS,
     'The memory limit of one statement. A statement spills to disk at half of the limit, and fails with error 1037 if it still exceeds the limit. 0 means a share of the memory budget. It is capped at a quarter of the heap limit.',
   ),
-  'server-memory-mb': key(
+  'server-memory-mb': sqlKey(
     optionalMegabytes.default(0),
-    SQL_COMMANDS,
     'The memory limit of all running statements together. 0 means a share of the memory budget. It is capped at a third of the heap limit.',
   ),
 });
 
 const queryWorkerSection = z.strictObject({
-  mode: key(
+  mode: sqlKey(
     z.enum(['auto', 'all', 'off']).default('auto'),
-    SQL_COMMANDS,
     'Whether expensive queries run in a separate helper process: auto or off. `all` sends every eligible query there, and is meant for tests.',
   ),
-  'memory-mb': key(
+  'memory-mb': columnarKey(
     optionalMegabytes.default(0),
-    COLUMNAR_COMMANDS,
     'The heap limit of each helper process, and of the process for columnar replicas. 0 means a share of the memory budget.',
   ),
 });
 
 const columnar = z.strictObject({
-  mode: key(
-    z.enum(['on', 'off']).default('on'),
-    COLUMNAR_COMMANDS,
+  mode: columnarKey(
+    onOrOff.default('on'),
     'Whether columnar replicas are maintained. With `off`, all queries read the row store.',
   ),
-  'memory-mb': key(
+  'memory-mb': columnarKey(
     optionalMegabytes.default(0),
-    COLUMNAR_COMMANDS,
     'The memory limit of all columnar replicas together, including the cache of their files. 0 means a share of the memory budget. A replica may be many times larger.',
   ),
-  threads: key(
-    z.number().int().min(0).max(256).default(0),
-    COLUMNAR_COMMANDS,
+  threads: columnarKey(
+    integer(0, 256).default(0),
     'The number of threads that queries on columnar replicas may use together. 0 means half of the cores of the machine or the container, and at most 8.',
   ),
-  auto: key(
+  auto: sqlKey(
     z.boolean().default(false),
-    SQL_COMMANDS,
     'Create columnar replicas automatically for large tables that are often scanned.',
   ),
-  'auto-memory-mb': key(
+  'auto-memory-mb': sqlKey(
     optionalMegabytes.default(0),
-    SQL_COMMANDS,
     'The memory limit of all automatic replicas together, without the cache. 0 means half of `memory-mb`.',
   ),
-  'auto-disk-mb': key(
+  'auto-disk-mb': sqlKey(
     optionalMegabytes.default(0),
-    SQL_COMMANDS,
     'The disk limit of all automatic replicas together. 0 means the same as `auto-memory-mb`.',
   ),
   addr: key(address.default('127.0.0.1:20150'), ['columnar'], 'The address that the columnar node serves gRPC on.'),
@@ -429,43 +375,35 @@ const columnar = z.strictObject({
 });
 
 const arrowFlightSection = z.strictObject({
-  mode: key(z.enum(['on', 'off']).default('off'), SQL_COMMANDS, 'Whether the Arrow Flight SQL endpoint is open.'),
-  host: key(z.string().min(1).default('127.0.0.1'), SQL_COMMANDS, 'The address that the endpoint listens on.'),
-  port: key(port.default(31_337), SQL_COMMANDS, 'The port of the endpoint, or 0 for any free port.'),
-  tls: key(
+  mode: sqlKey(onOrOff.default('off'), 'Whether the Arrow Flight SQL endpoint is open.'),
+  host: sqlKey(z.string().min(1).default('127.0.0.1'), 'The address that the endpoint listens on.'),
+  port: sqlKey(port.default(31_337), 'The port of the endpoint, or 0 for any free port.'),
+  tls: sqlKey(
     z.enum(['auto', 'on', 'off']).default('auto'),
-    SQL_COMMANDS,
     'Whether the endpoint uses TLS, with the certificate of the MySQL port. `auto` uses TLS unless `host` is a loopback address.',
   ),
 });
 
 const binlog = z.strictObject({
-  mode: key(
-    z.enum(['on', 'off']).default('on'),
-    SQL_COMMANDS,
-    'Whether the server has a binary log for replicas and CDC tools: on or off.',
-  ),
+  mode: sqlKey(onOrOff.default('on'), 'Whether the server has a binary log for replicas and CDC tools: on or off.'),
   addr: key(address.default('127.0.0.1:20170'), ['binlog'], 'The address that the binlog node serves gRPC on.'),
   ...nodeKeys('binlog', 20_190),
 });
 
 const log = z.strictObject({
-  level: key(
+  level: processKey(
     z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('warn'),
-    SERVER_COMMANDS,
     'The log level: trace, debug, info, warn, error, fatal or silent.',
   ),
 });
 
 const trace = z.strictObject({
-  'otlp-endpoint': key(
+  'otlp-endpoint': processKey(
     z.union([z.literal(''), z.url({ protocol: /^https?$/ })]).default(''),
-    SERVER_COMMANDS,
     'The URL of an OpenTelemetry collector, such as `http://HOST:4318`. If it is empty, `OTEL_EXPORTER_OTLP_ENDPOINT` is used. Without either, tracing is off.',
   ),
-  'sample-ratio': key(
+  'sample-ratio': processKey(
     z.number().min(0).max(1).default(1),
-    SERVER_COMMANDS,
     'The fraction of statements to trace, among those for which the client has made no sampling decision.',
   ),
 });

@@ -1,36 +1,33 @@
 /** Opens the Arrow Flight SQL endpoint according to the configuration. */
 
-import type { Address, Env, Opened } from '../base/index.ts';
-import type { SessionFactory, TlsCredentials } from '../sql/index.ts';
+import type { Address, Opened } from '../base/index.ts';
+import type { MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
 import { isLoopback } from './certificates/exposure.ts';
-import type { Config } from './config.ts';
+import type { ProcessContext } from './run-role.ts';
 
 export interface FlightFrontEnd {
-  readonly sessions: SessionFactory;
-  readonly version: string;
-  newConnectionId(): number;
+  readonly sql: SqlLayer;
+  readonly server: MySqlServer;
   certificate(): Promise<TlsCredentials>;
 }
 
 /** Returns the address of the endpoint, or undefined if it is disabled. */
 export async function openFlight(
-  env: Env,
-  { flight }: Config,
+  { env, config: { flight } }: ProcessContext,
+  { sql, server, certificate }: FlightFrontEnd,
   opened: Opened,
-  { certificate, ...frontEnd }: FlightFrontEnd,
 ): Promise<Address | undefined> {
   if (flight.mode === 'off') return undefined;
   const { host, port, tls } = flight;
   const isEncrypted = tls === 'on' || (tls === 'auto' && !isLoopback(host));
   const pair = isEncrypted ? await certificate() : undefined;
   const { openFlightServer } = await import('../sql/protocol/flight/index.ts');
-  return openFlightServer(
-    env,
-    {
-      ...frontEnd,
-      address: { host, port },
-      certificate: pair && { cert: Buffer.from(pair.certificate), key: Buffer.from(pair.key) },
-    },
-    opened,
-  );
+  const options = {
+    sessions: sql.sessions,
+    version: sql.context.version,
+    newConnectionId: () => server.newConnectionId(),
+    address: { host, port },
+    certificate: pair && { cert: Buffer.from(pair.certificate), key: Buffer.from(pair.key) },
+  };
+  return openFlightServer(env, options, opened);
 }

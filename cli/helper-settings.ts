@@ -4,20 +4,18 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { type Logger, type MemoryPlan, realProcesses } from '../base/index.ts';
+import { realProcesses } from '../base/index.ts';
 import type { ColumnarSettings, QueryWorkerSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
-import type { Config } from './config.ts';
+import type { ProcessContext } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 
 const QUERY_WORKER_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 
 /** Returns the settings of the process that holds columnar replicas, or undefined if they are disabled. */
 export function columnarSettings(
-  { columnar }: Config,
-  plan: MemoryPlan,
+  { config: { columnar }, memory: { plan }, log }: ProcessContext,
   temporaryDirectory: string,
-  log: Logger,
   { feed, copiesDirectory }: { readonly feed?: ChangeFeed | undefined; readonly copiesDirectory?: string | undefined },
 ): ColumnarSettings | undefined {
   if (columnar.mode === 'off' || feed === undefined) return undefined;
@@ -37,10 +35,7 @@ export function columnarSettings(
         }
       : undefined,
     onAutomatic: (table, hasCopy, reason) =>
-      log.info(
-        { table, reason },
-        hasCopy ? 'added an automatic columnar replica' : 'dropped an automatic columnar replica',
-      ),
+      log.info({ table, reason }, `${hasCopy ? 'added' : 'dropped'} an automatic columnar replica`),
     temporaryDirectory,
     directory: copiesDirectory,
     onFailure: (table, reason) => log.warn({ table, reason }, 'a columnar replica failed; rebuilding it'),
@@ -49,11 +44,10 @@ export function columnarSettings(
 
 /** Returns undefined if helper processes are disabled. */
 export function queryWorkerSettings(
-  { helper }: Config,
-  { helpers }: MemoryPlan,
+  { config: { helper }, memory, log }: ProcessContext,
   temporaryDirectory: string,
-  log: Logger,
 ): QueryWorkerSettings | undefined {
+  const { helpers } = memory.plan;
   if (helper.mode === 'off') return undefined;
   return {
     processes: realProcesses,

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { ConfigError, decodeTextFile, loadConfig, version } from '../base/index.ts';
+import { ConfigError, decodeTextFile, loadConfig, messageOf, version } from '../base/index.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
@@ -10,19 +10,15 @@ import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigF
 import { addCtlCommands } from './ctl/commands.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import { checkNodeSettings } from './node/settings.ts';
+import type { ChildFlags } from './playground/part.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
-import { type OpenRole, runRole } from './run-role.ts';
+import { type RunOptions, runRole } from './run-role.ts';
 import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
 import { addExportCommand, addImportCommand } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
-interface CommonFlags {
-  readonly config?: string;
-  readonly logLevel?: string;
-  readonly json?: boolean;
-  readonly endWithInput?: boolean;
-}
+type CommonFlags = ChildFlags & RunOptions;
 
 interface StartFlags extends CommonFlags {
   readonly binlog?: string | undefined;
@@ -33,7 +29,7 @@ function readConfigFile(path: string): { path: string; text: string } {
   try {
     return { path, text: decodeTextFile(readFileSync(path)) };
   } catch (error) {
-    throw new ConfigError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ConfigError(`${path}: ${messageOf(error)}`);
   }
 }
 
@@ -46,10 +42,6 @@ function configOf(command: ConfigurableCommand, flags: CommonFlags): Config {
 function playgroundConfig({ config, memoryBudgetMb }: PlaygroundFlags): Config {
   const flags = { memoryBudgetMb, ...(config !== undefined && { config }) };
   return configOf('start', flags);
-}
-
-function run(command: ServerCommand, flags: CommonFlags, config: Config, open: OpenRole): Promise<void> {
-  return runRole(command, open, config, { json: flags.json === true, endsWithInput: flags.endWithInput === true });
 }
 
 /** If the action fails, prints the reason as one sentence and exits. */
@@ -80,41 +72,29 @@ addServerCommand('start', 'run a complete database server, alone or as a node of
     await withErrorReport(async () => {
       const config = configOf('start', flags);
       checkNodeSettings(config, flags);
-      if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
+      if (config.node.addr !== '') return runRole('start', config, flags, (await import('./node/node.ts')).openNode);
       const { storesOf } = await import('./several-stores/store-count.ts');
       const stores = await storesOf(config);
-      if (stores === 1) return run('start', flags, config, (await import('./single-server.ts')).openSingleServer);
+      if (stores === 1) return runRole('start', config, flags, (await import('./single-server.ts')).openSingleServer);
       const { runSeveralStores } = await import('./several-stores/run.ts');
       await runSeveralStores(config, { stores, ...flags });
     });
   },
 );
 
-addServerCommand('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>
-  withErrorReport(async () => run('pd', flags, configOf('pd', flags), (await import('./roles/pd.ts')).openPdRole)),
-);
+const ROLES = [
+  ['pd', 'run a member of the placement driver (PD) of a cluster', () => import('./roles/pd.ts')],
+  ['store', 'run a storage node of a cluster', () => import('./roles/store.ts')],
+  ['sql', 'run a MySQL gateway of a cluster', () => import('./roles/sql.ts')],
+  ['binlog', 'run a node that writes the binary log of a cluster', () => import('./roles/binlog.ts')],
+  ['columnar', 'run a node that holds columnar replicas for a cluster', () => import('./roles/columnar.ts')],
+] as const;
 
-addServerCommand('store', 'run a storage node of a cluster').action((flags: CommonFlags) =>
-  withErrorReport(async () =>
-    run('store', flags, configOf('store', flags), (await import('./roles/store.ts')).openStoreRole),
-  ),
-);
-
-addServerCommand('sql', 'run a MySQL gateway of a cluster').action((flags: CommonFlags) =>
-  withErrorReport(async () => run('sql', flags, configOf('sql', flags), (await import('./roles/sql.ts')).openSqlRole)),
-);
-
-addServerCommand('binlog', 'run a node that writes the binary log of a cluster').action((flags: CommonFlags) =>
-  withErrorReport(async () =>
-    run('binlog', flags, configOf('binlog', flags), (await import('./roles/binlog.ts')).openBinlogRole),
-  ),
-);
-
-addServerCommand('columnar', 'run a node that holds columnar replicas for a cluster').action((flags: CommonFlags) =>
-  withErrorReport(async () =>
-    run('columnar', flags, configOf('columnar', flags), (await import('./roles/columnar.ts')).openColumnarRole),
-  ),
-);
+for (const [name, description, load] of ROLES) {
+  addServerCommand(name, description).action((flags: CommonFlags) =>
+    withErrorReport(async () => runRole(name, configOf(name, flags), flags, (await load()).openRole)),
+  );
+}
 
 const ctl = withConfigFlags(program.command('ctl'), 'ctl')
   .description('inspect and administer a cluster through PD')
@@ -154,8 +134,8 @@ program
   .option('--log-level <level>', helpFor('log.level'))
   .option('--json', 'print one JSON line for each process, then {"ready":true}')
   .action(async (flags: PlaygroundFlags) => {
-    const { Playground } = await import('./playground/playground.ts');
-    await withErrorReport(() => new Playground(flags).run(playgroundConfig(flags)));
+    const { runPlayground } = await import('./playground/playground.ts');
+    await withErrorReport(() => runPlayground(flags, playgroundConfig(flags)));
   });
 
 addCertCommands(program, withErrorReport);

@@ -15,7 +15,6 @@ export class Progress {
   readonly #output: NodeJS.WriteStream;
   readonly #isTerminal: boolean;
   readonly #warnings = new Set<string>();
-  #timer: NodeJS.Timeout | undefined;
   #isShown = false;
 
   /** A command whose standard output is data passes `process.stderr`. */
@@ -50,11 +49,11 @@ export class Progress {
       else this.line(text);
       this.#isShown = this.#isTerminal && text !== undefined;
     };
-    this.#timer = setInterval(show, this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS);
+    const timer = setInterval(show, this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS);
     try {
       return await work();
     } finally {
-      clearInterval(this.#timer);
+      clearInterval(timer);
       this.clear();
     }
   }

@@ -49,9 +49,9 @@ export interface RunningRole {
 
 export interface RunOptions {
   /** Print one JSON line for each listener and a final `ready` line, instead of the greeting. */
-  readonly json: boolean;
+  readonly json?: boolean;
   /** Shut down when standard input closes. Child processes use this to exit when their parent dies. */
-  readonly endsWithInput?: boolean;
+  readonly endWithInput?: boolean;
 }
 
 /** `config` and `memory` come from `memorySettings`, and `env.host` is the budget's. */
@@ -132,16 +132,16 @@ async function untilRemovedFromCluster({ expelled }: RunningRole, log: Logger): 
  */
 export async function runRole(
   command: ServerCommand,
-  open: OpenRole,
   given: Config,
   options: RunOptions,
+  open: OpenRole,
 ): Promise<void> {
   const log = createLogger({ level: given.log.level });
   const { config, memory } = memorySettings(command, given, realEnv.host, log);
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
-  const stopped = untilStopped(options.endsWithInput);
+  const stopped = untilStopped(options.endWithInput);
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = startHeapGrowthTuning(env.host, env.timers);

@@ -1,8 +1,9 @@
-/** Converts the configuration into region split and merge settings, for both a cluster and a single-process server. */
+/** Converts the configuration into the settings of PD and the store, for both a cluster and a single-process server. */
 
 import type { ScheduleConfig } from '../pd/index.ts';
-import type { SplitLimits } from '../tikv-lite/index.ts';
+import { storeMemoryOptions } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
+import type { ProcessContext } from './run-role.ts';
 
 export const MEGABYTE = 1 << 20;
 const SECOND_MS = 1000;
@@ -17,10 +18,16 @@ export function scheduleOf({ pd }: Config): Partial<ScheduleConfig> {
   };
 }
 
-export function splitLimitsOf({ store }: Config): Partial<SplitLimits> {
+export function storeOptionsOf({ config: { store }, memory, log }: ProcessContext) {
   return {
-    splitBytes: store['region-split-mb'] * MEGABYTE,
-    splitKeys: store['region-split-keys'],
-    secondsPerSizeCheck: store['split-check-interval-s'],
+    ...storeMemoryOptions(memory),
+    splitLimits: {
+      splitBytes: store['region-split-mb'] * MEGABYTE,
+      splitKeys: store['region-split-keys'],
+      secondsPerSizeCheck: store['split-check-interval-s'],
+    },
+    shortcuts: store.shortcuts === 'on',
+    regionHeartbeatSeconds: store['pd-heartbeat-interval-s'],
+    logger: log,
   };
 }

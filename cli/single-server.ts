@@ -2,48 +2,38 @@
 
 import { join } from 'node:path';
 import { LocalGcHold } from '../backup/index.ts';
-import { type Env, MemoryDisk, type Metrics, type Opened } from '../base/index.ts';
+import { type Env, MemoryDisk, type Opened } from '../base/index.ts';
 import { type BinlogNode, endLog, gcLimitOf, openBinlogNode } from '../binlog/index.ts';
 import { HeatHistory } from '../dashboard/index.ts';
 import {
   clusterViewOf,
   GARBAGE_COLLECTION,
   type GcOptions,
-  type LocalStorage,
   localCompaction,
   MemoryEngine,
   measureStoreMemory,
   openStandaloneStore,
   openStorage,
   refuseForeignDirectory,
-  type Store,
-  storeMemoryOptions,
 } from '../tikv-lite/index.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
 import type { ProcessContext, RunningRole } from './run-role.ts';
-import { scheduleOf, splitLimitsOf } from './schedule-options.ts';
+import { scheduleOf, storeOptionsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
 import { registerBinlogMetrics } from './status/binlog-metrics.ts';
 import { registerHealthMetric } from './status/health-metric.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
 
-function registerMetrics(metrics: Metrics, store: Store, storage: LocalStorage): void {
-  exportMetric(metrics, 'shoal_txn_locks', () => storage.state.locks);
-  exportMetric(metrics, 'shoal_txn_waiting', () => storage.state.waiting);
-  exportMetric(metrics, 'shoal_node_requests', () => new Map());
-  registerStoreMetrics(metrics, store);
-}
-
 async function openStore(
-  { env, config, log, memory }: ProcessContext,
+  parts: ProcessContext,
   heat: HeatHistory,
   opened: Opened,
 ): ReturnType<typeof openStandaloneStore> {
+  const { env, config } = parts;
   const engine = config.server.memory ? new MemoryEngine() : undefined;
-  const shortcuts = config.store.shortcuts === 'on';
-  if (!shortcuts) engine?.disableShortcuts();
+  if (config.store.shortcuts === 'off') engine?.disableShortcuts();
   const { disk } = env;
   const { host: address, 'data-dir': directory, 'sql-port': sqlPort, 'status-port': statusPort } = config.server;
   const pdDirectory = join(directory, 'pd');
@@ -58,12 +48,8 @@ async function openStore(
       statusAddress: `${address}:${statusPort}`,
       holdsUpgrade: config.server['hold-upgrade'],
       schedule: scheduleOf(config),
-      splitLimits: splitLimitsOf(config),
-      ...storeMemoryOptions(memory),
-      shortcuts,
-      regionHeartbeatSeconds: config.store['pd-heartbeat-interval-s'],
+      ...storeOptionsOf(parts),
       onFlow: heat.record,
-      logger: log,
       ...(engine && { openEngine: async () => engine }),
     }),
   );
@@ -112,7 +98,10 @@ export async function openSingleServer(parts: ProcessContext, opened: Opened): P
     certificateDisk: stored.disk,
     topics: { heat: (sinceMs) => heat.since(sinceMs) },
     registerMetrics: (metrics, timestamps) => {
-      registerMetrics(metrics, store, storage);
+      exportMetric(metrics, 'shoal_txn_locks', () => storage.state.locks);
+      exportMetric(metrics, 'shoal_txn_waiting', () => storage.state.waiting);
+      exportMetric(metrics, 'shoal_node_requests', () => new Map());
+      registerStoreMetrics(metrics, store);
       registerHealthMetric(metrics, () => cluster.ask({ kind: 'health' }));
       if (binlog !== undefined) registerBinlogMetrics(metrics, timestamps, binlog);
     },

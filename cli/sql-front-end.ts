@@ -13,7 +13,6 @@ import {
   memoryShares,
   type Opened,
   pause,
-  physicalMsOf,
   realOutsideFiles,
   TemporaryFiles,
   version,
@@ -25,14 +24,9 @@ import {
   type BinaryLog,
   type ClockSkew,
   type ClusterMembers,
-  type LogBackupStatus,
-  type LogReader,
   MySqlServer,
   openSql,
   type ProxyProtocolOptions,
-  type QueryOffloader,
-  QueryStatistics,
-  type ResourceShare,
   type SqlLayer,
   type SqlOptions,
 } from '../sql/index.ts';
@@ -48,9 +42,9 @@ import { type LocalClusterMember, localMemberReport } from './members/own-report
 import type { ProcessContext, RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
-import { exportMetric } from './status/metric-definitions.ts';
 import { MetricHistory } from './status/metric-history.ts';
-import { registerCertificates, registerDisk, registerMemory } from './status/process-metrics.ts';
+import { registerProcessMetrics } from './status/process-metrics.ts';
+import { registerSqlMetrics } from './status/sql-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
 import { certificateIn, passwordKeyIn } from './tls-files.ts';
 
@@ -105,18 +99,9 @@ const MAX_ALLOWED_PACKET = 64 * MEGABYTE;
 const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
 /** The configuration sections that a gateway and a single-process server use. */
-const GATEWAY_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'columnar', 'security', 'log'] as const;
-const SERVER_CONFIG_SECTIONS = [
-  'server',
-  'proxy-protocol',
-  'limits',
-  'helper',
-  'columnar',
-  'pd',
-  'store',
-  'binlog',
-  'log',
-] as const;
+const SQL_SECTIONS = ['server', 'proxy-protocol', 'limits', 'helper', 'columnar'] as const;
+const GATEWAY_SECTIONS = [...SQL_SECTIONS, 'security', 'log'] as const;
+const SERVER_CONFIG_SECTIONS = [...SQL_SECTIONS, 'pd', 'store', 'binlog', 'log'] as const;
 
 function socketPathOf({ server }: Config): string | undefined {
   return server.socket === '' ? undefined : resolve(server.socket);
@@ -133,12 +118,13 @@ function singleServerMembers(own: () => LocalClusterMember): ClusterMembers {
 }
 
 async function openConfiguredSqlLayer(
-  { env, config, log, memory: memoryBudget }: ProcessContext,
+  parts: ProcessContext,
   maxConnections: number,
   options: SqlFrontEndOptions,
   history: MetricHistory,
 ): Promise<SqlLayer> {
-  const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = singleServerMembers } = options;
+  const { env, config, log, memory: memoryBudget } = parts;
+  const { storage, isShared, cluster, binlog, garbage, members = singleServerMembers } = options;
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
   const { advertisedHost: host = config.server.host, moreTables = [] } = options;
   // Other gateways can ask for a report while the layer is still opening.
@@ -149,7 +135,7 @@ async function openConfiguredSqlLayer(
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
-    tables: isShared ? [...GATEWAY_TABLES, ...moreTables] : SERVER_CONFIG_SECTIONS,
+    tables: isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
     topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
   const shares = memoryShares(env.host);
@@ -159,7 +145,6 @@ async function openConfiguredSqlLayer(
     quotaBytes: Number.MAX_SAFE_INTEGER,
     reserveBytes: RESERVED_DISK_BYTES,
   });
-  const owner = isShared ? Buffer.from(env.random.bytes(8)).toString('hex') : 'server';
   const memory = {
     statementBytes: config.limits['statement-memory-mb'] * MEGABYTE,
     serverBytes: config.limits['server-memory-mb'] * MEGABYTE,
@@ -167,19 +152,14 @@ async function openConfiguredSqlLayer(
   };
   const systemTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const scratch = { env, directory: join(directory, 'restore'), systemTimeZone, memory };
-  const backups = new BackupService({ env, logger: log, storage, cluster, binlog, garbage, owner, version, scratch });
+  const backups = new BackupService({ env, logger: log, storage, cluster, binlog, garbage, version, scratch });
   const layer = await openSql({
+    ...options,
     env,
-    storage,
     logger: log,
-    isShared,
     advertisedHost: host,
-    featureVersion: options.featureVersion,
     holdsUpgrade: config.server['hold-upgrade'],
-    binlogVersions: options.binlogVersions,
-    cluster,
     members: members(own),
-    binlog,
     backups,
     openDecoder: () => new SessionDecoder(),
     openSourceDecoder: () => new SourceDecoder(),
@@ -190,9 +170,8 @@ async function openConfiguredSqlLayer(
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
       log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
     },
-    helpers: queryWorkerSettings(config, memoryBudget.plan, directory, log),
-    columnar: columnarSettings(config, memoryBudget.plan, directory, log, { feed, copiesDirectory }),
-    columnarNodes: options.columnarNodes,
+    helpers: queryWorkerSettings(parts, directory),
+    columnar: columnarSettings(parts, directory, options),
     version,
     mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],
     systemTimeZone,
@@ -223,126 +202,13 @@ async function openConfiguredSqlLayer(
   return { ...layer, close };
 }
 
-function registerBackupMetrics(metrics: Metrics, sql: SqlLayer): void {
-  const { context } = sql;
-  exportMetric(metrics, 'shoal_backup_failed', () => Number(hasLastBackupFailed(sql)));
-  const shipped = (of: (status: LogBackupStatus) => number) => (): ReadonlyMap<string, number> => {
-    const status = context.backups?.shipped;
-    return new Map(status === undefined ? [] : [[status.target, of(status)]]);
-  };
-  exportMetric(
-    metrics,
-    'shoal_backup_log_lag_seconds',
-    shipped(({ lagSeconds }) => lagSeconds),
-  );
-  exportMetric(
-    metrics,
-    'shoal_backup_log_behind_bytes',
-    shipped(({ behindBytes }) => behindBytes),
-  );
-}
-
-function registerChannelMetrics(metrics: Metrics, channels: NonNullable<SqlLayer['channels']>): void {
-  const byChannel = (figure: (status: (typeof channels.statuses)[number]) => number | undefined) => () =>
-    new Map(
-      channels.statuses.flatMap((status) => {
-        const value = figure(status);
-        return value === undefined ? [] : [[status.channel.name, value] as const];
-      }),
-    );
-  exportMetric(
-    metrics,
-    'shoal_replication_lag_seconds',
-    byChannel(({ lagSeconds }) => lagSeconds),
-  );
-  exportMetric(
-    metrics,
-    'shoal_replication_running',
-    byChannel(({ channel, receiver }) => Number(channel.applies && receiver === 'Yes')),
-  );
-  exportMetric(
-    metrics,
-    'shoal_replication_error',
-    byChannel(({ applierError, receiverError }) => (applierError ?? receiverError)?.errno ?? 0),
-  );
-  exportMetric(metrics, 'shoal_replication_transactions', () => channels.applied);
-}
-
-function hasLastBackupFailed({ context }: SqlLayer): boolean {
-  const last = context.backups?.records.find(({ kind, state }) => kind === 'backup' && state !== 'Running');
-  return last?.state === 'Failed';
-}
-
-function registerQueryMetrics(metrics: Metrics, { figures }: MySqlServer): void {
-  exportMetric(metrics, 'shoal_sql_query_seconds', () => ({
-    bounds: QueryStatistics.boundsSeconds,
-    counts: figures.counts,
-    sum: figures.totalMs / 1000,
-  }));
-  exportMetric(metrics, 'shoal_sql_errors', () => figures.errors);
-}
-
-function registerResourceMetrics(metrics: Metrics, { context: { resources } }: SqlLayer): void {
-  const byGroup = (figure: (share: ResourceShare) => number) => () =>
-    new Map(resources.shares().map((share) => [share.name, figure(share)]));
-  exportMetric(
-    metrics,
-    'shoal_resource_group_units',
-    byGroup(({ units }) => units),
-  );
-  exportMetric(
-    metrics,
-    'shoal_resource_group_cpu_seconds',
-    byGroup(({ cpuMs }) => cpuMs / SECOND_MS),
-  );
-  exportMetric(
-    metrics,
-    'shoal_resource_group_waiting',
-    byGroup(({ waiting }) => waiting.length),
-  );
-}
-
-function registerQueryWorkerMetrics(metrics: Metrics, offload: QueryOffloader): void {
-  const { helpers } = offload;
-  exportMetric(metrics, 'shoal_helper_processes', () => helpers.processIds.length);
-  exportMetric(metrics, 'shoal_helper_running', () => helpers.load);
-  exportMetric(metrics, 'shoal_helper_queries', () => offload.queries);
-  exportMetric(metrics, 'shoal_helper_deaths', () => helpers.deaths);
-}
-
-function registerColumnarMetrics(
-  metrics: Metrics,
-  clock: ClockSkew,
-  { replicas, queries }: NonNullable<SqlLayer['columnar']>,
-): void {
-  exportMetric(metrics, 'shoal_columnar_delay_seconds', () =>
-    replicas.reachedTs === undefined ? 0 : Math.max(0, (clock.nowMs() - physicalMsOf(replicas.reachedTs)) / SECOND_MS),
-  );
-  exportMetric(metrics, 'shoal_columnar_copies', () => replicas.readyCount);
-  exportMetric(metrics, 'shoal_columnar_queries', () => queries.queries);
-}
-
-function registerReaderMetrics(
-  metrics: Metrics,
-  clock: ClockSkew,
-  { context, slots }: SqlLayer,
-  binlog: BinaryLog,
-): void {
-  exportMetric(metrics, 'shoal_binlog_slot_behind_bytes', () => slots?.behindBytes ?? new Map());
-  const readers = (): LogReader[] => [...context.replicas.reading.values()].map(({ reader }) => reader);
-  exportMetric(metrics, 'shoal_binlog_readers', () => readers().length);
-  exportMetric(metrics, 'shoal_binlog_reader_delay_seconds', () =>
-    Math.max(0, ...readers().map((reader) => reader.secondsBehind(binlog, clock.nowMs()))),
-  );
-}
-
 /** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
   parts: ProcessContext,
   opened: Opened,
   options: SqlFrontEndOptions,
 ): Promise<RunningRole> {
-  const { env, config, log, memory } = parts;
+  const { env, config, log } = parts;
   const { server: settings } = config;
   const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
@@ -367,22 +233,8 @@ export async function openSqlFrontEnd(
   let isStopping = false;
   const metrics = new Metrics();
   metrics.collectProcessMetrics();
-  exportMetric(metrics, 'shoal_sql_connections', () => server.connectionCount);
-  exportMetric(metrics, 'shoal_sql_connection_limit', () => server.connectionLimit);
-  exportMetric(metrics, 'shoal_xa_prepared_transactions', () => sql.context.branches.summary.count);
-  exportMetric(metrics, 'shoal_xa_oldest_prepared_seconds', () => sql.context.branches.summary.oldestSeconds);
-  exportMetric(metrics, 'shoal_sql_connections_accepted', () => server.acceptedCount);
-  registerQueryMetrics(metrics, server);
-  registerResourceMetrics(metrics, sql);
-  if (sql.offload !== undefined) registerQueryWorkerMetrics(metrics, sql.offload);
-  if (sql.columnar !== undefined) registerColumnarMetrics(metrics, sql.context.clockHistory.skew, sql.columnar);
-  if (options.binlog !== undefined) registerReaderMetrics(metrics, sql.context.clockHistory.skew, sql, options.binlog);
-  registerBackupMetrics(metrics, sql);
-  if (sql.channels !== undefined) registerChannelMetrics(metrics, sql.channels);
-  exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
-  registerMemory(metrics, memory);
-  registerDisk(metrics, env.disk, settings['data-dir']);
-  registerCertificates(metrics, {
+  registerSqlMetrics(metrics, sql, server);
+  registerProcessMetrics(metrics, parts, settings['data-dir'], {
     clients: async () => (await certificate()).certificate,
     cluster: options.clusterCertificate,
   });
@@ -419,19 +271,7 @@ export async function openSqlFrontEnd(
     },
   );
   opened.add(status);
-  const flight = await openFlight(env, config, opened, {
-    sessions: sql.sessions,
-    version: sql.context.version,
-    newConnectionId: () => server.newConnectionId(),
-    certificate,
-  });
-  /** A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best. */
-  const drain = async (): Promise<void> => {
-    isStopping = true;
-    if (!options.isShared) return;
-    if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
-    await server.drain(settings['drain-s'] * SECOND_MS);
-  };
+  const flight = await openFlight(parts, { sql, server, certificate }, opened);
   return {
     listeners: [
       { role: 'sql', address: sqlAddress },
@@ -444,7 +284,12 @@ export async function openSqlFrontEnd(
       await certificate();
     },
     close: async () => {
-      await drain();
+      isStopping = true;
+      // A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best.
+      if (options.isShared) {
+        if (settings['graceful-wait-s'] > 0) await pause(env.timers, settings['graceful-wait-s'] * SECOND_MS);
+        await server.drain(settings['drain-s'] * SECOND_MS);
+      }
       await opened.close();
     },
   };

@@ -7,7 +7,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { reportIfBug } from '../base/index.ts';
+import { tryOr } from '../base/index.ts';
 
 const POLL_MS = 250;
 /** Matches `a & b` but not `a && b`: a command that the shell runs in the background. */
@@ -22,24 +22,15 @@ interface ProcessInfo {
 
 /** Returns undefined if the process has exited, even if it is still a zombie. */
 function processInfo(pid: number): ProcessInfo | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state = '', parent = ''] = fields;
-    return 'ZX'.includes(state) ? undefined : { pid, parent: Number(parent), startedAt: fields[19] ?? '' };
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
+  const stat = tryOr(undefined, () => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  if (stat === undefined) return undefined;
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state = '', parent = ''] = fields;
+  return 'ZX'.includes(state) ? undefined : { pid, parent: Number(parent), startedAt: fields[19] ?? '' };
 }
 
 function argumentsOf(pid: number): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-  } catch (error) {
-    reportIfBug(error);
-    return [];
-  }
+  return tryOr([], () => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0'));
 }
 
 /** Returns the npm process, provided that this process is the foreground command of its shell. */

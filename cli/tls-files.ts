@@ -5,7 +5,7 @@
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Clock, ConfigError, type Disk, reportIfBug } from '../base/index.ts';
+import { type Clock, ConfigError, type Disk, tryOr } from '../base/index.ts';
 import { generateRsaPrivateKey, makeServerCertificate, type TlsCredentials } from '../sql/index.ts';
 
 const KEY_FILE = 'server-key.pem';
@@ -21,34 +21,19 @@ async function readText(disk: Disk, path: string): Promise<string | undefined> {
 }
 
 export function keyMatchesCertificate(key: string, certificate: string): boolean {
-  try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch (error) {
-    reportIfBug(error);
-    return false;
-  }
+  return tryOr(false, () => new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)));
 }
 
 async function readCaCertificate(disk: Disk, path: string): Promise<string | undefined> {
   const authority = await readText(disk, path);
-  try {
-    if (authority !== undefined) new X509Certificate(authority);
-    return authority;
-  } catch (error) {
-    reportIfBug(error);
-    throw new ConfigError(
-      `${path} is not a PEM certificate; replace it, or remove it to stop asking clients for certificates`,
-    );
-  }
+  if (authority === undefined || tryOr(undefined, () => new X509Certificate(authority)) !== undefined) return authority;
+  throw new ConfigError(
+    `${path} is not a PEM certificate; replace it, or remove it to stop asking clients for certificates`,
+  );
 }
 
 function isPasswordKey(key: string): boolean {
-  try {
-    return createPrivateKey(key).asymmetricKeyType === 'rsa';
-  } catch (error) {
-    reportIfBug(error);
-    return false;
-  }
+  return tryOr(false, () => createPrivateKey(key).asymmetricKeyType === 'rsa');
 }
 
 /**

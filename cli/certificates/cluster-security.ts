@@ -2,15 +2,7 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import {
-  ConfigError,
-  type Env,
-  type Logger,
-  messageOf,
-  type Opened,
-  PeriodicTask,
-  reportIfBug,
-} from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, messageOf, type Opened, PeriodicTask, tryOr } from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
 
@@ -32,12 +24,7 @@ async function readCertificates({ disk, clock }: Env, settings: Settings): Promi
     });
     if (bytes === undefined) throw invalid(name, 'does not exist');
     const pem = Buffer.from(bytes);
-    try {
-      parse(pem);
-    } catch (error) {
-      reportIfBug(error);
-      throw invalid(name, `is not ${kind} in PEM format`);
-    }
+    if (tryOr(undefined, () => parse(pem)) === undefined) throw invalid(name, `is not ${kind} in PEM format`);
     return pem;
   };
   const ca = await read('ca-path', 'a certificate', (pem) => new X509Certificate(pem));

@@ -1,6 +1,7 @@
 /** The `shoal cert` commands, which create the certificates for mutual TLS in a cluster. */
 
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
+import { integerParser } from '../config-flags.ts';
 import type { IssueOptions } from './certificate-directory.ts';
 
 interface CertFlags {
@@ -11,10 +12,7 @@ interface CertFlags {
 
 const MAX_DAYS = 36_500;
 
-function parseDays(text: string): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= MAX_DAYS) return Number(text);
-  throw new InvalidArgumentError(`Expected a number from 1 to ${MAX_DAYS}.`);
-}
+const parseDays = integerParser(/^[1-9]\d*$/, `a number from 1 to ${MAX_DAYS}`, MAX_DAYS);
 
 async function issue(subject: IssueOptions, { dir, days, renew }: CertFlags): Promise<void> {
   const { issueCertificate, tlsFlags } = await import('./certificate-directory.ts');

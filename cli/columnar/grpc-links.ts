@@ -1,17 +1,18 @@
 /** The gRPC client and service through which gateways and columnar nodes send query fragments to columnar nodes. */
 
-import { build, type Clock, type Ts } from '../../base/index.ts';
+import { build, partOf, type Ts } from '../../base/index.ts';
 import {
   columnar,
   GrpcChannel,
   type GrpcServer,
   type MessageStream,
+  messagesOf,
   type ResponseOf,
   RpcError,
-  type RpcSecurity,
 } from '../../base/rpc/index.ts';
 import type { ColumnarNode, NodeStatus, NodeTransport, PartRequest, PartStream } from '../../sql/index.ts';
 import { ColumnsUnavailable, deserializeError, serializeError } from '../../sql/index.ts';
+import type { PdAccess } from '../cluster-clients.ts';
 
 const TIMEOUT_MS = 2000;
 /** The stream of a query fragment is paused when this many messages are unread (backpressure). */
@@ -28,27 +29,21 @@ export function buildAndNodeVersion(): string {
   return `${build} ${process.version.replace(/\..*/, '')}`;
 }
 
-export interface NodeLinkOptions {
-  readonly clock: Clock;
-  readonly security: RpcSecurity | undefined;
-  /** The nodes of any other cluster refuse the calls. */
-  readonly clusterId: bigint;
-}
-
 /** Keeps one gRPC channel for each node, created on first use. */
 export class GrpcNodeLinks implements NodeTransport {
-  readonly #options: NodeLinkOptions;
+  readonly #options: PdAccess;
   readonly #channels = new Map<string, GrpcChannel>();
 
-  constructor(options: NodeLinkOptions) {
+  constructor(options: PdAccess) {
     this.#options = options;
   }
 
   #client(address: string): ReturnType<typeof GrpcChannel.prototype.client<Definition>> {
     let channel = this.#channels.get(address);
     if (channel === undefined) {
-      const { clock, security, clusterId } = this.#options;
-      channel = new GrpcChannel({ address, clock, security, expects: { clusterId } });
+      const { clock, security, pd } = this.#options;
+      // The nodes of any other cluster refuse the calls.
+      channel = new GrpcChannel({ address, clock, security, expects: { clusterId: pd.clusterId } });
       this.#channels.set(address, channel);
     }
     return channel.client(columnar.ColumnarDefinition);
@@ -61,17 +56,8 @@ export class GrpcNodeLinks implements NodeTransport {
 
   start(address: string, { nodes, build, tables, ts, patienceMs, query }: PartRequest): PartStream {
     const patience = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
-    return new GrpcPartialResultStream(
-      address,
-      this.#client(address).run({
-        nodes: [...nodes],
-        build,
-        tables: tables.map(BigInt),
-        ts,
-        patienceMs: patience,
-        query,
-      }),
-    );
+    const request = { nodes: [...nodes], build, tables: tables.map(BigInt), ts, patienceMs: patience, query };
+    return partialResultStream(address, this.#client(address).run(request));
   }
 
   close(): void {
@@ -80,48 +66,19 @@ export class GrpcNodeLinks implements NodeTransport {
   }
 }
 
-class GrpcPartialResultStream implements PartStream {
-  readonly #stream: MessageStream<RunResponse, never>;
-  readonly #messages: Buffer[] = [];
-  #failure: Error | undefined;
-  #wake: (() => void) | undefined;
-
-  constructor(address: string, stream: MessageStream<RunResponse, never>) {
-    this.#stream = stream;
-    stream.onMessage(({ kind }) => {
-      if (kind?.$case === 'failure') this.#failure = deserializeError(kind.value);
-      else if (kind !== undefined) this.#messages.push(bufferOf(kind.value));
-      if (this.#messages.length >= MAX_BUFFERED_MESSAGES) stream.pause();
-      this.#wake?.();
-    });
-    stream.onClose((error) => {
-      const reason = error?.message ?? 'the stream ended early';
-      this.#failure ??= new ColumnsUnavailable(`columnar node ${address} did not respond: ${reason}`);
-      this.#wake?.();
-    });
-  }
-
-  async next(): Promise<Buffer> {
-    for (;;) {
-      const message = this.#messages.shift();
-      if (message !== undefined) {
-        if (this.#messages.length < MAX_BUFFERED_MESSAGES) this.#stream.resume();
-        return message;
-      }
-      if (this.#failure !== undefined) throw this.#failure;
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-  }
-
-  close(): void {
-    this.#stream.cancel();
-  }
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+function partialResultStream(address: string, stream: MessageStream<RunResponse, never>): PartStream {
+  const responses = messagesOf(stream, MAX_BUFFERED_MESSAGES);
+  const fail = ({ message }: Pick<Error, 'message'>): never => {
+    throw new ColumnsUnavailable(`columnar node ${address} did not respond: ${message}`);
+  };
+  const next = async (): Promise<Buffer> => {
+    const response = await responses.next().catch(fail);
+    if (response.done === true) return fail({ message: 'the stream ended early' });
+    const { kind } = response.value;
+    if (kind?.$case === 'failure') throw deserializeError(kind.value);
+    return kind === undefined ? next() : partOf(kind.value, 0, kind.value.length);
+  };
+  return { next, close: () => stream.cancel() };
 }
 
 /** Must be called before the server listens. `node` returns undefined while the node is starting. */
@@ -146,12 +103,10 @@ export function addColumnarService(server: GrpcServer, node: () => ColumnarNode 
       const send = (kind: RunResponse['kind']): boolean => stream.send({ kind });
       const stop = known.run(
         {
-          nodes: request.nodes,
-          build: request.build,
+          ...request,
           tables: request.tables.map(Number),
           ts: request.ts as Ts,
           patienceMs: Number(request.patienceMs) || Number.POSITIVE_INFINITY,
-          query: request.query,
         },
         {
           send: (value) => {

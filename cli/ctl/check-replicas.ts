@@ -1,14 +1,9 @@
 /** `shoal ctl check`: has the leader of each region compare its replicas, one region at a time. */
 
-import { type Env, pause, type RegionId } from '../../base/index.ts';
-import { RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
-import type { PdClient } from '../../pd/index.ts';
+import { pause, type RegionId } from '../../base/index.ts';
+import { RpcError } from '../../base/rpc/index.ts';
 import { checkRegionOnStore, type RegionCheck } from '../../tikv-lite/server/index.ts';
-
-export interface CheckOptions extends Pick<Env, 'clock' | 'timers'> {
-  readonly pd: PdClient;
-  readonly security: RpcSecurity | undefined;
-}
+import type { PdAccess } from '../cluster-clients.ts';
 
 export interface CheckedRegion extends Omit<RegionCheck, 'result'> {
   readonly regionId: number;
@@ -21,7 +16,7 @@ const ATTEMPTS = 5;
 const RETRY_MS = 1000;
 
 /** Checks one region, or all that exist at the start. Rejects with PdError. */
-export async function checkReplicas(options: CheckOptions, regionId?: number): Promise<readonly CheckedRegion[]> {
+export async function checkReplicas(options: PdAccess, regionId?: number): Promise<readonly CheckedRegion[]> {
   const { pd } = options;
   const regions =
     regionId === undefined
@@ -32,7 +27,7 @@ export async function checkReplicas(options: CheckOptions, regionId?: number): P
   return checked;
 }
 
-async function checkRegion(options: CheckOptions, regionId: RegionId): Promise<CheckedRegion> {
+async function checkRegion(options: PdAccess, regionId: RegionId): Promise<CheckedRegion> {
   const failed = (problem: string): CheckedRegion => ({
     regionId,
     result: 'failed',

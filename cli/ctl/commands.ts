@@ -1,7 +1,8 @@
 /** Defines the subcommands of `shoal ctl`. Each one is a single request to PD, which `pd-request.ts` sends. */
 
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { type AdminOperator, type AdminRequest, REGION_FAULTS } from '../../pd/index.ts';
+import { integerParser } from '../config-flags.ts';
 import { addRuleCommands } from './rules.ts';
 
 /** A request to PD. `members` is separate because any PD member can serve it, not only the leader, and `check` because the stores do. */
@@ -17,10 +18,7 @@ type SendRequest = (question: CtlRequest) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
 
-function parseId(text: string): number {
-  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('Expected a positive integer.');
-}
+const parseId = integerParser(/^[1-9]\d{0,14}$/, 'a positive integer');
 
 /** The positional arguments of each kind of operator. */
 const PD_OPERATOR_ARGUMENTS: Readonly<Record<AdminOperator['kind'], readonly string[]>> = {
@@ -38,15 +36,32 @@ function argumentText(name: string): string {
   return `<${name.replace(/Id$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}>`;
 }
 
+/** Builds a request from the argument of its command. */
+type RequestParser = (argument: string) => CtlRequest;
+
+function forStore(kind: 'remove-store' | 'keep-store' | 'evict-leaders' | 'allow-leaders'): RequestParser {
+  return (text) => ({ kind, storeId: parseId(text) });
+}
+
+function forRegion(kind: 'region' | 'cancel-operator'): RequestParser {
+  return (text) => ({ kind, regionId: parseId(text) });
+}
+
+/** Returns the function that adds a command without options. */
+function commandDefiner(ask: SendRequest) {
+  return (parent: Command, usage: string, description: string, request: CtlRequest | RequestParser): Command =>
+    parent
+      .command(usage)
+      .description(description)
+      .action((argument: string) => ask(typeof request === 'function' ? request(argument) : request));
+}
+
 export function addCtlCommands(ctl: Command, ask: SendRequest): void {
-  ctl
-    .command('health')
-    .description('list the problems of the cluster with their remedies; exits with 1 if there are any')
-    .action(() => ask({ kind: 'health' }));
-  ctl
-    .command('members')
-    .description('list the PD members and their leader')
-    .action(() => ask({ kind: 'members' }));
+  const define = commandDefiner(ask);
+  define(ctl, 'health', 'list the problems of the cluster with their remedies; exits with 1 if there are any', {
+    kind: 'health',
+  });
+  define(ctl, 'members', 'list the PD members and their leader', { kind: 'members' });
   ctl
     .command('node')
     .description('remove a node from the cluster')
@@ -54,19 +69,24 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     .description('remove its PD member and binlog node, and move its replicas away; the node then exits')
     .action((address: string) => ask({ kind: 'remove-node', address }));
   addStoreCommands(ctl, ask);
-  addColumnarCommands(ctl, ask);
+  define(ctl, 'columnar-nodes', 'list the columnar nodes in shard order', { kind: 'columnar-nodes' });
+  ctl
+    .command('columnar-node')
+    .description('remove a columnar node from the cluster')
+    .command('remove <address>')
+    .description('remove the node; the remaining nodes rebuild their replicas to cover its rows')
+    .action((address: string) => ask({ kind: 'remove-columnar-node', address }));
   addRegionCommands(ctl, ask);
-  addHotRegionCommands(ctl, ask);
+  const hot = ctl.command('hot').description('show hot regions and the load on each store');
+  define(hot, 'read', 'list the regions with the most read requests', { kind: 'hot-regions', flow: 'read' });
+  define(hot, 'write', 'list the regions with the most write requests', { kind: 'hot-regions', flow: 'write' });
+  define(hot, 'store', 'show the read and write load of each store', { kind: 'hot-stores' });
   addSchedulingCommands(ctl, ask);
   addRuleCommands(ctl, ask);
-  ctl
-    .command('features')
-    .description('show the active feature version, and the versions that PD members and stores support')
-    .action(() => ask({ kind: 'features' }));
-  ctl
-    .command('safe-points')
-    .description('show the GC safe points and the barriers that hold them back')
-    .action(() => ask({ kind: 'safe-points' }));
+  define(ctl, 'features', 'show the active feature version, and the versions that PD members and stores support', {
+    kind: 'features',
+  });
+  define(ctl, 'safe-points', 'show the GC safe points and the barriers that hold them back', { kind: 'safe-points' });
   ctl
     .command('recover')
     .description('recover regions that have permanently lost their quorum; asks before accepting data loss')
@@ -86,32 +106,11 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
 }
 
 function addStoreCommands(ctl: Command, ask: SendRequest): void {
-  ctl
-    .command('stores')
-    .description('list the stores and their states')
-    .action(() => ask({ kind: 'stores' }));
+  const define = commandDefiner(ask);
+  define(ctl, 'stores', 'list the stores and their states', { kind: 'stores' });
   const store = ctl.command('store').description('remove a store from the cluster, or cancel its removal');
-  store
-    .command('remove <id>')
-    .description('move all replicas off a store, then mark it as a tombstone')
-    .action((text: string) => ask({ kind: 'remove-store', storeId: parseId(text) }));
-  store
-    .command('keep <id>')
-    .description('cancel the removal of a store')
-    .action((text: string) => ask({ kind: 'keep-store', storeId: parseId(text) }));
-}
-
-function addColumnarCommands(ctl: Command, ask: SendRequest): void {
-  ctl
-    .command('columnar-nodes')
-    .description('list the columnar nodes in shard order')
-    .action(() => ask({ kind: 'columnar-nodes' }));
-  ctl
-    .command('columnar-node')
-    .description('remove a columnar node from the cluster')
-    .command('remove <address>')
-    .description('remove the node; the remaining nodes rebuild their replicas to cover its rows')
-    .action((address: string) => ask({ kind: 'remove-columnar-node', address }));
+  define(store, 'remove <id>', 'move all replicas off a store, then mark it as a tombstone', forStore('remove-store'));
+  define(store, 'keep <id>', 'cancel the removal of a store', forStore('keep-store'));
 }
 
 interface RegionFlags {
@@ -122,6 +121,7 @@ interface RegionFlags {
 }
 
 function addRegionCommands(ctl: Command, ask: SendRequest): void {
+  const define = commandDefiner(ask);
   ctl
     .command('regions')
     .description('list the regions in key order')
@@ -132,37 +132,16 @@ function addRegionCommands(ctl: Command, ask: SendRequest): void {
     .action(({ store, fault, lost, limit }: RegionFlags) =>
       ask({ kind: 'regions', limit, storeId: store, fault: lost === true ? 'no-majority' : fault }),
     );
-  ctl
-    .command('region <id>')
-    .description('show one region')
-    .action((text: string) => ask({ kind: 'region', regionId: parseId(text) }));
+  define(ctl, 'region <id>', 'show one region', forRegion('region'));
   ctl
     .command('check [region]')
     .description('compare the replicas of one region or of all; a replica that differs from the majority is rebuilt')
     .action((text?: string) => ask({ kind: 'check', regionId: text === undefined ? undefined : parseId(text) }));
 }
 
-function addHotRegionCommands(ctl: Command, ask: SendRequest): void {
-  const hot = ctl.command('hot').description('show hot regions and the load on each store');
-  hot
-    .command('read')
-    .description('list the regions with the most read requests')
-    .action(() => ask({ kind: 'hot-regions', flow: 'read' }));
-  hot
-    .command('write')
-    .description('list the regions with the most write requests')
-    .action(() => ask({ kind: 'hot-regions', flow: 'write' }));
-  hot
-    .command('store')
-    .description('show the read and write load of each store')
-    .action(() => ask({ kind: 'hot-stores' }));
-}
-
 function addSchedulingCommands(ctl: Command, ask: SendRequest): void {
-  ctl
-    .command('operators')
-    .description('list the running operators (scheduling actions on regions)')
-    .action(() => ask({ kind: 'operators' }));
+  const define = commandDefiner(ask);
+  define(ctl, 'operators', 'list the running operators (scheduling actions on regions)', { kind: 'operators' });
   const operator = ctl.command('operator').description('add or cancel an operator');
   const add = operator.command('add').description('start an operator on a region');
   for (const [kind, names] of Object.entries(PD_OPERATOR_ARGUMENTS)) {
@@ -171,25 +150,20 @@ function addSchedulingCommands(ctl: Command, ask: SendRequest): void {
       return ask({ kind: 'add-operator', operator: { kind, ...Object.fromEntries(fields) } as AdminOperator });
     });
   }
-  operator
-    .command('cancel <region>')
-    .description('cancel the running operator of a region')
-    .action((text: string) => ask({ kind: 'cancel-operator', regionId: parseId(text) }));
-  ctl
-    .command('schedulers')
-    .description('list the schedulers, which move leaders and replicas automatically')
-    .action(() => ask({ kind: 'schedulers' }));
+  define(operator, 'cancel <region>', 'cancel the running operator of a region', forRegion('cancel-operator'));
+  define(ctl, 'schedulers', 'list the schedulers, which move leaders and replicas automatically', {
+    kind: 'schedulers',
+  });
   const scheduler = ctl.command('scheduler').description('pause or resume a scheduler, or move leaders off a store');
   scheduler.command('pause <name>').action((name: string) => ask({ kind: 'pause-scheduler', name }));
   scheduler.command('resume <name>').action((name: string) => ask({ kind: 'resume-scheduler', name }));
-  scheduler
-    .command('evict-leaders <store>')
-    .description('move all leaders off a store and keep them away')
-    .action((text: string) => ask({ kind: 'evict-leaders', storeId: parseId(text) }));
-  scheduler
-    .command('allow-leaders <store>')
-    .description('allow leaders on the store again')
-    .action((text: string) => ask({ kind: 'allow-leaders', storeId: parseId(text) }));
+  define(
+    scheduler,
+    'evict-leaders <store>',
+    'move all leaders off a store and keep them away',
+    forStore('evict-leaders'),
+  );
+  define(scheduler, 'allow-leaders <store>', 'allow leaders on the store again', forStore('allow-leaders'));
   const config = ctl.command('config').description('show or change the scheduling settings');
   config.action(() => ask({ kind: 'settings' }));
   config

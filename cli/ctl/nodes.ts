@@ -1,20 +1,15 @@
 /** `shoal ctl node remove`: removes the store, the PD member and the binlog node at one address. It can be repeated. */
 
 import { ConfigError } from '../../base/index.ts';
-import { binlogpb, callOnce, type GrpcChannelOptions, type pdpb, rpcErrorOf } from '../../base/rpc/index.ts';
+import { binlogpb, callOnce, type pdpb, rpcErrorOf } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import { addressOfMember, type GrpcPdClient, membersAt, removeMember } from '../../pd/rpc/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import { addressOfMember, membersAt, removeMember } from '../../pd/rpc/index.ts';
+import type { StorageAccess } from '../cluster-clients.ts';
 import { removeBinlogNode } from '../roles/binlog-members.ts';
 
 const TIMEOUT_MS = 3000;
 
-interface RpcOptions extends Pick<GrpcChannelOptions, 'clock' | 'security'> {
-  readonly pd: GrpcPdClient;
-  readonly storage: Storage;
-}
-
-async function requireQuorum(links: RpcOptions, remaining: readonly pdpb.Member[]): Promise<void> {
+async function requireQuorum(links: StorageAccess, remaining: readonly pdpb.Member[]): Promise<void> {
   const voters = remaining.filter(({ clientUrls }) => clientUrls.length > 0);
   const results = await Promise.allSettled(voters.map((one) => membersAt(addressOfMember(one), links, TIMEOUT_MS)));
   const up = results.filter((one, at) => one.status === 'fulfilled' && one.value.memberId === voters[at]?.memberId);
@@ -24,7 +19,7 @@ async function requireQuorum(links: RpcOptions, remaining: readonly pdpb.Member[
   );
 }
 
-async function requireAnotherBinlogNode(links: RpcOptions, removed: string): Promise<void> {
+async function requireAnotherBinlogNode(links: StorageAccess, removed: string): Promise<void> {
   const addresses = await binlogAddresses(links.storage);
   const results = await Promise.allSettled(
     addresses.map((address) =>
@@ -39,16 +34,13 @@ async function requireAnotherBinlogNode(links: RpcOptions, removed: string): Pro
 }
 
 /** Returns what became of each role. Rejects with ConfigError or PdError, before any change, if the node is needed. */
-export async function removeNode(links: RpcOptions, address: string): Promise<Readonly<Record<string, string>>> {
+export async function removeNode(links: StorageAccess, address: string): Promise<Readonly<Record<string, string>>> {
   const { pd, storage } = links;
   const stores = (await pd.getAllStores({ includeTombstones: true })).filter((one) => one.address === address);
   const { members } = await pd.members();
   const member = members.find((one) => addressOfMember(one) === address);
-  if (member !== undefined)
-    await requireQuorum(
-      links,
-      members.filter((one) => one !== member),
-    );
+  const remaining = members.filter((one) => one !== member);
+  if (member !== undefined) await requireQuorum(links, remaining);
   await requireAnotherBinlogNode(links, address);
   const store = stores.find(({ state }) => state !== 'tombstone');
   if (store !== undefined) await pd.ask({ kind: 'remove-store', storeId: store.storeId });

@@ -3,14 +3,14 @@
  * these reports for the dashboard and the CLUSTER_* tables of information_schema.
  */
 
-import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
-import { GrpcChannel, type GrpcServer, memberinfo, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { recoverWith, reportIfBug } from '../../base/index.ts';
+import { GrpcChannel, type GrpcServer, memberinfo, RpcError } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import { LastKnownValue, type RefreshResult } from '../../dashboard/index.ts';
-import { type GrpcPdClient, membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
+import { membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import type { StorageAccess } from '../cluster-clients.ts';
 import { type LocalClusterMember, localMemberReport } from './own-report.ts';
 
 const TIMEOUT_MS = 2000;
@@ -26,15 +26,9 @@ export function addMemberService(server: GrpcServer, members: () => readonly Loc
   });
 }
 
-export interface MemberClients {
-  readonly pd: GrpcPdClient;
+export interface MemberClients extends StorageAccess {
   /** The configured PD addresses, as host:port. */
   readonly endpoints: readonly string[];
-  readonly storage: Storage;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly security: RpcSecurity | undefined;
-  readonly logger: Logger;
 }
 
 type ListedMember = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;

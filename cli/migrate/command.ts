@@ -1,8 +1,10 @@
 /** Declares `shoal migrate`. The code that does the work is loaded only when the command runs. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { MAX_THREADS, type MigrateFlags } from '../../migrate/options.ts';
+import { MAX_THREADS } from '../../migrate/options.ts';
+import { integerParser } from '../config-flags.ts';
 import { withLoginFlags } from '../shell/login-flags.ts';
+import type { MigrateCommandFlags } from './run.ts';
 
 function addNames(text: string, earlier: readonly string[] = []): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
@@ -10,10 +12,7 @@ function addNames(text: string, earlier: readonly string[] = []): readonly strin
   return [...earlier, ...names];
 }
 
-function threadCount(text: string): number {
-  if (/^[1-9]\d?$/.test(text) && Number(text) <= MAX_THREADS) return Number(text);
-  throw new InvalidArgumentError(`Expected a number from 1 to ${MAX_THREADS}.`);
-}
+const threadCount = integerParser(/^[1-9]\d?$/, `a number from 1 to ${MAX_THREADS}`, MAX_THREADS);
 
 const HELP = `
 --host, --port, --user, --password and --ssl-* describe the connection to Shoal. The source's URL takes the same
@@ -42,8 +41,8 @@ export function addMigrateCommand(program: Command): void {
     .option('--abandon', 'stop replication and forget the migration; the copied data stays');
   withLoginFlags(command)
     .addHelpText('after', HELP)
-    .action(async (source: string | undefined, flags: MigrateFlags & { readonly sourcePasswordFile?: string }) => {
+    .action(async (source: string | undefined, flags: MigrateCommandFlags) => {
       const { runMigrate } = await import('./run.ts');
-      process.exitCode = await runMigrate(source, flags, flags.sourcePasswordFile);
+      process.exitCode = await runMigrate(source, flags);
     });
 }

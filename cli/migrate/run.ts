@@ -9,6 +9,8 @@ import { logIn } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { parseLoginUrl } from '../shell/login-url.ts';
 
+export type MigrateCommandFlags = MigrateFlags & { readonly sourcePasswordFile?: string };
+
 export function parseSourceUrl(text: string): SourceUrl {
   try {
     const { login, database } = parseLoginUrl(text, 'the source');
@@ -29,16 +31,12 @@ function withPassword(login: LoginFlags, file: string | undefined): LoginFlags {
 }
 
 /** Returns the exit code. */
-export async function runMigrate(
-  source: string | undefined,
-  flags: MigrateFlags,
-  passwordFile?: string,
-): Promise<number> {
+export async function runMigrate(source: string | undefined, flags: MigrateCommandFlags): Promise<number> {
   const host: MigrationHost = {
     env: realEnv,
     progress: new Progress(),
     connect: (login) => logIn(login, undefined),
-    withPassword: (login) => withPassword(login, passwordFile),
+    withPassword: (login) => withPassword(login, flags.sourcePasswordFile),
   };
   try {
     await migrate(host, source === undefined ? undefined : parseSourceUrl(source), flags);

@@ -3,7 +3,7 @@
  * them when PD has a vacancy, and stops them when its member was removed. The PD leader decides between candidates.
  */
 
-import { type Metrics, Opened, PeriodicTask, type StoreId } from '../../base/index.ts';
+import { type Metrics, Opened, PeriodicTask, type StoreId, withResolvers } from '../../base/index.ts';
 import { binlogpb, etcdserverpb, nodepb, pdmemberpb, pdpb, RpcError } from '../../base/rpc/index.ts';
 import {
   addMember,
@@ -37,8 +37,9 @@ export interface MembershipOptions extends BinlogRoleOptions {
 }
 
 export class Membership {
+  readonly #removal = withResolvers<string>();
   /** Resolves with a reason once the node has been removed and holds no more replicas. */
-  readonly removed: Promise<string>;
+  readonly removed = this.#removal.promise;
   readonly #server: RoleServer;
   readonly #directory: string;
   readonly #self: Pick<Member, 'name' | 'address'>;
@@ -52,15 +53,11 @@ export class Membership {
   #pdMembers: pdpb.GetMembersResponse | undefined;
   /** The addresses under which a binlog node of this node may still be registered although it does not run. */
   readonly #staleAddresses = new Set<string>();
-  #reportRemoval: (reason: string) => void = () => undefined;
 
   constructor(server: RoleServer) {
     this.#server = server;
     this.#directory = `${server.process.config.server['data-dir']}/pd`;
     this.#self = { name: server.reachedAt.replaceAll(/[^A-Za-z0-9.]+/g, '-'), address: server.reachedAt };
-    this.removed = new Promise((resolve) => {
-      this.#reportRemoval = resolve;
-    });
     this.#registerPlaceholderServices();
   }
 
@@ -147,7 +144,8 @@ export class Membership {
     if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
     for (const stale of this.#staleAddresses) await removeBinlogNode(pd, storage, stale);
     this.#staleAddresses.clear();
-    if (state === 'tombstone' && this.#pd === undefined) this.#reportRemoval('its replicas have moved to other nodes');
+    if (state === 'tombstone' && this.#pd === undefined)
+      this.#removal.resolve('its replicas have moved to other nodes');
     const peers = members.map(addressOfMember);
     await writeRecord(this.#server.process.env.disk, directory, { address, clusterId: String(pd.clusterId), peers });
   }

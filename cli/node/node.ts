@@ -47,13 +47,11 @@ const CLOSE_TIMEOUT_MS = 30_000;
 
 /** The parts that write to the cluster when they close. Without a quorum they are abandoned, so that the store closes. */
 class ClusterClients extends Opened {
-  readonly #env: Env;
-  readonly #log: Logger;
+  readonly #process: ProcessContext;
 
-  constructor(env: Env, log: Logger) {
+  constructor(process: ProcessContext) {
     super();
-    this.#env = env;
-    this.#log = log;
+    this.#process = process;
   }
 
   override async close(): Promise<void> {
@@ -61,8 +59,8 @@ class ClusterClients extends Opened {
       () => true,
       recoverWith(() => false),
     );
-    if ((await within(this.#env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
-      this.#log.warn('the cluster does not respond; stopping without deregistering this node');
+    if ((await within(this.#process.env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
+      this.#process.log.warn('the cluster does not respond; stopping without deregistering this node');
   }
 }
 
@@ -152,11 +150,11 @@ export async function openNode(parts: ProcessContext, opened: Opened): Promise<R
   const { env, config: given, log, memory } = parts;
   const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
-  const ofClients = new ClusterClients(env, log);
+  const ofClients = new ClusterClients(parts);
   try {
     const settings = { ...config.server, ...config.node, gatewayHost: gatewayHost(config) };
     const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
-    const { reachedAt, security, tlsStatus } = server;
+    const { reachedAt, tlsStatus } = server;
     const { claimed, ...state } = await lockAndVerifyDirectory(env, directory, opened);
     for (const service of STORE_SERVICES) server.grpc.reserve(service);
     const membership = opened.add(new Membership(server));
@@ -180,34 +178,19 @@ export async function openNode(parts: ProcessContext, opened: Opened): Promise<R
     opened.add(ownStore, (it) => it.handOver());
     if (membership.members.length === 1 && config.binlog.mode === 'on')
       await retryUntilPdResponds(server.links, () => setBinlogGcBarrier(pd, reachedAt));
-    const clients = await openGatewayClients(
-      server.process,
-      { pd, endpoints, security, tlsStatus, ownStore },
-      ofClients,
-    );
+    const access = { ...server.links, pd };
+    const clients = await openGatewayClients(server.process, { ...access, endpoints, tlsStatus, ownStore }, ofClients);
     const { storage, feed } = clients;
     ofClients.add(membership, (it) => it.stop());
-    await membership.start({
-      directory,
-      pd,
-      storage,
-      feed,
-      storeId: ownStore.storeId,
-      formerAddress: state.record?.address,
-    });
+    const formerAddress = state.record?.address;
+    await membership.start({ ...access, directory, storage, feed, storeId: ownStore.storeId, formerAddress });
     const gateway = await openGateway(server.process, clients, gatewayOptions(config, store, membership), ofClients);
     return {
       ...gateway,
       listeners: [...gateway.listeners, { role: 'node', address }],
       greeting: `${gateway.greeting}\nThis is a node of cluster ${pd.clusterId}. Add nodes with --join ${reachedAt}`,
       expelled: Promise.race([store.expelled, membership.removed]),
-      close: async () => {
-        try {
-          await gateway.close();
-        } finally {
-          await opened.close();
-        }
-      },
+      close: () => gateway.close().finally(() => opened.close()),
       closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_TIMEOUT_MS,
       abandonsRequests: true,
     };

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { readableLine, reportIfBug } from '../../base/index.ts';
+import { readableLine, tryOr } from '../../base/index.ts';
 import type { PlannedProcess } from './layout.ts';
 import { isTikvLogNoise, spawnTikvNode, untilTikvServes } from './tikv/launch.ts';
 
@@ -31,12 +31,7 @@ function lines(stream: Readable | null): Interface {
 /** Formats a JSON log line for reading if standard error is a terminal, as the child would do itself. */
 function logText(line: string): string {
   if (!line.startsWith('{') || !isatty(2)) return line;
-  try {
-    return readableLine(line).trimEnd();
-  } catch (error) {
-    reportIfBug(error);
-    return line;
-  }
+  return tryOr(line, () => readableLine(line).trimEnd());
 }
 
 /**
@@ -90,8 +85,7 @@ export class RoleProcess {
   async end(): Promise<void> {
     this.#isStopRequested = true;
     this.#child.kill('SIGTERM');
-    const child = this.#child;
-    const late = this.plan.tikv && setTimeout(() => child.kill('SIGKILL'), TIKV_SHUTDOWN_MS);
+    const late = this.plan.tikv && setTimeout(() => this.#child.kill('SIGKILL'), TIKV_SHUTDOWN_MS);
     await this.#ended;
     clearTimeout(late);
   }

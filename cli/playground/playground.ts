@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConfigError, realEnv } from '../../base/index.ts';
+import { ConfigError, realEnv, withResolvers } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import { printReady, untilStopped } from '../run-role.ts';
@@ -44,22 +44,8 @@ export interface PlaygroundFlags extends ChildFlags {
   readonly json?: boolean;
 }
 
-const DEFAULT_COUNTS: Readonly<Record<PlaygroundRole, number>> = {
-  node: 3,
-  pd: 3,
-  store: 3,
-  columnar: 0,
-  sql: 2,
-  binlog: 1,
-};
-const MIN_COUNTS: Readonly<Record<PlaygroundRole, number>> = {
-  node: 1,
-  pd: 1,
-  store: 1,
-  columnar: 0,
-  sql: 0,
-  binlog: 0,
-};
+const DEFAULT_COUNTS: RoleCounts = { node: 3, pd: 3, store: 3, columnar: 0, sql: 2, binlog: 1 };
+const MIN_COUNTS: RoleCounts = { node: 1, pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
 /** The maximum number of binlog nodes when there are columnar nodes, which share their port range. */
 const MAX_BINLOG_WITH_COLUMNAR = 5;
 const MAX_PORT = 65_535;
@@ -195,74 +181,52 @@ function announce(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: P
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
 
-export class Playground {
-  readonly #flags: PlaygroundFlags;
-  readonly #group: ProcessGroup;
-  #isReady = false;
-  readonly #stopping = new AbortController();
-  readonly #allExited: Promise<string>;
-  /** Resolves when a process exits during the startup. The others might wait for it forever. */
-  readonly #failure: Promise<false>;
-  #signalFailure: () => void = () => undefined;
-  #signalAllExited: (reason: string) => void = () => undefined;
+/** Starts the roles in order, and the processes of each role in parallel. Returns false if one fails to start. */
+async function startRoles(group: ProcessGroup, planned: readonly PlannedProcess[], dataDir: string): Promise<boolean> {
+  const signal = group.stopping;
+  const nodes = planned.flatMap(({ tikv }) => tikv ?? []);
+  const formerStores = previousProcessCount(dataDir, 'store');
+  const isNew = formerStores === 0;
+  if (!isNew && formerStores < Math.min(REPLICAS, nodes.filter(({ role }) => role === 'store').length))
+    printMessage('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
+  for (const role of ROLES)
+    if (signal.aborted || !(await group.start(planned.filter((one) => one.role === role)))) return false;
+  if (nodes.length > 0 && isNew && !(await untilTikvReplicates(nodes, signal)) && !signal.aborted)
+    printMessage('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
+  return true;
+}
 
-  constructor(flags: PlaygroundFlags) {
-    this.#flags = flags;
-    this.#group = new ProcessGroup(flags, (plan, ending) => this.#handleProcessExit(plan, ending));
-    this.#failure = new Promise((resolve) => {
-      this.#signalFailure = () => resolve(false);
-    });
-    this.#allExited = new Promise((resolve) => {
-      this.#signalAllExited = resolve;
-    });
-  }
+function reportExit(ended: PlannedProcess, ending: string, wasReady: boolean): void {
+  const { name, tikv } = ended;
+  const fatal = tikv && fatalErrorOf(tikv);
+  if (fatal !== undefined) process.stderr.write(`[${name}] ${fatal}\n`);
+  if (wasReady) printMessage(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
+  else
+    printMessage(`${name} could not start (${ending}); see its log lines above${tikv ? ` and ${tikv.logFile}` : ''}`);
+}
 
-  /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
-  async run(config: Config): Promise<void> {
-    checkStorage(this.#flags);
-    const own = withSharedBudget(plan(this.#flags), config, realEnv.host, printMessage);
-    const planned = this.#flags.tikv === undefined ? own : planProcessesOnTikv(own, this.#flags);
-    await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
-    mkdirSync(this.#flags.dataDir, { recursive: true });
-    if (this.#flags.tls === true) await prepareCertificates(this.#flags.dataDir);
-    const stopped = untilStopped();
-    const started = this.#start(planned);
-    const outcome = await Promise.race([started, stopped, this.#failure]);
-    if (outcome === true) {
-      this.#isReady = true;
-      announce(this.#group.parts, this.#flags);
-      await Promise.race([stopped, this.#allExited]);
-    }
-    this.#stopping.abort();
-    await this.#group.end();
-    if (outcome === false) process.exitCode = 1;
+/** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
+export async function runPlayground(flags: PlaygroundFlags, config: Config): Promise<void> {
+  checkStorage(flags);
+  const own = withSharedBudget(plan(flags), config, realEnv.host, printMessage);
+  const planned = flags.tikv === undefined ? own : planProcessesOnTikv(own, flags);
+  await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
+  mkdirSync(flags.dataDir, { recursive: true });
+  if (flags.tls === true) await prepareCertificates(flags.dataDir);
+  let isReady = false;
+  const exited = withResolvers<false>();
+  const group = new ProcessGroup(flags, (ended, ending) => {
+    reportExit(ended, ending, isReady);
+    // If a process exits during the startup, the others might wait for it forever.
+    if (!isReady || group.parts.length === 0) exited.resolve(false);
+  });
+  const stopped = untilStopped();
+  const outcome = await Promise.race([startRoles(group, planned, flags.dataDir), stopped, exited.promise]);
+  if (outcome === true) {
+    isReady = true;
+    announce(group.parts, flags);
+    await Promise.race([stopped, exited.promise]);
   }
-
-  /** Starts the roles in order, and the processes of each role in parallel. Returns false if one fails to start. */
-  async #start(planned: readonly PlannedProcess[]): Promise<boolean> {
-    const { signal } = this.#stopping;
-    const nodes = planned.flatMap(({ tikv }) => tikv ?? []);
-    const formerStores = previousProcessCount(this.#flags.dataDir, 'store');
-    const isNew = formerStores === 0;
-    if (!isNew && formerStores < Math.min(REPLICAS, nodes.filter(({ role }) => role === 'store').length))
-      printMessage('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
-    for (const role of ROLES)
-      if (signal.aborted || !(await this.#group.start(planned.filter((one) => one.role === role)))) return false;
-    if (nodes.length > 0 && isNew && !(await untilTikvReplicates(nodes, signal)) && !signal.aborted)
-      printMessage('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
-    return true;
-  }
-
-  #handleProcessExit(ended: PlannedProcess, ending: string): void {
-    const { name, tikv } = ended;
-    const fatal = tikv && fatalErrorOf(tikv);
-    if (fatal !== undefined) process.stderr.write(`[${name}] ${fatal}\n`);
-    if (!this.#isReady) {
-      printMessage(`${name} could not start (${ending}); see its log lines above${tikv ? ` and ${tikv.logFile}` : ''}`);
-      this.#signalFailure();
-      return;
-    }
-    printMessage(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
-    if (this.#group.parts.length === 0) this.#signalAllExited('nothing is left');
-  }
+  await group.end();
+  if (outcome === false) process.exitCode = 1;
 }

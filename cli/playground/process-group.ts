@@ -13,6 +13,9 @@ export class ProcessGroup {
   readonly #flags: ChildFlags;
   readonly #onEnd: (part: RoleProcess, ending: string) => void;
   readonly #processes = new Set<RoleProcess>();
+  readonly #stop = new AbortController();
+  /** Is aborted when `end` is called. */
+  readonly stopping = this.#stop.signal;
 
   /** `onEnd` is called when a process exits unexpectedly. */
   constructor(flags: ChildFlags, onEnd: (plan: PlannedProcess, ending: string) => void) {
@@ -36,6 +39,7 @@ export class ProcessGroup {
   }
 
   async end(): Promise<void> {
+    this.#stop.abort();
     for (const role of SHUTDOWN_ORDER) {
       await Promise.all(this.parts.filter(({ plan }) => plan.role === role).map((part) => part.end()));
     }

@@ -3,20 +3,13 @@
  * node's address. The list of barriers therefore also serves as the list of nodes.
  */
 
-import {
-  BASELINE_FEATURE_VERSION,
-  commonVersion,
-  type Logger,
-  NO_TS,
-  PeriodicTask,
-  type ProcessVersion,
-  type Timers,
-} from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, commonVersion, NO_TS, PeriodicTask, type ProcessVersion } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
 import { announceNode, nodeVersions } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { readActiveVersion } from '../../sql/index.ts';
 import { noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
+import type { StorageAccess } from '../cluster-clients.ts';
 
 /** The renewal interval and the lifetime of a node's GC barrier. */
 const GC_BARRIER_RENEW_MS = 10_000;
@@ -25,13 +18,6 @@ const GC_BARRIER_TTL_SECONDS = 24 * 3600;
 const FORMAT_UPGRADE_POLL_MS = 1000;
 /** The prefix of a barrier's name, which is followed by the node's address. */
 const GC_BARRIER_PREFIX = 'shoal-binlog ';
-
-interface MembersOptions {
-  readonly pd: GrpcPdClient;
-  readonly storage: Storage;
-  readonly timers: Timers;
-  readonly logger: Logger;
-}
 
 /** Stops GC where it is, unless the node has a barrier. A former single server has none until its binlog is open. */
 export async function setBinlogGcBarrier(pd: GrpcPdClient, address: string): Promise<void> {
@@ -49,71 +35,62 @@ export async function removeBinlogNode(pd: GrpcPdClient, storage: Storage, addre
   return true;
 }
 
-export class BinlogMembers {
-  readonly #options: MembersOptions;
+/**
+ * Returns the addresses of all nodes, including those that have been down for less than a day. TiKV's PD reports only
+ * the oldest barrier, so there the nodes that have registered and not shut down cleanly are added.
+ */
+export async function expectedBinlogNodes({ pd, storage }: StorageAccess): Promise<readonly string[]> {
+  const names = await pd.gcBarriers();
+  const holders = names
+    .filter((name) => name.startsWith(GC_BARRIER_PREFIX))
+    .map((name) => name.slice(GC_BARRIER_PREFIX.length));
+  return storage.isTikv === true ? [...new Set([...holders, ...(await nodeVersions(storage)).keys()])] : holders;
+}
 
-  constructor(options: MembersOptions) {
-    this.#options = options;
-  }
+/** Returns the feature versions of all nodes. That of a node which has shut down is unknown, and counts as 0. */
+export async function binlogNodeVersions(cluster: StorageAccess): Promise<readonly ProcessVersion[]> {
+  const announced = await nodeVersions(cluster.storage);
+  const addresses = await expectedBinlogNodes(cluster);
+  return addresses.map((address) => ({ process: `binlog node ${address}`, version: announced.get(address) ?? 0 }));
+}
 
-  /**
-   * Returns the addresses of all nodes, including those that have been down for less than a day. TiKV's PD reports only
-   * the oldest barrier, so there the nodes that have registered and not shut down cleanly are added.
-   */
-  async addresses(): Promise<readonly string[]> {
-    const { pd, storage } = this.#options;
-    const names = await pd.gcBarriers();
-    const holders = names
-      .filter((name) => name.startsWith(GC_BARRIER_PREFIX))
-      .map((name) => name.slice(GC_BARRIER_PREFIX.length));
-    return storage.isTikv === true ? [...new Set([...holders, ...(await nodeVersions(storage)).keys()])] : holders;
-  }
+/** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */
+export function startGcBarrierRenewal(cluster: StorageAccess, address: string, node: BinlogNode): PeriodicTask {
+  const { pd, storage, timers, logger } = cluster;
+  const holds = new PeriodicTask({
+    timers,
+    intervalMs: GC_BARRIER_RENEW_MS,
+    round: async () => {
+      // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
+      // same state do not wait for it.
+      if (node.hasLostHistory) await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, await storage.currentTs(), 1);
+      // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
+      else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
+        await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
+    },
+    failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
+  });
+  holds.startNow();
+  return holds;
+}
 
-  /** Returns the feature versions of all nodes. That of a node which has shut down is unknown, and counts as 0. */
-  async versions(): Promise<readonly ProcessVersion[]> {
-    const announced = await nodeVersions(this.#options.storage);
-    const addresses = await this.addresses();
-    return addresses.map((address) => ({ process: `binlog node ${address}`, version: announced.get(address) ?? 0 }));
-  }
-
-  /** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */
-  hold(address: string, node: BinlogNode): PeriodicTask {
-    const { pd, storage, timers, logger } = this.#options;
-    const holds = new PeriodicTask({
-      timers,
-      intervalMs: GC_BARRIER_RENEW_MS,
-      round: async () => {
-        // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
-        // same state do not wait for it.
-        if (node.hasLostHistory) await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, await storage.currentTs(), 1);
-        // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
-        else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
-          await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
-      },
-      failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
-    });
-    holds.startNow();
-    return holds;
-  }
-
-  /** Upgrades the binlog to the newest event format that all nodes support and the active feature version allows. */
-  renewFormat(): PeriodicTask {
-    const { storage, timers, logger } = this.#options;
-    const renewal = noticeTriggeredTask({
-      timers,
-      notices: storage.notices,
-      topics: ['gateways'],
-      pollMs: FORMAT_UPGRADE_POLL_MS,
-      notifiedMs: () => GC_BARRIER_RENEW_MS,
-      round: async () => {
-        const supported = commonVersion(await this.versions());
-        if (supported < BASELINE_FEATURE_VERSION) return;
-        const { version } = await readActiveVersion(storage);
-        if (await useNewestFormat(storage, Math.min(version, supported))) renewal.close();
-      },
-      failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
-    });
-    renewal.startNow();
-    return renewal;
-  }
+/** Upgrades the binlog to the newest event format that all nodes support and the active feature version allows. */
+export function startFormatUpgrade(cluster: StorageAccess): PeriodicTask {
+  const { storage, timers, logger } = cluster;
+  const renewal = noticeTriggeredTask({
+    timers,
+    notices: storage.notices,
+    topics: ['gateways'],
+    pollMs: FORMAT_UPGRADE_POLL_MS,
+    notifiedMs: () => GC_BARRIER_RENEW_MS,
+    round: async () => {
+      const supported = commonVersion(await binlogNodeVersions(cluster));
+      if (supported < BASELINE_FEATURE_VERSION) return;
+      const { version } = await readActiveVersion(storage);
+      if (await useNewestFormat(storage, Math.min(version, supported))) renewal.close();
+    },
+    failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
+  });
+  renewal.startNow();
+  return renewal;
 }

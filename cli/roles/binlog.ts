@@ -13,7 +13,7 @@ import { addressText, lockDirectory } from '../cluster-options.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import type { StatusSource } from '../status/status-server.ts';
-import { BinlogMembers } from './binlog-members.ts';
+import { expectedBinlogNodes, startFormatUpgrade, startGcBarrierRenewal } from './binlog-members.ts';
 import { type ClusterConnection, connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
@@ -33,13 +33,11 @@ export async function openBinlogComponent(
   const { env, log } = server.process;
   const { directory, pd, storage, feed } = place;
   await checkVersions(storage);
-  const links = { ...server.links, pd, storage };
   const serverUuid = await readServerUuid(storage, env.random);
-  const members = new BinlogMembers(links);
   const except = (): string => server.reachedAt;
   const others: PeerBinlogNodes = {
-    log: opened.add(new RemoteLog({ ...links, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
-    areExpected: async () => (await members.addresses()).some((address) => address !== server.reachedAt),
+    log: opened.add(new RemoteLog({ ...place, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
+    areExpected: async () => (await expectedBinlogNodes(place)).some((address) => address !== server.reachedAt),
   };
   const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others }, opened);
   addBinlogService(server.grpc, node);
@@ -50,16 +48,16 @@ export async function openBinlogComponent(
 export async function announceBinlog(
   server: RoleServer,
   node: BinlogNode,
-  { pd, storage }: BinlogRoleOptions,
+  cluster: ClusterConnection,
   opened: Opened,
 ): Promise<StatusSource> {
   const { links, reachedAt } = server;
-  const members = new BinlogMembers({ ...links, pd, storage });
+  const { storage } = cluster;
   await announceNode(storage, reachedAt, true);
   opened.add(reachedAt, (it) => announceNode(storage, it, false));
-  opened.add(members.hold(reachedAt, node));
+  opened.add(startGcBarrierRenewal(cluster, reachedAt, node));
   opened.add(startStatusNotices(node, storage, links.timers));
-  opened.add(members.renewFormat());
+  opened.add(startFormatUpgrade(cluster));
   const metrics = new Metrics();
   const skew = new ClockSkew(links.clock, storage);
   opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }));
@@ -70,13 +68,13 @@ export async function announceBinlog(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openBinlogRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config } = parts;
   const { binlog: settings } = config;
   opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
   const server = await RoleServer.open(parts, settings, opened);
   const place = { directory: settings['data-dir'], ...(await connectCluster(server, opened)) };
-  await waitUntilStorageReady({ ...server.links, storage: place.storage });
+  await waitUntilStorageReady(place);
   const node = await openBinlogComponent(server, place, opened);
   const address = await server.listen(opened);
   const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;

@@ -4,10 +4,10 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, Metrics, type Opened, TemporaryFiles } from '../../base/index.ts';
+import { ConfigError, Metrics, type Opened, TemporaryFiles, withResolvers } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
-import { addressText, advertisedAddress, lockDirectory, parseAddress } from '../cluster-options.ts';
+import { addressText, lockDirectory, parseAddress } from '../cluster-options.ts';
 import { addColumnarService, buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
 import { columnarSettings } from '../helper-settings.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
@@ -16,41 +16,36 @@ import { connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openColumnarRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
-  const { env, config, log, memory } = parts;
+export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+  const { env, config, memory } = parts;
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
     throw new ConfigError('columnar.addr: the port cannot be 0, because the node registers this address with PD');
-  const address = advertisedAddress(settings['advertise-addr'], wanted);
-  const { clock, disk } = env;
+  const { disk } = env;
   const directory = settings['data-dir'];
   opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
   const server = await RoleServer.open(parts, settings, opened);
-  const { security } = server;
   const { pd, storage, feed } = await connectCluster(server, opened);
   const temporary = join(directory, 'tmp');
   const temporaryFiles = await TemporaryFiles.open(disk, {
     directory: temporary,
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
-  const columnar = columnarSettings(config, memory.plan, temporary, log, { feed });
+  const columnar = columnarSettings(parts, temporary, { feed });
   if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
-  const links = opened.add(new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }));
+  const links = opened.add(new GrpcNodeLinks({ ...server.links, pd }));
   let node: ColumnarNode | undefined;
   addColumnarService(server.grpc, () => node);
   await server.listen(opened);
-  let remove: (reason: string) => void = () => undefined;
-  const expelled = new Promise<string>((resolve) => {
-    remove = resolve;
-  });
+  const { promise: expelled, resolve: remove } = withResolvers<string>();
   node = opened.add(
     await ColumnarNode.open({
       env,
       storage,
       driver: withColumnarNodeList(pd, storage),
       links,
-      address,
+      address: server.reachedAt,
       build: buildAndNodeVersion(),
       directory: join(directory, 'columnar'),
       columnar: { ...columnar, automatic: undefined },

@@ -1,12 +1,11 @@
 /** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
 
-import { ConfigError, type Env, type Logger, pause } from '../../base/index.ts';
-import { callOnce, debugpb, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { ConfigError, pause } from '../../base/index.ts';
+import { callOnce, debugpb, kvrpcpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
-import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
-import { hasTikvStores, openClusterStorage, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
-import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
+import { hasTikvStores, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
+import { type PdAccess, withStorage } from '../cluster-clients.ts';
 
 const { V1, V1TTL } = kvrpcpb.APIVersion;
 const TIMEOUT_MS = 3000;
@@ -14,13 +13,7 @@ const RETRY_MS = 500;
 const SUPPORTED_API = 'Shoal needs storage.api-version = 1 and storage.enable-ttl = false';
 const TIDB_DATA = "this TiKV cluster holds TiDB's data, which uses the same keys as Shoal's";
 
-export interface ClusterAccess extends Pick<Env, 'clock' | 'timers' | 'random'> {
-  readonly pd: GrpcPdClient;
-  readonly security: RpcSecurity | undefined;
-  readonly logger: Logger;
-}
-
-async function apiVersionAt(address: string, { clock, security }: ClusterAccess): Promise<kvrpcpb.APIVersion> {
+async function apiVersionAt(address: string, { clock, security }: PdAccess): Promise<kvrpcpb.APIVersion> {
   const info = await callOnce({ address, clock, security }, debugpb.DebugDefinition, (store) =>
     store.getStoreInfo({}, { timeoutMs: TIMEOUT_MS }),
   );
@@ -28,7 +21,7 @@ async function apiVersionAt(address: string, { clock, security }: ClusterAccess)
 }
 
 /** Returns the first API version other than V1 among the stores that respond. Waits until one does. */
-async function apiVersionOf(links: ClusterAccess): Promise<kvrpcpb.APIVersion> {
+async function apiVersionOf(links: PdAccess): Promise<kvrpcpb.APIVersion> {
   for (let hasWarned = false; ; hasWarned = true) {
     const stores = await links.pd.getAllStores().catch((error: unknown) => {
       if (error instanceof PdError) return [];
@@ -47,22 +40,16 @@ async function apiVersionOf(links: ClusterAccess): Promise<kvrpcpb.APIVersion> {
   }
 }
 
-/** Reads through a storage without garbage collection, which would write to PD. */
-async function detectDataOwners(
-  links: ClusterAccess,
-): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
-  const stores = new GrpcStoreClient(links);
-  const storage = openClusterStorage({ ...links, stores, isTikv: true });
+async function detectDataOwners(links: PdAccess): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
   try {
-    await waitUntilStorageReady({ ...links, storage });
-    const snapshot = storage.snapshot(await storage.currentTs());
-    return { isTidb: await hasTidbData(snapshot), isShoal: await hasShoalData(snapshot) };
+    return await withStorage(links, true, async (storage) => {
+      await waitUntilStorageReady({ ...links, storage });
+      const snapshot = storage.snapshot(await storage.currentTs());
+      return { isTidb: await hasTidbData(snapshot), isShoal: await hasShoalData(snapshot) };
+    });
   } catch (error) {
     if (!(error instanceof TransactionError) || !/api.?version/i.test(error.message)) throw error;
     throw new ConfigError(`TiKV refuses Shoal's API version (${error.message}); ${SUPPORTED_API}`);
-  } finally {
-    await storage.close();
-    await stores.close();
   }
 }
 
@@ -70,7 +57,7 @@ async function detectDataOwners(
  * Returns whether the stores are TiKV. Throws ConfigError, without writing anything, if they hold TiDB's data or use
  * another API version. A cluster that Shoal has already used only gets a warning, so that its data stays accessible.
  */
-export async function detectTikv(links: ClusterAccess): Promise<boolean> {
+export async function detectTikv(links: PdAccess): Promise<boolean> {
   if (!(await hasTikvStores(links))) return false;
   const version = await apiVersionOf(links);
   const name = Object.entries(kvrpcpb.APIVersion).find(([, value]) => value === version)?.[0] ?? version;

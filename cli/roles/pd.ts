@@ -21,7 +21,7 @@ import { addAdmissionService } from '../node/admission.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
-import { exportMetric } from '../status/metric-definitions.ts';
+import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { RoleServer } from './role-server.ts';
 
@@ -79,27 +79,17 @@ function metricsOf(member: ReplicatedPd): Metrics {
   const metrics = new Metrics();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
     member.driver?.isBootstrapped === true ? figure(member.driver) : 0;
-  exportMetric(metrics, 'shoal_pd_leader', () => (member.driver === undefined ? 0 : 1));
-  exportMetric(metrics, 'shoal_pd_members', () => member.members.length);
-  exportMetric(
-    metrics,
-    'shoal_pd_stores',
-    ofDriver((driver) => driver.getAllStores().length),
-  );
-  exportMetric(metrics, 'shoal_pd_store_states', () => {
-    const conditions = [...(member.driver?.conditions.values() ?? [])];
-    return new Map(STORE_CONDITIONS.map((state) => [state, conditions.filter((one) => one === state).length]));
+  exportMetrics(metrics, {
+    shoal_pd_leader: () => (member.driver === undefined ? 0 : 1),
+    shoal_pd_members: () => member.members.length,
+    shoal_pd_stores: ofDriver((driver) => driver.getAllStores().length),
+    shoal_pd_store_states: () => {
+      const conditions = [...(member.driver?.conditions.values() ?? [])];
+      return new Map(STORE_CONDITIONS.map((state) => [state, conditions.filter((one) => one === state).length]));
+    },
+    shoal_pd_regions: ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, REGION_SCAN_LIMIT).length),
+    shoal_pd_regions_without_majority: ofDriver((driver) => driver.recovery.regionsWithoutMajority.length),
   });
-  exportMetric(
-    metrics,
-    'shoal_pd_regions',
-    ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, REGION_SCAN_LIMIT).length),
-  );
-  exportMetric(
-    metrics,
-    'shoal_pd_regions_without_majority',
-    ofDriver((driver) => driver.recovery.regionsWithoutMajority.length),
-  );
   registerHealthMetrics(metrics, member);
   return metrics;
 }
@@ -124,19 +114,15 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 }
 
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
-function bootstrapModeOf({
-  process: { env, config },
-  links,
-  reachedAt: address,
-}: RoleServer): PdRoleOptions['beginning'] {
-  const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = config.pd;
+function bootstrapModeOf({ process, links, reachedAt: address }: RoleServer): PdRoleOptions['beginning'] {
+  const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = process.config.pd;
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
       throw new ConfigError(
         'pd: recover-from cannot be combined with join or initial-cluster; rebuild one member and let the others join it',
       );
     // A fresh member id keeps the lost members from recognizing this one if they come back.
-    const self = { memberId: newMemberId(env.random), name, address };
+    const self = { memberId: newMemberId(links.random), name, address };
     const rebuild = async (known: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> =>
       rebuildStateFromStores(known, await fetchRebuildReports(stores, links));
     return { kind: 'rebuild', self, source: stores.join(','), rebuild };
@@ -154,13 +140,8 @@ function bootstrapModeOf({
     throw new ConfigError(
       `pd: initial-cluster says that ${name} is at ${self.address}, but this member's address is ${address}`,
     );
-  const isKnown: (self: Member) => Promise<boolean> = (one) =>
-    isKnownMember(
-      one,
-      members.filter((member) => member !== one),
-      links,
-    );
-  return { kind: 'group', members, isKnown };
+  const peersOf = (one: Member): Member[] => members.filter((member) => member !== one);
+  return { kind: 'group', members, isKnown: (one) => isKnownMember(one, peersOf(one), links) };
 }
 
 /** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
@@ -191,7 +172,7 @@ export async function openPdComponent(server: RoleServer, place: PdRoleOptions, 
 }
 
 /** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
-export async function openPdRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config } = parts;
   const server = await RoleServer.open(parts, config.pd, opened);
   const { name, 'data-dir': directory } = config.pd;

@@ -3,21 +3,22 @@
  * reports on them. A separate role has one to itself, and a node runs PD, the store and the binlog on the same one.
  */
 
-import type { Address, Env, Logger, Opened } from '../../base/index.ts';
+import type { Address, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { ReportProviders } from '../../dashboard/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
-import { addressText, advertisedAddress, parseAddress } from '../cluster-options.ts';
+import type { ClientOptions } from '../cluster-clients.ts';
+import { addressText, parseAddress } from '../cluster-options.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { LocalClusterMember } from '../members/own-report.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';
-import { registerCertificates, registerDisk, registerMemory } from '../status/process-metrics.ts';
+import { registerProcessMetrics } from '../status/process-metrics.ts';
 import { type StatusSource, startStatusServer } from '../status/status-server.ts';
 
 /** A report does not wait longer for the health check, so that the process still counts as responding. */
@@ -42,7 +43,7 @@ export interface ReportedRole extends StatusSource {
 
 export class RoleServer {
   readonly process: ProcessContext;
-  readonly security: RpcSecurity | undefined;
+  readonly links: ClientOptions;
   readonly tlsStatus: TlsStatus;
   readonly grpc: GrpcServer;
   /** Calls for another cluster or another store are refused once these are set. */
@@ -56,7 +57,7 @@ export class RoleServer {
   private constructor(process: ProcessContext, settings: RoleServerSettings, security: RpcSecurity | undefined) {
     const { env, log: logger } = process;
     this.process = process;
-    this.security = security;
+    this.links = { clock: env.clock, timers: env.timers, random: env.random, security, logger };
     this.#settings = settings;
     this.#address = parseAddress(settings.addr);
     const hosts = [this.#address.host];
@@ -78,19 +79,13 @@ export class RoleServer {
 
   /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */
   get reachedAt(): string {
-    return advertisedAddress(this.#settings['advertise-addr'], this.#address);
+    return this.#settings['advertise-addr'] || addressText(this.#address);
   }
 
   /** Empty if the port is chosen at startup. */
   get statusAddress(): string {
     const { gatewayHost: host = this.#address.host, 'status-port': port } = this.#settings;
     return port === 0 ? '' : addressText({ host, port });
-  }
-
-  /** The options that every client of another process takes. */
-  get links(): Pick<Env, 'clock' | 'timers'> & { readonly security: RpcSecurity | undefined; readonly logger: Logger } {
-    const { env, log } = this.process;
-    return { clock: env.clock, timers: env.timers, security: this.security, logger: log };
   }
 
   async listen(opened: Opened): Promise<Address> {
@@ -101,11 +96,11 @@ export class RoleServer {
   /** Adds the metrics that all roles have, records them, and includes the role in the reports of this process. */
   report(role: ReportedRole, opened: Opened): StatusSource {
     const { env, config, memory } = this.process;
-    const { security, reachedAt: instance, statusAddress } = this;
+    const { reachedAt: instance, statusAddress } = this;
+    const { security } = this.links;
     const { type, metrics } = role;
-    registerDisk(metrics, env.disk, this.#settings['data-dir']);
-    registerMemory(metrics, memory);
-    registerCertificates(metrics, { cluster: security && (() => security.certificates.cert) });
+    const cluster = security && (() => security.certificates.cert);
+    registerProcessMetrics(metrics, this.process, this.#settings['data-dir'], { cluster });
     exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
     const sharesProcess = this.#settings.gatewayHost !== undefined;
     const history = opened.add(new MetricHistory(env, { sharesProcess }));

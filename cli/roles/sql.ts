@@ -2,7 +2,6 @@
 
 import { pdGcBarrierHold } from '../../backup/index.ts';
 import type { Metrics, Opened, StoreId } from '../../base/index.ts';
-import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { serverUuid, withColumnarNodeList } from '../../sql/index.ts';
@@ -19,23 +18,22 @@ import {
 import { GrpcStoreClient, openGrpcFeed, remoteCompaction } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
+import type { PdAccess } from '../cluster-clients.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
 import { buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
 import { clusterMembers } from '../members/member-service.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
-import { exportMetric } from '../status/metric-definitions.ts';
-import { BinlogMembers } from './binlog-members.ts';
+import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
+import { binlogNodeVersions } from './binlog-members.ts';
 import { detectTikv } from './detect-tikv.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const DEREGISTER_TIMEOUT_MS = 5000;
 
-export interface GatewayConnectionOptions {
-  readonly pd: GrpcPdClient;
+export interface GatewayConnectionOptions extends PdAccess {
   /** The configured addresses of PD. */
   readonly endpoints: readonly string[];
-  readonly security: RpcSecurity | undefined;
   readonly tlsStatus: TlsStatus;
   /** The store in this process, if it is a node. */
   readonly ownStore?: StoreNode;
@@ -53,24 +51,20 @@ export interface GatewayClients
 /** Waits for as long as the cluster is unreachable. */
 export async function openGatewayClients(
   { env, config, log }: ProcessContext,
-  { pd, endpoints, security, tlsStatus, ownStore }: GatewayConnectionOptions,
+  { endpoints, tlsStatus, ownStore, ...links }: GatewayConnectionOptions,
   opened: Opened,
 ): Promise<GatewayClients> {
-  const { clock, timers, random, tracer } = env;
-  const links = { pd, clock, timers, security, logger: log };
-  const stores = opened.add(new GrpcStoreClient({ ...links, tracer }));
-  const isTikv = ownStore === undefined && (await detectTikv({ ...links, random }));
+  const { pd, clock, timers, random, security } = links;
+  const stores = opened.add(new GrpcStoreClient({ ...links, tracer: env.tracer }));
+  const isTikv = ownStore === undefined && (await detectTikv(links));
   if (isTikv) log.info('the stores are TiKV');
   const storage = opened.add(
     openClusterStorage({
-      pd,
+      ...links,
       stores,
       ownStore: ownStore?.own,
       isTikv,
       recordsOrder: isTikv && config.binlog.mode === 'on',
-      clock,
-      timers,
-      random,
       gc: GARBAGE_COLLECTION,
       zone: config.server.labels['zone'],
     }),
@@ -93,11 +87,11 @@ export async function openGatewayClients(
     feed,
     garbage,
     binlog,
-    binlogVersions: () => new BinlogMembers({ ...links, storage }).versions(),
+    binlogVersions: () => binlogNodeVersions({ ...links, storage }),
     members: (own) => clusterMembers({ ...links, endpoints, storage }, own),
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),
-      links: new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }),
+      links: new GrpcNodeLinks(links),
       build: buildAndNodeVersion(),
     },
     clusterCertificate: security && (() => security.certificates.cert),
@@ -117,21 +111,11 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
   type Link = ReturnType<GrpcStoreClient['links']> extends ReadonlyMap<StoreId, infer T> ? T : never;
   const byStore = (figure: (link: Link) => number) => () =>
     new Map([...stores.links()].map(([id, link]) => [String(id), figure(link)]));
-  exportMetric(
-    metrics,
-    'shoal_store_calls_refused',
-    byStore(({ refused }) => refused),
-  );
-  exportMetric(
-    metrics,
-    'shoal_store_unreachable',
-    byStore(({ isRefusing }) => (isRefusing ? 1 : 0)),
-  );
-  exportMetric(
-    metrics,
-    'shoal_store_reconnecting',
-    byStore(({ state }) => Number(state === 'waiting' || state === 'probing')),
-  );
+  exportMetrics(metrics, {
+    shoal_store_calls_refused: byStore(({ refused }) => refused),
+    shoal_store_unreachable: byStore(({ isRefusing }) => (isRefusing ? 1 : 0)),
+    shoal_store_reconnecting: byStore(({ state }) => Number(state === 'waiting' || state === 'probing')),
+  });
 }
 
 /** Opens the SQL layer and its ports. A node adds its other roles with `more`. Closing the result closes `opened`. */
@@ -163,16 +147,15 @@ export async function openGateway(
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openSqlRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config, log } = parts;
   await env.disk.makeDirectory(config.server['data-dir']);
   const security = await openSecurity(env, config, log, opened);
   const endpoints = pdEndpoints(config);
   const hosts = endpoints.map((address) => parseAddress(address).host);
   const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
-  const { clock, timers } = env;
-  const pd = await GrpcPdClient.connect({ endpoints, clock, timers, security, logger: log });
-  opened.add(pd);
-  const clients = await openGatewayClients(parts, { pd, endpoints, security, tlsStatus }, opened);
+  const links = { clock: env.clock, timers: env.timers, random: env.random, security, logger: log };
+  const pd = opened.add(await GrpcPdClient.connect({ ...links, endpoints }));
+  const clients = await openGatewayClients(parts, { ...links, pd, endpoints, tlsStatus }, opened);
   return await openGateway(parts, clients, {}, opened);
 }

@@ -1,6 +1,6 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
-import { ConfigError, Metrics, type Opened } from '../../base/index.ts';
+import { ConfigError, Metrics, type Opened, withResolvers } from '../../base/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
@@ -9,7 +9,6 @@ import {
   openStoreNode,
   readStoreIdentity,
   type StoreNode,
-  storeMemoryOptions,
 } from '../../tikv-lite/index.ts';
 import {
   addChangeDataService,
@@ -21,7 +20,7 @@ import {
 } from '../../tikv-lite/server/index.ts';
 import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
-import { splitLimitsOf } from '../schedule-options.ts';
+import { storeOptionsOf } from '../schedule-options.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import type { StatusSource } from '../status/status-server.ts';
@@ -90,10 +89,7 @@ export async function openStorePart(
   const clusterId = identity === undefined ? place.clusterId : BigInt(identity.clusterId);
   const pd = opened.add(await GrpcPdClient.connect({ ...server.links, ...place, clusterId }));
   const links = { ...server.links, pd };
-  let expel: (reason: string) => void = () => undefined;
-  const expelled = new Promise<string>((resolve) => {
-    expel = resolve;
-  });
+  const { promise: expelled, resolve: expel } = withResolvers<string>();
   const heat = new HeatHistory(env.clock);
   const leaderChanges = opened.add(new LeaderChanges(env.timers, log));
   const node = await openStoreNode(env, {
@@ -108,15 +104,11 @@ export async function openStorePart(
     address: server.reachedAt,
     statusAddress: server.statusAddress,
     labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
-    ...storeMemoryOptions(memory),
-    shortcuts: settings.shortcuts === 'on',
+    ...storeOptionsOf(server.process),
     isTikvOnly: server.grpc.isTikvOnly,
-    splitLimits: splitLimitsOf(config),
-    regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
     consistencyCheckSeconds: settings['consistency-check-interval-s'],
     onFlow: heat.record,
     observers: [leaderChanges],
-    logger: log,
   });
   opened.add(node);
   measureStoreMemory(memory, node.store);
@@ -130,7 +122,7 @@ export async function openStorePart(
 }
 
 /** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */
-export async function openStoreRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { config } = parts;
   const { store: settings } = config;
   if (parseAddress(settings.addr).port === 0)

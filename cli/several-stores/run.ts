@@ -7,8 +7,9 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.ts';
+import { ConfigError, realEnv, withResolvers, withResource } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { commandClientOptions } from '../cluster-clients.ts';
 import type { Config } from '../config.ts';
 import { waysToConnect } from '../greeting.ts';
 import { withSharedBudget } from '../memory-settings.ts';
@@ -23,13 +24,11 @@ import {
 } from '../playground/layout.ts';
 import type { ChildFlags } from '../playground/part.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
-import { printReady, untilStopped } from '../run-role.ts';
+import { printReady, type RunOptions, untilStopped } from '../run-role.ts';
 import { readStoreCount, saveStoreCount } from './store-count.ts';
 
-export interface SeveralStoresFlags extends ChildFlags {
+export interface SeveralStoresFlags extends ChildFlags, RunOptions {
   readonly stores: number;
-  readonly json?: boolean;
-  readonly endWithInput?: boolean;
 }
 
 type SeparateRole = Exclude<PlaygroundRole, 'node'>;
@@ -91,12 +90,8 @@ function planProcesses(config: Config, stores: number): readonly PlannedProcess[
 /** Moves the binlog of a former single-store server into the data directory of the binlog node. */
 async function moveBinlogDirectory(directory: string): Promise<void> {
   const { disk } = realEnv;
-  const names = await disk.list(directory).catch((error: unknown) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') return [];
-    throw error;
-  });
   await disk.makeDirectory(join(directory, 'log'));
-  for (const name of names) {
+  for (const name of await disk.list(directory)) {
     if (name === 'binlog' || name.startsWith('binlog-'))
       await disk.rename(join(directory, name), join(directory, 'log', name));
   }
@@ -107,19 +102,8 @@ async function moveBinlogDirectory(directory: string): Promise<void> {
  * change it.
  */
 async function keepOneReplica(pd: string): Promise<void> {
-  const { clock, timers } = realEnv;
-  const client = await GrpcPdClient.connect({
-    endpoints: [pd],
-    clock,
-    timers,
-    security: undefined,
-    logger: createLogger({ level: 'silent' }),
-  });
-  try {
-    await client.ask({ kind: 'set', name: 'max-replicas', value: '1' });
-  } finally {
-    await client.close();
-  }
+  const client = await GrpcPdClient.connect({ ...commandClientOptions(), endpoints: [pd] });
+  await withResource(client, () => client.ask({ kind: 'set', name: 'max-replicas', value: '1' }));
 }
 
 /** Runs until it is stopped or any of its processes exits. Rejects with ConfigError, DiskError or PdError. */
@@ -127,10 +111,7 @@ export async function runSeveralStores(config: Config, flags: SeveralStoresFlags
   const { 'data-dir': directory } = config.server;
   const warn = (message: string): void => void process.stderr.write(`shoal: ${message}\n`);
   const planned = withSharedBudget(planProcesses(config, flags.stores), config, realEnv.host, warn);
-  let broke: (reason: string) => void = () => undefined;
-  const broken = new Promise<string>((resolve) => {
-    broke = resolve;
-  });
+  const { promise: broken, resolve: broke } = withResolvers<string>();
   const group = new ProcessGroup(flags, ({ name }, ending) => broke(`${name} has exited: ${ending}`));
   const stopped = untilStopped(flags.endWithInput);
   const started = start(group, planned, config, flags.stores);
@@ -173,14 +154,7 @@ async function start(
 function announce(planned: readonly PlannedProcess[], directory: string, isJson: boolean): void {
   const gateways = planned.filter(({ role }) => role === 'sql');
   if (isJson) {
-    const lines = planned.map(({ role, name, port, statusPort }) => ({
-      role,
-      host: HOST,
-      port,
-      name,
-      statusPort,
-    }));
-    printReady(lines);
+    printReady(planned.map(({ role, name, port, statusPort }) => ({ role, host: HOST, port, name, statusPort })));
     return;
   }
   const stores = planned.filter(({ role }) => role === 'store').length;

@@ -3,7 +3,7 @@
 import { openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { ReadStream } from 'node:tty';
-import { reportIfBug } from '../../base/index.ts';
+import { tryOr } from '../../base/index.ts';
 
 const INTERRUPTED_EXIT_CODE = 130;
 
@@ -27,10 +27,6 @@ export async function askPassword(): Promise<string | undefined> {
 }
 
 function openTerminal(): ReadStream | undefined {
-  try {
-    return new ReadStream(openSync(process.platform === 'win32' ? '\\\\.\\CONIN$' : '/dev/tty', 'r+'));
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
+  const path = process.platform === 'win32' ? '\\\\.\\CONIN$' : '/dev/tty';
+  return tryOr(undefined, () => new ReadStream(openSync(path, 'r+')));
 }

@@ -3,7 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, ResultSetHeader } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
-import { recoverWith } from '../../base/index.ts';
+import { recoverWith, withResolvers } from '../../base/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { encodeStatement, logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
@@ -126,19 +126,14 @@ export class ServerSession {
     const core = this.#core;
     if (core === undefined) return;
     const { signal } = this.#closed;
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        signal.removeEventListener('abort', done);
-        resolve();
-      };
-      signal.addEventListener('abort', done);
-      void pingStatus(core)
-        .then(
-          (status) => (this.#status = status),
-          (error: Error) => this.#core === core && this.disconnect(error.message),
-        )
-        .then(done);
-    });
+    const { promise: aborted, resolve: onAbort } = withResolvers<Event>();
+    signal.addEventListener('abort', onAbort);
+    const pinged = pingStatus(core).then(
+      (status) => (this.#status = status),
+      (error: Error) => this.#core === core && this.disconnect(error.message),
+    );
+    await Promise.race([pinged, aborted]);
+    signal.removeEventListener('abort', onAbort);
   }
 
   async refreshDatabase(): Promise<void> {

@@ -16,37 +16,23 @@ export interface MetricDefinition<Read = never> {
   readonly register: (metrics: Metrics, name: string, read: Read) => void;
 }
 
-function gauge(commands: Commands, help: string): MetricDefinition<Parameters<Metrics['gauge']>[2]> {
+/** The definition of a metric that this method of the registry adds. */
+type PlainDefinition<M extends 'gauge' | 'gaugeSeries' | 'histogramOf'> = MetricDefinition<Parameters<Metrics[M]>[2]>;
+type LabeledDefinition<M extends 'gaugesBy' | 'countersBy'> = MetricDefinition<Parameters<Metrics[M]>[3]>;
+
+function gauge(commands: Commands, help: string): PlainDefinition<'gauge'> {
   return { type: 'gauge', commands, help, register: (metrics, name, read) => metrics.gauge(name, help, read) };
 }
 
-function gaugeBy(
-  label: string,
-  commands: Commands,
-  help: string,
-): MetricDefinition<Parameters<Metrics['gaugesBy']>[3]> {
+function gaugeBy(label: string, commands: Commands, help: string): LabeledDefinition<'gaugesBy'> {
   return { type: 'gauge', label, commands, help, register: (to, name, read) => to.gaugesBy(label, name, help, read) };
 }
 
-function gaugeSeries(
-  labels: readonly string[],
-  commands: Commands,
-  help: string,
-): MetricDefinition<Parameters<Metrics['gaugeSeries']>[2]> {
-  return {
-    type: 'gauge',
-    label: labels,
-    commands,
-    help,
-    register: (to, name, read) => to.gaugeSeries(name, help, read),
-  };
+function gaugeSeries(label: readonly string[], commands: Commands, help: string): PlainDefinition<'gaugeSeries'> {
+  return { type: 'gauge', label, commands, help, register: (to, name, read) => to.gaugeSeries(name, help, read) };
 }
 
-function labeledCounter(
-  label: string,
-  commands: Commands,
-  help: string,
-): MetricDefinition<Parameters<Metrics['countersBy']>[3]> {
+function labeledCounter(label: string, commands: Commands, help: string): LabeledDefinition<'countersBy'> {
   return {
     type: 'counter',
     label,
@@ -56,7 +42,7 @@ function labeledCounter(
   };
 }
 
-function histogram(commands: Commands, help: string): MetricDefinition<Parameters<Metrics['histogramOf']>[2]> {
+function histogram(commands: Commands, help: string): PlainDefinition<'histogramOf'> {
   return { type: 'histogram', commands, help, register: (to, name, read) => to.histogramOf(name, help, read) };
 }
 
@@ -265,4 +251,9 @@ type MetricReaderOf<Name extends MetricName> = Parameters<(typeof METRICS)[Name]
 /** Adds the metric to the registry. `read` is called at every scrape. */
 export function exportMetric<Name extends MetricName>(metrics: Metrics, name: Name, read: MetricReaderOf<Name>): void {
   (METRICS[name] as MetricDefinition<MetricReaderOf<Name>>).register(metrics, name, read);
+}
+
+/** Calls `exportMetric` for each entry. */
+export function exportMetrics(metrics: Metrics, readers: { [Name in MetricName]?: MetricReaderOf<Name> }): void {
+  for (const [name, read] of Object.entries(readers)) exportMetric(metrics, name as MetricName, read);
 }

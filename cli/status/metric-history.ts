@@ -21,13 +21,9 @@ import type { MetricName } from './metric-definitions.ts';
 const MIN_INTERVAL_MS = 1000;
 
 /** The values of the counters at one moment. */
-interface Counters {
+interface Counters extends Pick<Sample, 'queries' | 'errors' | 'elections' | 'foreignRequests'> {
   readonly monotonicMs: number;
   readonly cpuMs: number;
-  readonly queries?: readonly number[] | undefined;
-  readonly errors?: number | undefined;
-  readonly elections?: number | undefined;
-  readonly foreignRequests?: number | undefined;
 }
 
 function rounded(value: number): number {

@@ -4,6 +4,7 @@
  * startup fast.
  */
 
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Address, type Metrics, reportIfBug } from '../../base/index.ts';
@@ -42,7 +43,7 @@ export interface StatusServer {
 }
 
 /** Rejects if the port is in use. */
-export function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
+export async function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
   let loaded: Promise<Routes> | undefined;
   const load = (): Promise<Routes> => {
     loaded ??= import('./routes.ts').then(({ openRoutes }) => openRoutes(source));
@@ -61,11 +62,7 @@ export function startStatusServer({ host, port }: Address, source: StatusSource)
     // A failure to load the routes has been reported already.
     await (await loaded?.catch(reportIfBug))?.close();
   };
-  return new Promise((resolve, reject) => {
-    server.once('error', reject).listen({ host, port }, () => {
-      server.off('error', reject);
-      const address = { host, port: (server.address() as AddressInfo).port };
-      resolve({ address, settle: async () => void (await load()), close });
-    });
-  });
+  await once(server.listen({ host, port }), 'listening');
+  const address = { host, port: (server.address() as AddressInfo).port };
+  return { address, settle: async () => void (await load()), close };
 }

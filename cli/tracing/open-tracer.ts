@@ -10,7 +10,7 @@ import {
   ParentBasedSampler,
   TraceIdRatioBasedSampler,
 } from '@opentelemetry/sdk-trace-base';
-import { isPromise, type SpanOptions, TRACE_PARENT_BYTES, type Tracer, version } from '../../base/index.ts';
+import { isPromise, TRACE_PARENT_BYTES, type Tracer, version } from '../../base/index.ts';
 import type { TraceSettings } from './trace-settings.ts';
 
 const KINDS = { server: SpanKind.SERVER, client: SpanKind.CLIENT } as const;
@@ -35,7 +35,7 @@ export function openTracer({ url, sampleRatio, isParentBased, attributes }: Trac
     span(name, options, work) {
       const outside = options.parent === undefined ? context.active() : contextOf(options.parent);
       const span = spans.startSpan(name, options.kind === undefined ? {} : { kind: KINDS[options.kind] }, outside);
-      if (span.isRecording()) span.setAttributes(attributesOf(options));
+      if (span.isRecording()) span.setAttributes(options.attributes?.() ?? {});
       return context.with(trace.setSpan(outside, span), () => runAndEndSpan(span, work));
     },
     carried() {
@@ -46,10 +46,6 @@ export function openTracer({ url, sampleRatio, isParentBased, attributes }: Trac
     },
     close: () => provider.shutdown(),
   };
-}
-
-function attributesOf({ attributes }: SpanOptions): Readonly<Record<string, string | number>> {
-  return attributes?.() ?? {};
 }
 
 /** Returns the context of a remote parent span. If `parent` is malformed, a new trace begins. */

@@ -1,6 +1,7 @@
 /** Declares `shoal import` and `shoal export`. The code that does the work is loaded only when a command runs. */
 
 import { type Command, InvalidArgumentError } from 'commander';
+import { integerParser } from '../config-flags.ts';
 import { withLoginFlags } from '../shell/login-flags.ts';
 import type { ExportFlags } from './export.ts';
 import type { ImportFlags } from './import.ts';
@@ -21,10 +22,7 @@ Examples:
   shoal export shop.items items.csv --spreadsheet   write CSV that is safe to open in Excel
   shoal export 'SELECT id FROM items' -D shop       print a result as CSV`;
 
-function parseCount(text: string): number {
-  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
-  return Number(text);
-}
+const parseCount = integerParser(/^\d+$/, 'a whole number');
 
 function parseSeparator(text: string): string {
   return text === 'tab' || text === '\\t' ? '\t' : text;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TS, type Ts } from '../../base/index.ts';
 import type { BinlogNode } from '../../binlog/index.ts';
-import { BinlogMembers } from '../../cli/roles/binlog-members.ts';
+import { startGcBarrierRenewal } from '../../cli/roles/binlog-members.ts';
 import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 
@@ -17,7 +17,7 @@ test('a starting binlog node holds back garbage collection only once it knows wh
   const warnings: unknown[] = [];
   const logger = { warn: (fields: unknown) => warnings.push(fields) };
   const node = { hasLostHistory: false, neededAfter: NO_TS };
-  const holds = new BinlogMembers({ pd, timers: env.timers, logger } as never).hold('node', node as BinlogNode);
+  const holds = startGcBarrierRenewal({ pd, timers: env.timers, logger } as never, 'node', node as BinlogNode);
   await world.run(1000);
   node.neededAfter = 200n as Ts;
   await world.run(10_000);

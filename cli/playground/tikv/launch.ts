@@ -97,13 +97,9 @@ export async function askTikvNode(node: TikvNode, path: string): Promise<string 
   }
 }
 
-function isRunning(child: ChildProcess): boolean {
-  return child.exitCode === null && child.signalCode === null;
-}
-
 /** Resolves with true when the node serves, or with false if it exits first. PD serves `/config` once it has a leader. */
 export async function untilTikvServes(node: TikvNode, child: ChildProcess): Promise<boolean> {
-  while (isRunning(child)) {
+  while (child.exitCode === null && child.signalCode === null) {
     if ((await askTikvNode(node, node.role === 'pd' ? '/pd/api/v1/config' : '/status')) !== undefined) return true;
     await delay(POLL_MS);
   }

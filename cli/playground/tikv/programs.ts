@@ -2,7 +2,7 @@
 
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { ConfigError, reportIfBug } from '../../../base/index.ts';
+import { ConfigError, tryOr } from '../../../base/index.ts';
 
 /** The absolute paths of `pd-server` and `tikv-server`. */
 export interface TikvPrograms {
@@ -16,13 +16,10 @@ That puts them under ~/.tiup/components/. https://github.com/tikv/tikv also link
 Add their folders to the PATH, or put both programs into one folder and name it: shoal playground --tikv FOLDER`;
 
 function isProgram(path: string): boolean {
-  try {
+  return tryOr(false, () => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
-  } catch (error) {
-    reportIfBug(error);
-    return false;
-  }
+  });
 }
 
 /** Searches the folder, or without one the PATH. Throws a ConfigError that says where to get missing programs. */

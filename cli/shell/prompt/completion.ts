@@ -7,7 +7,7 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import { COMMAND_NAMES, unquoted } from '../client-commands.ts';
 import { FORMATS } from '../format-names.ts';
 import { expandHomeDirectory } from '../local-files.ts';
-import type { Names } from './schema-names.ts';
+import type { SchemaNames } from './schema-names.ts';
 import { isTerminator, KEYWORDS, RESERVED, type Token, tokensOf } from './sql-tokens.ts';
 
 export interface Completion {
@@ -81,7 +81,7 @@ function tablesIn(statement: readonly Token[]): TableReference[] {
   return references;
 }
 
-async function columnsOf({ database, table }: Partial<TableReference>, names: Names): Promise<readonly string[]> {
+async function columnsOf({ database, table }: Partial<TableReference>, names: SchemaNames): Promise<readonly string[]> {
   const owner = database ?? names.database;
   return owner === undefined ? [] : names.columns(owner, table);
 }
@@ -90,7 +90,7 @@ async function columnsOf({ database, table }: Partial<TableReference>, names: Na
 async function namesUnderQualifier(
   before: readonly Token[],
   statement: readonly Token[],
-  names: Names,
+  names: SchemaNames,
 ): Promise<readonly string[]> {
   const qualifier = unquoted(before.at(-2)?.text ?? '');
   if (before.at(-3)?.text === '.') return names.columns(unquoted(before.at(-4)?.text ?? ''), qualifier);
@@ -107,7 +107,7 @@ type CandidateGroup = { readonly kind: 'names' | 'keywords'; readonly words: rea
 async function candidateGroupsFor(
   before: readonly Token[],
   statement: readonly Token[],
-  names: Names,
+  names: SchemaNames,
 ): Promise<readonly CandidateGroup[]> {
   const named = (list: readonly string[]): CandidateGroup => ({ kind: 'names', words: list });
   const keywords = (list: readonly string[]): CandidateGroup => ({ kind: 'keywords', words: list });
@@ -161,7 +161,7 @@ async function completePath(path: string, cursor: number): Promise<Completion> {
   };
 }
 
-export async function complete(text: string, cursor: number, names: Names): Promise<Completion> {
+export async function complete(text: string, cursor: number, names: SchemaNames): Promise<Completion> {
   const head = text.slice(0, cursor);
   const path = /(?:(?:^|[;\n])\s*(?:source|\\\.)\s+|\blocal\s+infile\s+')([^;'\n]*)$/i.exec(head)?.[1];
   if (path !== undefined) return completePath(path, cursor);

@@ -4,7 +4,7 @@
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import { mentionsPassword, withoutSecrets } from '../../../parser/index.ts';
 
 const MAX_ENTRIES = 1000;
@@ -34,21 +34,12 @@ export class History {
     this.#entries = withNewest(entry, this.#entries);
     if (mentionsPassword(entry) || withoutSecrets(entry) !== entry) return;
     const lines = withNewest(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
-    try {
-      writeFileSync(this.#path, lines.join(''), { mode: 0o600 });
-    } catch (error) {
-      // If the home directory is not writable, only the history is lost.
-      reportIfBug(error);
-    }
+    // If the home directory is not writable, only the history is lost.
+    tryOr(undefined, () => writeFileSync(this.#path, lines.join(''), { mode: 0o600 }));
   }
 
   #read(): readonly string[] {
-    try {
-      const lines = readFileSync(this.#path, 'utf8').split('\n', MAX_ENTRIES);
-      return lines.filter((line) => line !== '').map((line) => line.replaceAll('\r', '\n'));
-    } catch (error) {
-      reportIfBug(error);
-      return [];
-    }
+    const lines = tryOr('', () => readFileSync(this.#path, 'utf8')).split('\n', MAX_ENTRIES);
+    return lines.filter((line) => line !== '').map((line) => line.replaceAll('\r', '\n'));
   }
 }

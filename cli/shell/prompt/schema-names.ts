@@ -5,17 +5,6 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import { quoteHexString } from '../../../parser/quoting.ts';
 import type { ServerSession } from '../server-session.ts';
 
-/** What completion needs to know about the server. The methods never reject. */
-export interface Names {
-  readonly database: string | undefined;
-  databases(): Promise<readonly string[]>;
-  tables(database: string): Promise<readonly string[]>;
-  procedures(database: string): Promise<readonly string[]>;
-  /** Without a table, returns the columns of all tables. */
-  columns(database: string, table?: string): Promise<readonly string[]>;
-  variables(): Promise<readonly string[]>;
-}
-
 const MAX_CACHED_LISTS = 200;
 const MAX_NAMES = 20_000;
 /** Other sessions change the schema too. */
@@ -28,7 +17,8 @@ interface CachedList {
   readonly readMs: number;
 }
 
-export class SchemaNames implements Names {
+/** What completion needs to know about the server. The methods never reject. */
+export class SchemaNames {
   readonly #session: ServerSession;
   readonly #lists = new LruCache<string, CachedList>(MAX_CACHED_LISTS);
 
@@ -57,6 +47,7 @@ export class SchemaNames implements Names {
     return this.#list(`SELECT ROUTINE_NAME FROM information_schema.ROUTINES WHERE ${condition}`);
   }
 
+  /** Without a table, returns the columns of all tables. */
   columns(database: string, table?: string): Promise<readonly string[]> {
     if (table !== undefined)
       return this.#list(`SHOW COLUMNS FROM ${quoteIdentifier(database)}.${quoteIdentifier(table)}`);

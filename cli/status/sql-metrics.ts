@@ -1,0 +1,84 @@
+/** Registers the Prometheus metrics of the SQL layer and its MySQL port. */
+
+import { type Metrics, physicalMsOf } from '../../base/index.ts';
+import { type LogReader, type MySqlServer, QueryStatistics, type SqlLayer } from '../../sql/index.ts';
+import { exportMetric, exportMetrics } from './metric-definitions.ts';
+
+export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySqlServer): void {
+  const { offload, columnar } = sql;
+  const { branches, resources, clockHistory } = sql.context;
+  exportMetrics(metrics, {
+    shoal_sql_connections: () => server.connectionCount,
+    shoal_sql_connection_limit: () => server.connectionLimit,
+    shoal_xa_prepared_transactions: () => branches.summary.count,
+    shoal_xa_oldest_prepared_seconds: () => branches.summary.oldestSeconds,
+    shoal_sql_connections_accepted: () => server.acceptedCount,
+    shoal_sql_query_seconds: () => ({
+      bounds: QueryStatistics.boundsSeconds,
+      counts: server.figures.counts,
+      sum: server.figures.totalMs / 1000,
+    }),
+    shoal_sql_errors: () => server.figures.errors,
+    shoal_resource_group_units: () => new Map(resources.shares().map(({ name, units }) => [name, units])),
+    shoal_resource_group_cpu_seconds: () => new Map(resources.shares().map(({ name, cpuMs }) => [name, cpuMs / 1000])),
+    shoal_resource_group_waiting: () => new Map(resources.shares().map(({ name, waiting }) => [name, waiting.length])),
+  });
+  if (offload !== undefined) {
+    exportMetric(metrics, 'shoal_helper_processes', () => offload.helpers.processIds.length);
+    exportMetric(metrics, 'shoal_helper_running', () => offload.helpers.load);
+    exportMetric(metrics, 'shoal_helper_queries', () => offload.queries);
+    exportMetric(metrics, 'shoal_helper_deaths', () => offload.helpers.deaths);
+  }
+  if (columnar !== undefined) {
+    exportMetric(metrics, 'shoal_columnar_delay_seconds', () => {
+      const { reachedTs } = columnar.replicas;
+      return reachedTs === undefined ? 0 : Math.max(0, (clockHistory.skew.nowMs() - physicalMsOf(reachedTs)) / 1000);
+    });
+    exportMetric(metrics, 'shoal_columnar_copies', () => columnar.replicas.readyCount);
+    exportMetric(metrics, 'shoal_columnar_queries', () => columnar.queries.queries);
+  }
+  registerReaderMetrics(metrics, sql);
+  registerBackupMetrics(metrics, sql);
+  if (sql.channels !== undefined) registerChannelMetrics(metrics, sql.channels);
+  exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
+}
+
+function registerReaderMetrics(metrics: Metrics, { context, slots }: SqlLayer): void {
+  const { binlog, replicas, clockHistory } = context;
+  if (binlog === undefined) return;
+  exportMetric(metrics, 'shoal_binlog_slot_behind_bytes', () => slots?.behindBytes ?? new Map());
+  const readers = (): LogReader[] => [...replicas.reading.values()].map(({ reader }) => reader);
+  exportMetric(metrics, 'shoal_binlog_readers', () => readers().length);
+  exportMetric(metrics, 'shoal_binlog_reader_delay_seconds', () =>
+    Math.max(0, ...readers().map((reader) => reader.secondsBehind(binlog, clockHistory.skew.nowMs()))),
+  );
+}
+
+function registerBackupMetrics(metrics: Metrics, { context: { backups } }: SqlLayer): void {
+  exportMetric(metrics, 'shoal_backup_failed', () => {
+    const last = backups?.records.find(({ kind, state }) => kind === 'backup' && state !== 'Running');
+    return Number(last?.state === 'Failed');
+  });
+  const byTarget = (field: 'lagSeconds' | 'behindBytes') => (): ReadonlyMap<string, number> => {
+    const status = backups?.shipped;
+    return new Map(status === undefined ? [] : [[status.target, status[field]]]);
+  };
+  exportMetric(metrics, 'shoal_backup_log_lag_seconds', byTarget('lagSeconds'));
+  exportMetric(metrics, 'shoal_backup_log_behind_bytes', byTarget('behindBytes'));
+}
+
+function registerChannelMetrics(metrics: Metrics, channels: NonNullable<SqlLayer['channels']>): void {
+  const byChannel = (figure: (status: (typeof channels.statuses)[number]) => number | undefined) => () =>
+    new Map(
+      channels.statuses.flatMap((status) => {
+        const value = figure(status);
+        return value === undefined ? [] : [[status.channel.name, value] as const];
+      }),
+    );
+  exportMetrics(metrics, {
+    shoal_replication_lag_seconds: byChannel(({ lagSeconds }) => lagSeconds),
+    shoal_replication_running: byChannel(({ channel, receiver }) => Number(channel.applies && receiver === 'Yes')),
+    shoal_replication_error: byChannel((status) => (status.applierError ?? status.receiverError)?.errno ?? 0),
+    shoal_replication_transactions: () => channels.applied,
+  });
+}
