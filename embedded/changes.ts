@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { realEnv, reportIfBug, TemporaryFiles, type Ts } from '../base/index.ts';
+import { realEnv, reportIfBug, TemporaryFiles, type Ts, withResolvers } from '../base/index.ts';
 import {
   type CommittedTransaction,
   type DefinitionChange,
@@ -64,21 +64,6 @@ function parseToken(token: ChangeToken): ChangePosition {
   return { commitTs: BigInt(commitTs) as Ts, startTs: BigInt(startTs ?? 0) as Ts, count: Number(count) };
 }
 
-/** A signal that wakes the waiter. If there is none, the next wait returns immediately. */
-class WakeUpSignal {
-  #resolve: () => void = () => undefined;
-  #signaled = new Promise<void>((resolve) => (this.#resolve = resolve));
-
-  ring(): void {
-    this.#resolve();
-  }
-
-  async next(): Promise<void> {
-    await this.#signaled;
-    this.#signaled = new Promise((resolve) => (this.#resolve = resolve));
-  }
-}
-
 /**
  * Yields the changes after `from` until `closed` resolves. Throws if GC has removed changes since the token; at least
  * ten minutes are kept. @internal
@@ -98,7 +83,8 @@ export async function* streamChanges(
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
   const merge = new TransactionMerge({ files, maxBytes: MAX_BUFFERED_BYTES });
-  const signal = new WakeUpSignal();
+  // If it is resolved while the loop below is busy, the next wait returns immediately.
+  let wakeUp = withResolvers();
   let resolvedTs = after;
   let failure: Error | undefined;
   let isClosed = false;
@@ -116,24 +102,26 @@ export async function* streamChanges(
       },
       resolved: (ts) => {
         resolvedTs = ts;
-        signal.ring();
+        wakeUp.resolve();
       },
     },
     failed: (error) => {
       failure = error;
-      signal.ring();
+      wakeUp.resolve();
     },
   });
   void closed.then(() => {
     isClosed = true;
-    signal.ring();
+    wakeUp.resolve();
   });
   try {
     while (!isClosed) {
       if (failure !== undefined) throw failure;
       const transaction = await merge.next(resolvedTs);
-      if (transaction === undefined) await signal.next();
-      else yield* changesInTransaction(transaction, schema, zone, from);
+      if (transaction === undefined) {
+        await wakeUp.promise;
+        wakeUp = withResolvers();
+      } else yield* changesInTransaction(transaction, schema, zone, from);
     }
   } finally {
     subscription.close();

@@ -65,16 +65,12 @@ export interface EmbeddedEnv {
 export interface EmbeddedEnvOptions {
   readonly disk: Disk;
   readonly host?: Host;
-  readonly now: (() => number) | undefined;
-  readonly random: Random | undefined;
+  readonly now?: (() => number) | undefined;
+  readonly random?: Random | undefined;
 }
 
-export function embeddedEnv({
-  disk,
-  host = realEnv.host,
-  now,
-  random = realEnv.random,
-}: EmbeddedEnvOptions): EmbeddedEnv {
+export function embeddedEnv(options: EmbeddedEnvOptions): EmbeddedEnv {
+  const { disk, host = realEnv.host, now, random = realEnv.random } = options;
   const storage: Env = { ...realEnv, disk, host, timers: unfakedTimers, clock: storageClock };
   return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsecondClock(now) } } };
 }

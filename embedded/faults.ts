@@ -3,8 +3,6 @@
  * leaves the database in the same state as the real failure would.
  */
 
-import { type SqlError, sqlErrors } from '../engine/index.ts';
-
 /** The faults that can be injected into a statement. */
 export type Fault =
   /** Error 1213. The transaction is rolled back. */
@@ -67,9 +65,4 @@ export class Faults {
     if (--planned.times <= 0) this.#planned = this.#planned.filter((other) => other !== planned);
     return planned.fault;
   }
-}
-
-/** @internal */
-export function errorOf(fault: 'deadlock' | 'lock-wait-timeout'): SqlError {
-  return fault === 'deadlock' ? sqlErrors.lockDeadlock() : sqlErrors.lockWaitTimeout();
 }

@@ -13,6 +13,7 @@ import {
   type Random,
   realEnv,
   runtime,
+  SeededRandom,
   TemporaryFiles,
   type Ts,
   type ValueOrPromise,
@@ -28,7 +29,7 @@ import {
   SourceDecoder,
 } from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
-import { MySqlServer, type MysqlVersion, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
+import { MySqlServer, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
 import {
   type ChangeFeed,
   type ClusterView,
@@ -46,6 +47,7 @@ import {
   type RegionHost,
   storeMemoryOptions,
 } from '../tikv-lite/index.ts';
+import type { ShoalOptions } from './api.ts';
 import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 import { embeddedBudget } from './memory.ts';
@@ -53,17 +55,11 @@ import { wrapSessions } from './session-wrapper.ts';
 import { withInjectedDelay } from './slow-disk.ts';
 import { bundledWorkerLauncher } from './worker-threads.ts';
 
-export interface InstanceOptions {
+export interface InstanceOptions extends Omit<ShoalOptions, 'dataDir'> {
   /** A data directory or an in-memory engine. The instance modifies it. */
   readonly place: string | MemoryEngine;
   readonly timeZone: string;
-  readonly now: (() => number) | undefined;
-  readonly random: Random | undefined;
   readonly faults: Faults;
-  readonly shortcuts?: boolean | undefined;
-  readonly mysqlVersion?: MysqlVersion | undefined;
-  readonly holdUpgrade?: boolean | undefined;
-  readonly memoryBudgetMb?: number | undefined;
 }
 
 export interface Instance {
@@ -112,22 +108,13 @@ const COLUMNAR_WORKER_SCRIPT = 'helper.js';
 /** A browser's spill files are in memory, outside the JavaScript heap. */
 const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
 
-/** Large statements spill to the real disk, even if the data is in memory. */
-function temporaryFiles(directory: string): TemporaryFiles {
-  return new TemporaryFiles(realEnv.disk, { directory, quotaBytes: SPILL_QUOTA_BYTES });
-}
-
 function uniqueTempDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`);
 }
 
-function storeInMemory(
-  env: Env,
-  engine: MemoryEngine,
-  { faults, shortcuts }: InstanceOptions,
-  opened: Opened,
-): StorageBackend {
+function storeInMemory(env: Env, engine: MemoryEngine, options: InstanceOptions, opened: Opened): StorageBackend {
   const { clock, timers } = env;
+  const { faults, shortcuts } = options;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
   const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts }));
@@ -182,7 +169,8 @@ async function copyWithBinlogDisabled({ clock, timers }: Env, engine: MemoryEngi
 }
 
 async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
-  const { place, timeZone, now, random, faults } = options;
+  const { place, timeZone, now, seed, faults } = options;
+  const random = seed === undefined ? undefined : new SeededRandom(seed);
   const memory = embeddedBudget(options.memoryBudgetMb, typeof place === 'string' ? 'disk' : 'memory');
   const env = embeddedEnv({ disk: withInjectedDelay(realEnv.disk, faults), host: memory.host, now, random });
   // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
@@ -222,7 +210,8 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       mysqlVersion: options.mysqlVersion,
       systemTimeZone: timeZone,
       variables: { port: 0, datadir: `${isStored ? place : IN_MEMORY_DATADIR}/`, max_connections: MAX_CONNECTIONS },
-      temporaryFiles: temporaryFiles(aside),
+      // Large statements spill to the real disk, even if the data is in memory.
+      temporaryFiles: new TemporaryFiles(realEnv.disk, { directory: aside, quotaBytes: SPILL_QUOTA_BYTES }),
       memoryBudget: memory,
       columnar:
         runtime === 'browser'

@@ -1,6 +1,6 @@
 /** Database templates for tests. A setup function runs once, and each test gets its own copy of the result. */
 
-import { runtime } from '../base/index.ts';
+import { runtime, withResource } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
 import { callSitesOf } from './call-site.ts';
 import { keepAlive } from './environment.ts';
@@ -30,15 +30,11 @@ export function prepared(
   setup: (db: Shoal) => Promise<unknown>,
   { files = [], key, ...options }: PreparedOptions = {},
 ): () => Promise<Shoal> {
-  const run = async (): Promise<Snapshot> => {
-    const db = await Shoal.create(options);
-    try {
+  const run = async (): Promise<Snapshot> =>
+    withResource(await Shoal.create(options), async (db) => {
       await setup(db);
-      return await db.snapshot();
-    } finally {
-      await db.close();
-    }
-  };
+      return db.snapshot();
+    });
   const inputs = [String(setup), options, files, key];
   const prepare =
     runtime === 'browser'

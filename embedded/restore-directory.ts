@@ -13,7 +13,7 @@ const { disk } = realEnv;
  */
 export function stageReplacement(dataDir: string, data: MemoryEngine): Promise<void> {
   if (runtime === 'browser') throw unavailableInBrowser('dataDir');
-  return copyToDirectory(embeddedEnv({ disk, now: undefined, random: undefined }).storage, data, dataDir);
+  return copyToDirectory(embeddedEnv({ disk }).storage, data, dataDir);
 }
 
 /** Initializes a directory with `data`, unless it already holds a database. */

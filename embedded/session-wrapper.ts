@@ -4,9 +4,10 @@
  */
 
 import { isPromise, type ValueOrPromise } from '../base/index.ts';
+import { sqlErrors } from '../engine/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
 import { hostApplicationTask, keepAlive } from './environment.ts';
-import { errorOf, type Faults } from './faults.ts';
+import type { Faults } from './faults.ts';
 
 /** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
 class ConnectionLost extends Error {
@@ -56,7 +57,8 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
   const runFaulty = async (text: string, statement: () => ValueOrPromise<void>): Promise<void> => {
     const fault = faults.take(text);
     if (fault === 'deadlock') await query(Buffer.from('ROLLBACK'), DISCARDING_WRITER);
-    if (fault === 'deadlock' || fault === 'lock-wait-timeout') throw errorOf(fault);
+    if (fault === 'deadlock') throw sqlErrors.lockDeadlock();
+    if (fault === 'lock-wait-timeout') throw sqlErrors.lockWaitTimeout();
     if (fault !== 'connection-lost') await statement();
     if (fault === undefined) return;
     lose();

@@ -34,10 +34,6 @@ export interface Setup {
   readonly callers: readonly CallSite[] | undefined;
 }
 
-interface SetupWithIdentity extends Setup {
-  readonly identity: string;
-}
-
 /** How often `prepared` was called without a key, by identity. There is one entry for each call site. */
 const callCountsByCallSite = new Map<string, number>();
 
@@ -45,16 +41,15 @@ const callCountsByCallSite = new Map<string, number>();
 export function cachedSetup(setup: Setup): () => Promise<Snapshot> {
   const identity = JSON.stringify([version, setup.inputs, setup.callers]);
   if (setup.callers !== undefined) callCountsByCallSite.set(identity, (callCountsByCallSite.get(identity) ?? 0) + 1);
-  return () => loadOrBuildSnapshot({ ...setup, identity });
+  return () => loadOrBuildSnapshot(setup, identity);
 }
 
-async function loadOrBuildSnapshot(recipe: SetupWithIdentity): Promise<Snapshot> {
+async function loadOrBuildSnapshot(recipe: Setup, identity: string): Promise<Snapshot> {
   const directory = cacheDirectory();
   await mkdir(directory, { recursive: true });
-  const base = join(directory, await cacheFileName(recipe));
+  const base = join(directory, await cacheFileName(recipe, identity));
   // The marker protects later runs that reach only one of the calls, for example because of a test filter.
-  if ((callCountsByCallSite.get(recipe.identity) ?? 0) > 1)
-    await writeFile(`${base}${AMBIGUOUS_KEY_MARKER_EXTENSION}`, '');
+  if ((callCountsByCallSite.get(identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_KEY_MARKER_EXTENSION}`, '');
   if (existsSync(`${base}${AMBIGUOUS_KEY_MARKER_EXTENSION}`)) return recipe.run();
   const path = `${base}${EXTENSION}`;
   for (;;) {
@@ -74,7 +69,7 @@ async function loadOrBuildSnapshot(recipe: SetupWithIdentity): Promise<Snapshot>
   }
 }
 
-async function buildAndSaveSnapshot(recipe: SetupWithIdentity, path: string): Promise<Snapshot> {
+async function buildAndSaveSnapshot(recipe: Setup, path: string): Promise<Snapshot> {
   const snapshot = await recipe.run();
   await snapshot.save(path);
   await evictOldSnapshots(join(path, '..'));
@@ -103,7 +98,7 @@ function cacheDirectory(): string {
     : join(realEnv.host.temporaryDirectory, 'shoal-prepared');
 }
 
-async function cacheFileName({ identity, callers = [], files }: SetupWithIdentity): Promise<string> {
+async function cacheFileName({ callers = [], files }: Setup, identity: string): Promise<string> {
   const hash = createHash('sha256');
   const add = (part: string | Uint8Array): void => void hash.update(`${part.length}:`).update(part);
   add(identity);

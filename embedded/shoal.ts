@@ -1,7 +1,7 @@
 /** `Shoal`, the embedded database that an application holds. It wraps an instance, which `reset` replaces. */
 
 import type { Duplex } from 'node:stream';
-import { runtime, SeededRandom, unavailableInBrowser } from '../base/index.ts';
+import { runtime, unavailableInBrowser, withResolvers } from '../base/index.ts';
 import { findTimeZone, type TimeZone } from '../engine/index.ts';
 import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
@@ -13,7 +13,7 @@ import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
 import { fromDriverError } from './errors.ts';
 import { Faults } from './faults.ts';
-import { type Instance, type InstanceOptions, openInstance } from './instance.ts';
+import { type Instance, openInstance } from './instance.ts';
 import { openListener } from './listener.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
 import { initializeDirectory, stageReplacement } from './restore-directory.ts';
@@ -44,8 +44,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   /** Resolves when the running reset has succeeded or failed. */
   #resetting: Promise<void> | undefined;
   /** Ends the open change streams. */
-  #signalChangeStreamsEnd: () => void = () => undefined;
-  #changeStreamsEnded = new Promise<void>((resolve) => (this.#signalChangeStreamsEnd = resolve));
+  #changeStreamsEnd = withResolvers();
 
   private constructor(settings: Settings, instance: Instance, main: Connection, origin: Snapshot | undefined) {
     super();
@@ -68,17 +67,15 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   static async #create({ from, ...options }: CreateOptions): Promise<Shoal> {
     const source = from === undefined ? undefined : decodedSnapshotOf(from);
-    const { database = source?.settings.database ?? DEFAULT_DATABASE, timeZone = 'UTC', dataDir } = options;
+    const { database = source?.database ?? DEFAULT_DATABASE, timeZone = 'UTC', dataDir } = options;
     const zone = findTimeZone(timeZone);
     if (zone === undefined) throw new RangeError(`there is no time zone called ${timeZone}`);
     const settings: Settings = { ...options, database, timeZone, zone, faults: new Faults() };
     if (dataDir !== undefined && source !== undefined) await initializeDirectory(dataDir, source.data);
-    const instance = await openInstance(
-      instanceOptions(settings, dataDir ?? source?.data.copy() ?? new MemoryEngine()),
-    );
+    const instance = await openInstance({ ...settings, place: dataDir ?? source?.data.copy() ?? new MemoryEngine() });
     try {
       const main = await openMainConnection(instance, settings);
-      const origin = from ?? (dataDir === undefined ? snapshotOf(await instance.copy(), { database }) : undefined);
+      const origin = from ?? (dataDir === undefined ? snapshotOf(await instance.copy(), database) : undefined);
       return new Shoal(settings, instance, main, origin);
     } catch (error) {
       await instance.close();
@@ -135,7 +132,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     const place = this.#runWhenReady(() => resolveStartPosition(instance, options));
     void Promise.allSettled([place]);
     const { zone } = this.#settings;
-    const closed = this.#changeStreamsEnded;
+    const closed = this.#changeStreamsEnd.promise;
     return {
       async *[Symbol.asyncIterator]() {
         yield* streamChanges(instance, { zone, from: await place, closed });
@@ -201,7 +198,7 @@ export class Shoal extends Statements implements AsyncDisposable {
    */
   async snapshot(): Promise<Snapshot> {
     const { database } = this.#settings;
-    return this.#runWhenReady(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), { database }));
+    return this.#runWhenReady(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), database));
   }
 
   /** Opens an in-memory copy of the database. */
@@ -236,7 +233,7 @@ export class Shoal extends Statements implements AsyncDisposable {
       this.#endChangeStreams();
       await before.close();
     }
-    const instance = await openInstance(instanceOptions(this.#settings, dataDir ?? data.copy()));
+    const instance = await openInstance({ ...this.#settings, place: dataDir ?? data.copy() });
     this.#mainConnection = await openMainConnection(instance, this.#settings);
     this.#instance = instance;
     this.#idleConnections = [];
@@ -246,8 +243,8 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   #endChangeStreams(): void {
-    this.#signalChangeStreamsEnd();
-    this.#changeStreamsEnded = new Promise((resolve) => (this.#signalChangeStreamsEnd = resolve));
+    this.#changeStreamsEnd.resolve();
+    this.#changeStreamsEnd = withResolvers();
   }
 
   /** Stops running statements and releases the files. The process can exit without this call. */
@@ -262,7 +259,7 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   async #close(): Promise<void> {
     await this.#resetting;
-    this.#signalChangeStreamsEnd();
+    this.#changeStreamsEnd.resolve();
     for (const listening of this.#listeners) await listening.close();
     await (await this.#mainConnection).close();
     await this.#instance.close();
@@ -291,12 +288,6 @@ export class Shoal extends Statements implements AsyncDisposable {
     if (this.#resetting === undefined) this.#instance.server.accept(client, isUnixSocket);
     else void this.#resetting.then(() => this.#instance.server.accept(client, isUnixSocket));
   }
-}
-
-function instanceOptions(settings: Settings, place: InstanceOptions['place']): InstanceOptions {
-  const { timeZone, now, seed, faults, shortcuts, mysqlVersion, holdUpgrade, memoryBudgetMb } = settings;
-  const random = seed === undefined ? undefined : new SeededRandom(seed);
-  return { place, timeZone, now, random, faults, shortcuts, mysqlVersion, holdUpgrade, memoryBudgetMb };
 }
 
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */

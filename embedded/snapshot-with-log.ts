@@ -3,7 +3,7 @@
  * log may hold writes that are not yet in the saved key-value pairs, so it must be replayed.
  */
 
-import { type FileImage, type Key, type KvPair, MemoryDisk } from '../base/index.ts';
+import { type FileImage, type Key, type KvPair, MemoryDisk, withResource } from '../base/index.ts';
 import { copyInMemory, MemoryEngine, openStandaloneStore } from '../tikv-lite/index.ts';
 import { embeddedEnv } from './environment.ts';
 
@@ -24,7 +24,7 @@ export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: 
   }
   const known: KvPair[] = [];
   for (let i = 0; i < pairs; i++) known.push({ key: next().toString('latin1') as Key, value: next() });
-  const { storage } = embeddedEnv({ disk: MemoryDisk.of(images), now: undefined, random: undefined });
+  const { storage } = embeddedEnv({ disk: MemoryDisk.of(images) });
   const store = await openStandaloneStore(storage, {
     directory: DIRECTORY,
     pdDirectory: `${DIRECTORY}/pd`,
@@ -32,9 +32,5 @@ export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: 
     cacheBytes: 0,
     openEngine: async () => new MemoryEngine(known),
   });
-  try {
-    return await copyInMemory(store);
-  } finally {
-    await store.close();
-  }
+  return withResource(store, copyInMemory);
 }

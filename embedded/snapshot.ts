@@ -22,19 +22,16 @@ const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */
 const COMPRESSION = { level: 1 };
 
-/** The settings of the source database that are not part of its data. @internal */
-export interface SnapshotSettings {
+interface Contents {
   readonly database: string;
-}
-
-interface Contents extends SnapshotSettings {
   readonly pairs: number;
 }
 
 interface DecodedSnapshot {
   /** The snapshot owns this data. Copy it before modifying it. */
   readonly data: MemoryEngine;
-  readonly settings: SnapshotSettings;
+  /** The default database of the source, which is not part of its data. */
+  readonly database: string;
 }
 
 /** The contents of each snapshot, which are kept out of the public class. */
@@ -90,9 +87,9 @@ async function read(bytes: Buffer, name: string): Promise<Snapshot> {
 }
 
 /** Creates a snapshot, which takes ownership of `data`. @internal */
-export function snapshotOf(data: MemoryEngine, settings: SnapshotSettings): Snapshot {
+export function snapshotOf(data: MemoryEngine, database: string): Snapshot {
   const snapshot = Reflect.construct(Snapshot, []) as Snapshot;
-  decodedSnapshots.set(snapshot, { data, settings });
+  decodedSnapshots.set(snapshot, { data, database });
   return snapshot;
 }
 
@@ -103,9 +100,9 @@ export function decodedSnapshotOf(snapshot: Snapshot): DecodedSnapshot {
   return known;
 }
 
-async function encode({ data, settings }: DecodedSnapshot): Promise<Uint8Array> {
+async function encode({ data, database }: DecodedSnapshot): Promise<Uint8Array> {
   const pairs = data.scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
-  const contents: Contents = { ...settings, pairs: pairs.length };
+  const contents: Contents = { database, pairs: pairs.length };
   const parts: Uint8Array[] = [...lengthPrefixed(Buffer.from(JSON.stringify(contents)))];
   for (const { key, value } of pairs)
     parts.push(...lengthPrefixed(Buffer.from(key, 'latin1')), ...lengthPrefixed(value));
@@ -132,8 +129,8 @@ async function decode(compressed: Uint8Array, format: number): Promise<Snapshot>
   };
   const contents = JSON.parse(next().toString()) as Contents;
   const { database } = contents;
-  if (format === 1 && runtime !== 'browser') return snapshotOf(await readWithLog(contents, next), { database });
+  if (format === 1 && runtime !== 'browser') return snapshotOf(await readWithLog(contents, next), database);
   const pairs: KvPair[] = [];
   for (let i = 0; i < contents.pairs; i++) pairs.push({ key: next().toString('latin1') as Key, value: next() });
-  return snapshotOf(new MemoryEngine(pairs), { database });
+  return snapshotOf(new MemoryEngine(pairs), database);
 }

@@ -7,6 +7,14 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
 const WILDCARD = /[*?]/;
+/** A wildcard, or a character that must be escaped in a regular expression. */
+const GLOB_TOKEN = /\*\*\/?|[*?\\^$.+()[\]{}|]/g;
+const WILDCARD_PATTERNS: Readonly<Record<string, string>> = {
+  '**/': '(?:.*/)?',
+  '**': '.*',
+  '*': '[^/]*',
+  '?': '[^/]',
+};
 
 /**
  * Returns the sorted paths, with forward slashes. Throws if an entry matches nothing, because a typo would otherwise go
@@ -31,34 +39,9 @@ function filesUnder(path: string): readonly string[] {
 
 function filesMatching(pattern: string): readonly string[] {
   const parts = pattern.split('/');
-  const fixed =
-    parts
-      .slice(
-        0,
-        parts.findIndex((part) => WILDCARD.test(part)),
-      )
-      .join('/') || (pattern.startsWith('/') ? '/' : '.');
-  const expression = new RegExp(
-    `^${pattern
-      .replace(/^\.\//, '')
-      .split(/(\*\*\/|\*\*|\*|\?)/)
-      .map(globPartToRegex)
-      .join('')}$`,
-  );
+  const firstWildcard = parts.findIndex((part) => WILDCARD.test(part));
+  const fixed = parts.slice(0, firstWildcard).join('/') || (pattern.startsWith('/') ? '/' : '.');
+  const source = pattern.replace(/^\.\//, '').replace(GLOB_TOKEN, (token) => WILDCARD_PATTERNS[token] ?? `\\${token}`);
+  const expression = new RegExp(`^${source}$`);
   return existsSync(fixed) ? filesUnder(fixed).filter((path) => expression.test(path)) : [];
-}
-
-function globPartToRegex(text: string): string {
-  switch (text) {
-    case '**/':
-      return '(?:.*/)?';
-    case '**':
-      return '.*';
-    case '*':
-      return '[^/]*';
-    case '?':
-      return '[^/]';
-    default:
-      return text.replace(/[\\^$.+()[\]{}|]/g, '\\$&');
-  }
 }
