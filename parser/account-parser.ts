@@ -13,15 +13,13 @@ import type {
   RoleStatement,
   SetDefaultRole,
   SetPassword,
-  SetRole,
   UserOptions,
   UserSpecification,
   UtilityStatement,
 } from './ast-utility.ts';
 import { DdlParser } from './ddl-parser.ts';
 import type { Keyword } from './keywords.ts';
-import { variableName } from './literal-text.ts';
-import { decodeSource, sourceBytes } from './source.ts';
+import { sourceBytes } from './source.ts';
 import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -73,14 +71,8 @@ export abstract class AccountParser extends DdlParser {
       return { kind: 'current-user' };
     }
     const user = this.identifierOrText();
-    return { kind: 'account', user, host: this.#parseHost() };
-  }
-
-  #parseHost(): string {
-    if (this.type !== TOKEN.userVariable) return '%';
-    const host = variableName(this.source, this.start, this.tokens.ends[this.index]!, this.mode);
-    this.index++;
-    return decodeSource(host).toLowerCase();
+    const host = this.type === TOKEN.userVariable ? this.userVariable().name.toLowerCase() : '%';
+    return { kind: 'account', user, host };
   }
 
   protected accountNames(): AccountName[] {
@@ -94,15 +86,8 @@ export abstract class AccountParser extends DdlParser {
     const ifNotExists = this.ifNotExists();
     const users = this.#parseUserSpecifications();
     const defaultRoles = this.acceptAll('DEFAULT', 'ROLE') ? this.accountNames() : [];
-    return {
-      kind: 'create-user',
-      ifNotExists,
-      users,
-      defaultRoles,
-      options: this.#userOptions(),
-      start,
-      end: this.end,
-    };
+    const options = this.#userOptions();
+    return { kind: 'create-user', ifNotExists, users, defaultRoles, options, start, end: this.end };
   }
 
   /** Parses the rest of ALTER USER. */
@@ -150,7 +135,7 @@ export abstract class AccountParser extends DdlParser {
     if (this.accept('WITH')) {
       user.plugin = this.identifierOrText();
       if (this.accept('AS')) {
-        user.authenticationString = this.#parsePasswordHash();
+        user.authenticationString = this.literalBytes();
         return;
       }
     }
@@ -160,7 +145,8 @@ export abstract class AccountParser extends DdlParser {
     else user.password = this.stringText();
   }
 
-  #parsePasswordHash(): Uint8Array {
+  /** Parses a string, hexadecimal or bit literal, and returns its bytes. */
+  protected literalBytes(): Uint8Array {
     const literal = this.literal();
     if (literal?.kind === 'string') return literal.bytes ?? Buffer.from(literal.value, 'utf8');
     if (literal?.kind === 'bytes') return literal.bytes;
@@ -171,10 +157,7 @@ export abstract class AccountParser extends DdlParser {
    * Skips the keywords of a second or third factor (AND IDENTIFIED …, ADD 2 FACTOR …), which is not kept in the AST.
    */
   #acceptAuthFactor(): boolean {
-    if (this.is('AND') && this.peekIs(1, 'IDENTIFIED')) {
-      this.index++;
-      return true;
-    }
+    if (this.peekIs(1, 'IDENTIFIED') && this.accept('AND')) return true;
     if (!this.isAny('ADD', 'MODIFY', 'DROP') || !this.peekIs(2, 'FACTOR')) return false;
     this.index += 3;
     return true;
@@ -212,7 +195,7 @@ export abstract class AccountParser extends DdlParser {
     if (word !== undefined) return word;
     const items: { readonly name: string; readonly value: string }[] = [];
     do {
-      const name = this.expectOneOf('CIPHER', 'ISSUER', 'SUBJECT').toLowerCase();
+      const name = this.expectKeyword('CIPHER', 'ISSUER', 'SUBJECT');
       items.push({ name, value: this.stringText() });
       this.accept('AND');
     } while (this.isAny('CIPHER', 'ISSUER', 'SUBJECT'));
@@ -220,15 +203,10 @@ export abstract class AccountParser extends DdlParser {
   }
 
   #parseResourceLimits(): UserOptions['resources'] {
-    const resources: { readonly name: string; readonly value: number }[] = [];
-    for (
-      let word = this.acceptOneOf(...RESOURCE_LIMIT_OPTIONS);
-      word !== undefined;
-      word = this.acceptOneOf(...RESOURCE_LIMIT_OPTIONS)
-    ) {
-      resources.push({ name: word.toLowerCase(), value: this.integer() });
-    }
-    return resources;
+    return this.repeated(() => {
+      const name = this.acceptKeyword(...RESOURCE_LIMIT_OPTIONS);
+      return name && { name, value: this.integer() };
+    });
   }
 
   #parsePasswordOption(): string {
@@ -276,20 +254,11 @@ export abstract class AccountParser extends DdlParser {
     if (this.accept('TO')) this.expect('RANDOM');
     else {
       this.expect('=');
-      if (this.accept('PASSWORD')) {
-        this.expect('(');
-        password = this.stringText();
-        this.expect(')');
-      } else password = this.stringText();
+      password = this.accept('PASSWORD') ? this.inParentheses(() => this.stringText()) : this.stringText();
     }
     const replace = this.accept('REPLACE') ? this.stringText() : undefined;
     const retainCurrent = this.acceptAll('RETAIN', 'CURRENT', 'PASSWORD');
     return { kind: 'set-password', account, password, replace, retainCurrent, start, end: this.end };
-  }
-
-  /** Parses the rest of SET ROLE. */
-  protected setRole(start: number): SetRole {
-    return { kind: 'set-role', roles: this.roleSelection(), start, end: this.end };
   }
 
   /** Parses the rest of SET DEFAULT ROLE. */
@@ -308,9 +277,7 @@ export abstract class AccountParser extends DdlParser {
 
   /* ------------------------------------------------------------------ GRANT and REVOKE */
 
-  protected grant(): UtilityStatement {
-    const { start } = this;
-    this.expect('GRANT');
+  protected grant(start: number): UtilityStatement {
     if (this.accept('PROXY')) return this.#parseProxyGrant(start, 'grant-proxy');
     if (!this.#hasOnClause()) return this.#parseGrantRoles(start);
     const privileges = this.#parsePrivileges();
@@ -359,9 +326,7 @@ export abstract class AccountParser extends DdlParser {
     return { kind, proxied, accounts, grantOption, start, end: this.end };
   }
 
-  protected revoke(): UtilityStatement {
-    const { start } = this;
-    this.expect('REVOKE');
+  protected revoke(start: number): UtilityStatement {
     const ifExists = this.ifExists();
     if (this.accept('PROXY')) return this.#parseProxyGrant(start, 'revoke-proxy');
     const revoked = this.#parseRevokedItems();

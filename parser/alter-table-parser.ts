@@ -5,24 +5,20 @@ import type { Identifier, TableName } from './ast.ts';
 import type { AlterTable, AlterTableAction, ColumnPosition, PartitionNames } from './ast-ddl.ts';
 import type { AnalyzeTable, TableMaintenance } from './ast-utility.ts';
 import { DefinitionParser, isInTidbComment } from './definition-parser.ts';
+import type { Mutable } from './token-reader.ts';
 
 const ALGORITHMS = { DEFAULT: 'default', INSTANT: 'instant', INPLACE: 'inplace', COPY: 'copy' } as const;
 const LOCKS = { DEFAULT: 'default', NONE: 'none', SHARED: 'shared', EXCLUSIVE: 'exclusive' } as const;
 
-export class AlterTableParser extends DefinitionParser {
-  #algorithm: AlterTable['algorithm'];
-  #lock: AlterTable['lock'];
+type AlgorithmAndLock = Mutable<Pick<AlterTable, 'algorithm' | 'lock'>>;
 
+export class AlterTableParser extends DefinitionParser {
   protected alterTable(start: number): AlterTable | AnalyzeTable | TableMaintenance {
-    this.expect('TABLE');
-    const from = this.index;
-    const table = this.tableName();
-    this.clause(from, 'altered-table');
-    this.#algorithm = undefined;
-    this.#lock = undefined;
+    const table = this.recorded('altered-table', () => this.tableName());
+    const modifiers: AlgorithmAndLock = { algorithm: undefined, lock: undefined };
     const actions: AlterTableAction[] = [];
     if (!this.atEnd) {
-      do this.#parseAlterListItem(actions);
+      do this.#parseAlterListItem(actions, modifiers);
       while (this.accept(','));
       if (this.is('PARTITION')) actions.push({ kind: 'partition-by', partitioning: this.partitioning() });
       else if (this.acceptAll('REMOVE', 'PARTITIONING')) actions.push({ kind: 'remove-partitioning' });
@@ -31,7 +27,7 @@ export class AlterTableParser extends DefinitionParser {
     if (action?.kind === 'maintain-partition' && action.operation !== 'rebuild' && actions.length === 1) {
       return this.#parsePartitionMaintenance(table, action, start);
     }
-    return { kind: 'alter-table', table, actions, algorithm: this.#algorithm, lock: this.#lock, start, end: this.end };
+    return { kind: 'alter-table', table, actions, ...modifiers, start, end: this.end };
   }
 
   /**
@@ -43,26 +39,19 @@ export class AlterTableParser extends DefinitionParser {
     { operation, partitions }: Extract<AlterTableAction, { readonly kind: 'maintain-partition' }>,
     start: number,
   ): AnalyzeTable | TableMaintenance {
-    const common = { isLocal: false, tables: [table], start, end: this.end };
+    const common = { isLocal: false, tables: [table], options: [], start, end: this.end };
     if (operation === 'analyze') {
       const named = partitions === 'all' ? [] : partitions;
-      return {
-        ...common,
-        kind: 'analyze-table',
-        partitions: named,
-        columns: [],
-        indexes: [],
-        histogram: undefined,
-        options: [],
-      };
+      return { ...common, kind: 'analyze-table', partitions: named, columns: [], indexes: [], histogram: undefined };
     }
     assert(operation !== 'rebuild', 'REBUILD PARTITION is a change of the table');
-    return { ...common, kind: 'table-maintenance', operation, partitions, options: [] };
+    return { ...common, kind: 'table-maintenance', operation, partitions };
   }
 
-  #parseAlterListItem(actions: AlterTableAction[]): void {
-    if (this.#acceptAlgorithmOrLock()) return;
+  #parseAlterListItem(actions: AlterTableAction[], modifiers: AlgorithmAndLock): void {
     const from = this.index;
+    this.algorithmAndLock(modifiers);
+    if (this.index > from) return;
     const parsed = this.#parseActions();
     if (parsed.length === 1) this.clause(from, parsed[0]);
     for (const action of parsed) actions.push(action);
@@ -80,26 +69,17 @@ export class AlterTableParser extends DefinitionParser {
     return [options.length > 0 ? { kind: 'options', options } : this.#parseChangeColumn()];
   }
 
-  /** Parses ALGORITHM= and LOCK=. Returns whether there was one. */
-  #acceptAlgorithmOrLock(): boolean {
-    const { algorithm, lock } = this.algorithmAndLock();
-    if (algorithm !== undefined) this.#algorithm = algorithm;
-    if (lock !== undefined) this.#lock = lock;
-    return algorithm !== undefined || lock !== undefined;
-  }
-
-  protected algorithmAndLock(): { readonly algorithm: AlterTable['algorithm']; readonly lock: AlterTable['lock'] } {
-    let algorithm: AlterTable['algorithm'];
-    let lock: AlterTable['lock'];
+  /** Parses any ALGORITHM= and LOCK= clauses into `found`, and returns it. */
+  protected algorithmAndLock(found: AlgorithmAndLock = { algorithm: undefined, lock: undefined }): AlgorithmAndLock {
     for (;;) {
       const from = this.index;
       if (this.acceptOption('ALGORITHM')) {
-        algorithm = this.#parseKeywordChoice(ALGORITHMS);
+        found.algorithm = this.#parseKeywordChoice(ALGORITHMS);
         this.clause(from, 'algorithm');
       } else if (this.acceptOption('LOCK')) {
-        lock = this.#parseKeywordChoice(LOCKS);
+        found.lock = this.#parseKeywordChoice(LOCKS);
         this.clause(from, 'lock');
-      } else return { algorithm, lock };
+      } else return found;
     }
   }
 
@@ -115,7 +95,7 @@ export class AlterTableParser extends DefinitionParser {
   /* ------------------------------------------------------------------ ADD and DROP */
 
   #parseAddAction(): AlterTableAction[] {
-    if (this.is('PARTITION')) return [this.#parseAddPartition()];
+    if (this.accept('PARTITION')) return [this.#parseAddPartition()];
     if (this.isConstraint) return [{ kind: 'add-constraint', constraint: this.constraint() }];
     if (this.is('STATS_EXTENDED')) return [this.#parseActionAsText()];
     this.accept('COLUMN');
@@ -132,7 +112,6 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #parseAddPartition(): AlterTableAction {
-    this.expect('PARTITION');
     const ifNotExists = this.condition('not-exists');
     this.accept('NO_WRITE_TO_BINLOG');
     if (this.accept('PARTITIONS')) {
@@ -147,88 +126,48 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #parseDropAction(): AlterTableAction {
-    switch (this.symbol) {
-      case 'PRIMARY': {
-        const isInComment = isInTidbComment(this.source, this.start);
-        this.expect('PRIMARY', 'KEY');
-        // The binlog names the ordinary index that MySQL has in place of a global primary key.
-        if (isInComment && this.isIdentifier()) this.identifier();
-        return { kind: 'drop-primary-key' };
-      }
-      case 'FOREIGN': {
-        this.expect('FOREIGN', 'KEY');
-        const ifExists = this.condition('exists');
-        return { kind: 'drop-foreign-key', ifExists, name: this.identifier() };
-      }
-      case 'INDEX':
-      case 'KEY': {
-        this.index++;
-        const ifExists = this.condition('exists');
-        return { kind: 'drop-index', ifExists, name: this.indexName() };
-      }
-      case 'CHECK':
-      case 'CONSTRAINT': {
-        const check = this.symbol === 'CHECK';
-        this.index++;
-        return { kind: 'drop-constraint', check, name: this.indexName() };
-      }
-      case 'PARTITION': {
-        this.index++;
-        const ifExists = this.condition('exists');
-        return { kind: 'drop-partition', ifExists, partitions: this.identifierList() };
-      }
-      case 'STATS_EXTENDED':
-        return this.#parseActionAsText();
-      default: {
-        this.accept('COLUMN');
-        const ifExists = this.condition('exists');
-        const name = this.identifier();
-        this.acceptOneOf('RESTRICT', 'CASCADE');
-        return { kind: 'drop-column', ifExists, name };
-      }
+    if (this.is('PRIMARY')) {
+      const isInComment = isInTidbComment(this.source, this.start);
+      this.expect('PRIMARY', 'KEY');
+      // The binlog names the ordinary index that MySQL has in place of a global primary key.
+      if (isInComment && this.isIdentifier()) this.identifier();
+      return { kind: 'drop-primary-key' };
     }
+    if (this.is('STATS_EXTENDED')) return this.#parseActionAsText();
+    const word = this.acceptOneOf('CHECK', 'CONSTRAINT', 'FOREIGN', 'INDEX', 'KEY', 'PARTITION', 'COLUMN');
+    if (word === 'CHECK' || word === 'CONSTRAINT')
+      return { kind: 'drop-constraint', check: word === 'CHECK', name: this.indexName() };
+    if (word === 'FOREIGN') this.expect('KEY');
+    const ifExists = this.condition('exists');
+    if (word === 'FOREIGN') return { kind: 'drop-foreign-key', ifExists, name: this.identifier() };
+    if (word === 'INDEX' || word === 'KEY') return { kind: 'drop-index', ifExists, name: this.indexName() };
+    if (word === 'PARTITION') return { kind: 'drop-partition', ifExists, partitions: this.identifierList() };
+    const name = this.identifier();
+    this.acceptOneOf('RESTRICT', 'CASCADE');
+    return { kind: 'drop-column', ifExists, name };
   }
 
   /* ------------------------------------------------------------------ everything else */
 
   #parseChangeColumn(): AlterTableAction {
-    switch (this.symbol) {
-      case 'MODIFY': {
-        this.index++;
-        this.accept('COLUMN');
-        const ifExists = this.condition('exists');
-        const column = this.columnDefinition();
-        return { kind: 'modify-column', ifExists, column, position: this.#parseColumnPosition() };
-      }
-      case 'CHANGE': {
-        this.index++;
-        this.accept('COLUMN');
-        const ifExists = this.condition('exists');
-        const from = this.columnName();
-        const column = this.columnDefinition();
-        return { kind: 'change-column', ifExists, from, column, position: this.#parseColumnPosition() };
-      }
-      case 'RENAME':
-        this.index++;
-        return this.#parseRenameAction();
-      case 'ALTER':
-        this.index++;
-        return this.#parseAlterAction();
-      case 'CONVERT': {
-        this.expect('CONVERT', 'TO');
-        if (!this.acceptCharset()) throw this.unexpected();
-        const charset = this.accept('DEFAULT') ? undefined : this.charsetName();
-        const collation = this.accept('COLLATE') ? this.collationName() : undefined;
-        return { kind: 'convert-charset', charset, collation };
-      }
-      case 'ORDER':
-        this.expect('ORDER', 'BY');
-        return { kind: 'order-by', items: this.orderItems() };
-      case 'SET':
-        return this.tiflashReplica();
-      default:
-        return this.#parseKeywordAction() ?? this.#parsePartitionAction();
+    const verb = this.acceptOneOf('MODIFY', 'CHANGE');
+    if (verb !== undefined) {
+      this.accept('COLUMN');
+      const ifExists = this.condition('exists');
+      const from = verb === 'CHANGE' ? this.columnName() : undefined;
+      const change = { ifExists, column: this.columnDefinition(), position: this.#parseColumnPosition() };
+      return from === undefined ? { kind: 'modify-column', ...change } : { kind: 'change-column', from, ...change };
     }
+    if (this.accept('RENAME')) return this.#parseRenameAction();
+    if (this.accept('ALTER')) return this.#parseAlterAction();
+    if (this.acceptAll('CONVERT', 'TO')) {
+      if (!this.acceptCharset()) throw this.unexpected();
+      const charset = this.accept('DEFAULT') ? undefined : this.charsetName();
+      const collation = this.accept('COLLATE') ? this.collationName() : undefined;
+      return { kind: 'convert-charset', charset, collation };
+    }
+    if (this.acceptAll('ORDER', 'BY')) return { kind: 'order-by', items: this.orderItems() };
+    return this.is('SET') ? this.tiflashReplica() : (this.#parseKeywordAction() ?? this.#parsePartitionAction());
   }
 
   #parseRenameAction(): AlterTableAction {
@@ -255,11 +194,7 @@ export class AlterTableParser extends DefinitionParser {
     if (this.acceptAll('DROP', 'DEFAULT')) return { kind: 'drop-default', column };
     this.expect('SET');
     if (this.acceptAll('VECTOR', 'FORMAT'))
-      return {
-        kind: 'set-vector-format',
-        column,
-        format: this.expectOneOf('TEXT', 'BINARY') === 'TEXT' ? 'text' : 'binary',
-      };
+      return { kind: 'set-vector-format', column, format: this.expectKeyword('TEXT', 'BINARY') };
     if (!this.accept('DEFAULT')) return { kind: 'set-column-visibility', column, visible: this.#parseVisibility() };
     const { value, parenthesised } = this.defaultValue();
     return { kind: 'set-default', column, value, parenthesised };
@@ -304,34 +239,22 @@ export class AlterTableParser extends DefinitionParser {
   /* ------------------------------------------------------------------ partitions */
 
   #parsePartitionAction(): AlterTableAction {
-    const word = this.expectKeyword(
-      'TRUNCATE',
-      'COALESCE',
-      'REORGANIZE',
-      'EXCHANGE',
-      'ANALYZE',
-      'CHECK',
-      'OPTIMIZE',
-      'REBUILD',
-      'REPAIR',
-    );
+    const operation = this.acceptKeyword('ANALYZE', 'CHECK', 'OPTIMIZE', 'REBUILD', 'REPAIR');
+    const word = operation ?? this.expectKeyword('TRUNCATE', 'COALESCE', 'REORGANIZE', 'EXCHANGE');
     this.expect('PARTITION');
     this.acceptOneOf('NO_WRITE_TO_BINLOG', 'LOCAL');
-    switch (word) {
-      case 'truncate':
-        return { kind: 'truncate-partition', partitions: this.#parsePartitionNames() };
-      case 'coalesce':
-        return { kind: 'coalesce-partition', count: this.integer() };
-      case 'reorganize':
-        return this.#parseReorganizePartition();
-      case 'exchange':
-        return this.#parseExchangePartition();
-      default: {
-        const partitions = this.#parsePartitionNames();
-        while (this.acceptOneOf('QUICK', 'FAST', 'MEDIUM', 'EXTENDED', 'CHANGED', 'USE_FRM') !== undefined);
-        return { kind: 'maintain-partition', operation: word, partitions };
-      }
-    }
+    if (word === 'coalesce') return { kind: 'coalesce-partition', count: this.integer() };
+    if (word === 'reorganize') return this.#parseReorganizePartition();
+    if (word === 'exchange') return this.#parseExchangePartition();
+    const partitions = this.#parsePartitionNames();
+    if (word === 'truncate') return { kind: 'truncate-partition', partitions };
+    this.repeated(() => this.checkOption());
+    return { kind: 'maintain-partition', operation: word, partitions };
+  }
+
+  /** Parses an option of CHECK or REPAIR, if there is one. */
+  protected checkOption(): string | undefined {
+    return this.acceptKeyword('QUICK', 'FAST', 'MEDIUM', 'EXTENDED', 'CHANGED', 'USE_FRM');
   }
 
   #parsePartitionNames(): PartitionNames {

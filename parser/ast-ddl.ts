@@ -65,12 +65,7 @@ export type ColumnOption =
   | { readonly kind: 'engine-attribute'; readonly text: string; readonly secondary: boolean }
   | { readonly kind: 'generated'; readonly expression: Expression; readonly stored: boolean }
   | { readonly kind: 'references'; readonly references: ForeignKeyReference }
-  | {
-      readonly kind: 'check';
-      readonly name: Identifier | undefined;
-      readonly expression: Expression;
-      readonly enforced: boolean;
-    }
+  | CheckConstraint
   | { readonly kind: 'visible' }
   | { readonly kind: 'invisible' }
   | { readonly kind: 'srid'; readonly srid: number }
@@ -117,10 +112,19 @@ export interface IndexOptions {
   readonly global: boolean | undefined;
 }
 
+export interface CheckConstraint {
+  readonly kind: 'check';
+  readonly name: Identifier | undefined;
+  readonly expression: Expression;
+  readonly enforced: boolean;
+}
+
+export type IndexType = 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
+
 export type TableConstraint =
   | {
       readonly kind: 'index';
-      readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
+      readonly type: IndexType | 'primary';
       /** The index's name; for UNIQUE and PRIMARY the constraint symbol when no index name was given. */
       readonly name: Identifier | undefined;
       /** IF NOT EXISTS in ALTER TABLE … ADD INDEX. */
@@ -136,12 +140,7 @@ export type TableConstraint =
       readonly columns: readonly Identifier[];
       readonly references: ForeignKeyReference;
     }
-  | {
-      readonly kind: 'check';
-      readonly name: Identifier | undefined;
-      readonly expression: Expression;
-      readonly enforced: boolean;
-    };
+  | CheckConstraint;
 
 /* ------------------------------------------------------------------ tables */
 
@@ -282,13 +281,13 @@ export type ColumnPosition =
   | { readonly kind: 'after'; readonly column: Identifier }
   | undefined;
 
+interface PositionedColumn {
+  readonly column: ColumnDefinition;
+  readonly position: ColumnPosition;
+}
+
 export type AlterTableAction =
-  | {
-      readonly kind: 'add-column';
-      readonly ifNotExists: boolean;
-      readonly column: ColumnDefinition;
-      readonly position: ColumnPosition;
-    }
+  | ({ readonly kind: 'add-column'; readonly ifNotExists: boolean } & PositionedColumn)
   | { readonly kind: 'add-constraint'; readonly constraint: TableConstraint }
   | { readonly kind: 'drop-column'; readonly ifExists: boolean; readonly name: Identifier }
   | { readonly kind: 'drop-index'; readonly ifExists: boolean; readonly name: Identifier }
@@ -296,19 +295,8 @@ export type AlterTableAction =
   | { readonly kind: 'drop-foreign-key'; readonly ifExists: boolean; readonly name: Identifier }
   /** DROP CHECK or DROP CONSTRAINT. */
   | { readonly kind: 'drop-constraint'; readonly check: boolean; readonly name: Identifier }
-  | {
-      readonly kind: 'modify-column';
-      readonly ifExists: boolean;
-      readonly column: ColumnDefinition;
-      readonly position: ColumnPosition;
-    }
-  | {
-      readonly kind: 'change-column';
-      readonly ifExists: boolean;
-      readonly from: Identifier;
-      readonly column: ColumnDefinition;
-      readonly position: ColumnPosition;
-    }
+  | ({ readonly kind: 'modify-column'; readonly ifExists: boolean } & PositionedColumn)
+  | ({ readonly kind: 'change-column'; readonly ifExists: boolean; readonly from: Identifier } & PositionedColumn)
   | { readonly kind: 'rename-column'; readonly from: Identifier; readonly to: Identifier }
   | { readonly kind: 'rename-index'; readonly from: Identifier; readonly to: Identifier }
   | { readonly kind: 'rename-table'; readonly to: TableName }
@@ -381,25 +369,21 @@ export type PartitionNames = 'all' | readonly Identifier[];
 
 /* ------------------------------------------------------------------ indexes and views */
 
-export interface CreateIndex extends SourceSpan {
+export interface CreateIndex extends SourceSpan, Pick<AlterTable, 'algorithm' | 'lock'> {
   readonly kind: 'create-index';
-  readonly type: 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
+  readonly type: IndexType;
   readonly ifNotExists: boolean;
   readonly name: Identifier;
   readonly table: TableName;
   readonly parts: readonly KeyPart[];
   readonly options: IndexOptions;
-  readonly algorithm: AlterTable['algorithm'];
-  readonly lock: AlterTable['lock'];
 }
 
-export interface DropIndex extends SourceSpan {
+export interface DropIndex extends SourceSpan, Pick<AlterTable, 'algorithm' | 'lock'> {
   readonly kind: 'drop-index';
   readonly ifExists: boolean;
   readonly name: Identifier;
   readonly table: TableName;
-  readonly algorithm: AlterTable['algorithm'];
-  readonly lock: AlterTable['lock'];
 }
 
 export interface CreateView extends SourceSpan {

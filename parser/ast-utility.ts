@@ -168,36 +168,44 @@ export type ShowFilter =
   | { readonly kind: 'like'; readonly pattern: string }
   | { readonly kind: 'where'; readonly condition: Expression };
 
-/** The SHOW statements that consist only of keywords. */
-export type BareShowKind =
-  | 'databases'
-  | 'character set'
-  | 'collation'
-  | 'plugins'
-  | 'privileges'
-  | 'profiles'
-  | 'procedure status'
-  | 'function status'
-  | 'library status'
-  | 'binary logs'
-  | 'replicas'
-  | 'slave hosts'
-  | 'builtins'
-  | 'regions'
-  | 'stats_meta'
-  | 'stats_histograms'
-  | 'stats_topn'
-  | 'stats_buckets'
-  | 'stats_healthy'
-  | 'analyze status'
-  | 'config'
-  | 'placement'
-  | 'placement labels'
-  | 'backups'
-  | 'restores'
-  | 'backup logs status'
-  | 'master status'
-  | 'sequences';
+/** The SHOW statements that consist only of keywords. If one is a prefix of another, the longer comes first. */
+export const ARGUMENTLESS_SHOW_FORMS = [
+  ['databases', 'DATABASES'],
+  ['databases', 'SCHEMAS'],
+  ['character set', 'CHARACTER', 'SET'],
+  ['character set', 'CHAR', 'SET'],
+  ['character set', 'CHARSET'],
+  ['collation', 'COLLATION'],
+  ['plugins', 'PLUGINS'],
+  ['privileges', 'PRIVILEGES'],
+  ['profiles', 'PROFILES'],
+  ['procedure status', 'PROCEDURE', 'STATUS'],
+  ['function status', 'FUNCTION', 'STATUS'],
+  ['library status', 'LIBRARY', 'STATUS'],
+  ['binary logs', 'BINARY', 'LOGS'],
+  ['binary logs', 'MASTER', 'LOGS'],
+  ['master status', 'MASTER', 'STATUS'],
+  ['master status', 'BINARY', 'LOG', 'STATUS'],
+  ['replicas', 'REPLICAS'],
+  ['slave hosts', 'SLAVE', 'HOSTS'],
+  ['builtins', 'BUILTINS'],
+  ['stats_meta', 'STATS_META'],
+  ['stats_histograms', 'STATS_HISTOGRAMS'],
+  ['stats_topn', 'STATS_TOPN'],
+  ['stats_buckets', 'STATS_BUCKETS'],
+  ['stats_healthy', 'STATS_HEALTHY'],
+  ['analyze status', 'ANALYZE', 'STATUS'],
+  ['config', 'CONFIG'],
+  ['placement labels', 'PLACEMENT', 'LABELS'],
+  ['placement', 'PLACEMENT'],
+  ['backups', 'BACKUPS'],
+  ['restores', 'RESTORES'],
+  ['backup logs status', 'BACKUP', 'LOGS', 'STATUS'],
+  ['regions', 'REGIONS'],
+  ['sequences', 'SEQUENCES'],
+] as const;
+
+export type BareShowKind = (typeof ARGUMENTLESS_SHOW_FORMS)[number][0];
 
 export type ShowTarget =
   | { readonly kind: BareShowKind }
@@ -577,12 +585,9 @@ export interface GrantRoles extends SourceSpan {
   readonly adminOption: boolean;
 }
 
-export interface RevokeRoles extends SourceSpan {
+export interface RevokeRoles extends Omit<RevokePrivileges, 'kind' | 'privileges' | 'on'> {
   readonly kind: 'revoke-roles';
-  readonly ifExists: boolean;
   readonly roles: readonly AccountName[];
-  readonly from: readonly AccountName[];
-  readonly ignoreUnknownUser: boolean;
 }
 
 /** GRANT PROXY and REVOKE PROXY. */

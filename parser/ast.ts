@@ -295,31 +295,30 @@ export interface CaseExpression extends SourceSpan {
   readonly otherwise: Expression | undefined;
 }
 
+/** The targets of CAST that have an optional length and nothing else. */
+export const SIMPLE_CAST_TYPES = ['BINARY', 'DATE', 'DATETIME', 'TIME', 'YEAR', 'FLOAT', 'DOUBLE', 'JSON'] as const;
+
 export type CastTypeName =
-  | 'binary'
+  | Lowercase<(typeof SIMPLE_CAST_TYPES)[number]>
   | 'char'
-  | 'date'
-  | 'datetime'
-  | 'time'
-  | 'year'
   | 'signed'
   | 'unsigned'
   | 'decimal'
-  | 'float'
-  | 'double'
-  | 'json'
   | 'vector'
   | SpatialTypeName;
 
-export type SpatialTypeName =
-  | 'geometry'
-  | 'point'
-  | 'linestring'
-  | 'polygon'
-  | 'multipoint'
-  | 'multilinestring'
-  | 'multipolygon'
-  | 'geometrycollection';
+export const SPATIAL_TYPES = [
+  'GEOMETRY',
+  'POINT',
+  'LINESTRING',
+  'POLYGON',
+  'MULTIPOINT',
+  'MULTILINESTRING',
+  'MULTIPOLYGON',
+  'GEOMETRYCOLLECTION',
+] as const;
+
+export type SpatialTypeName = Lowercase<(typeof SPATIAL_TYPES)[number]>;
 
 export interface CastType {
   readonly name: CastTypeName;
@@ -380,27 +379,30 @@ export interface TrimFunction extends SourceSpan {
   readonly operand: Expression;
 }
 
-export type IntervalUnit =
-  | 'microsecond'
-  | 'second'
-  | 'minute'
-  | 'hour'
-  | 'day'
-  | 'week'
-  | 'month'
-  | 'quarter'
-  | 'year'
-  | 'second_microsecond'
-  | 'minute_microsecond'
-  | 'minute_second'
-  | 'hour_microsecond'
-  | 'hour_second'
-  | 'hour_minute'
-  | 'day_microsecond'
-  | 'day_second'
-  | 'day_minute'
-  | 'day_hour'
-  | 'year_month';
+export const INTERVAL_UNITS = [
+  'microsecond',
+  'second',
+  'minute',
+  'hour',
+  'day',
+  'week',
+  'month',
+  'quarter',
+  'year',
+  'second_microsecond',
+  'minute_microsecond',
+  'minute_second',
+  'hour_microsecond',
+  'hour_second',
+  'hour_minute',
+  'day_microsecond',
+  'day_second',
+  'day_minute',
+  'day_hour',
+  'year_month',
+] as const;
+
+export type IntervalUnit = (typeof INTERVAL_UNITS)[number];
 
 export interface ExtractFunction extends SourceSpan {
   readonly kind: 'extract';
@@ -470,26 +472,29 @@ export interface MatchAgainst extends SourceSpan {
   readonly mode: 'natural' | 'natural with query expansion' | 'boolean' | 'query expansion' | undefined;
 }
 
+export const AGGREGATE_NAMES = [
+  'count',
+  'sum',
+  'avg',
+  'min',
+  'max',
+  'bit_and',
+  'bit_or',
+  'bit_xor',
+  'stddev_pop',
+  'stddev_samp',
+  'var_pop',
+  'var_samp',
+  'group_concat',
+  'st_collect',
+  'json_arrayagg',
+  'json_objectagg',
+  'approx_count_distinct',
+  'approx_percentile',
+] as const;
+
 /** Canonical names: STD, STDDEV → stddev_pop; VARIANCE → var_pop. */
-export type AggregateName =
-  | 'count'
-  | 'sum'
-  | 'avg'
-  | 'min'
-  | 'max'
-  | 'bit_and'
-  | 'bit_or'
-  | 'bit_xor'
-  | 'stddev_pop'
-  | 'stddev_samp'
-  | 'var_pop'
-  | 'var_samp'
-  | 'group_concat'
-  | 'st_collect'
-  | 'json_arrayagg'
-  | 'json_objectagg'
-  | 'approx_count_distinct'
-  | 'approx_percentile';
+export type AggregateName = (typeof AGGREGATE_NAMES)[number];
 
 export interface AggregateFunction extends SourceSpan {
   readonly kind: 'aggregate';
@@ -505,20 +510,23 @@ export interface AggregateFunction extends SourceSpan {
   readonly over: Window | undefined;
 }
 
+export const WINDOW_FUNCTION_ARITY = {
+  row_number: [0, 0],
+  rank: [0, 0],
+  dense_rank: [0, 0],
+  cume_dist: [0, 0],
+  percent_rank: [0, 0],
+  ntile: [1, 1],
+  lead: [1, 3],
+  lag: [1, 3],
+  first_value: [1, 1],
+  last_value: [1, 1],
+  nth_value: [2, 2],
+} as const;
+
 export interface WindowFunction extends SourceSpan {
   readonly kind: 'window-function';
-  readonly name:
-    | 'row_number'
-    | 'rank'
-    | 'dense_rank'
-    | 'cume_dist'
-    | 'percent_rank'
-    | 'ntile'
-    | 'lead'
-    | 'lag'
-    | 'first_value'
-    | 'last_value'
-    | 'nth_value';
+  readonly name: keyof typeof WINDOW_FUNCTION_ARITY;
   readonly args: readonly Expression[];
   readonly nulls: 'respect' | 'ignore' | undefined;
   /** NTH_VALUE … FROM LAST. */
@@ -867,40 +875,34 @@ export type InsertSource =
     }
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
-export interface Update extends SourceSpan {
-  readonly kind: 'update';
+/** The clauses that UPDATE and DELETE have in common. */
+interface SearchedWrite extends SourceSpan {
   readonly with: WithClause | undefined;
   readonly hints: readonly Hint[];
-  readonly lowPriority: boolean;
   readonly ignore: boolean;
-  /** One BaseTable for the single-table form; anything else is a multi-table update. */
-  readonly tables: readonly TableReference[];
-  readonly assignments: readonly Assignment[];
   readonly where: Expression | undefined;
   readonly orderBy: readonly OrderItem[];
   readonly limit: Limit | undefined;
 }
 
-export interface Delete extends SourceSpan {
+export interface Update extends SearchedWrite {
+  readonly kind: 'update';
+  /** One BaseTable for the single-table form; anything else is a multi-table update. */
+  readonly tables: readonly TableReference[];
+  readonly assignments: readonly Assignment[];
+}
+
+export interface Delete extends SearchedWrite {
   readonly kind: 'delete';
-  readonly with: WithClause | undefined;
-  readonly hints: readonly Hint[];
-  readonly lowPriority: boolean;
-  readonly quick: boolean;
-  readonly ignore: boolean;
   /** Multi-table form: the tables to delete from, which name references of `from`. Undefined for the single-table form. */
   readonly targets: readonly TableName[] | undefined;
   readonly from: readonly TableReference[];
-  readonly where: Expression | undefined;
-  readonly orderBy: readonly OrderItem[];
-  readonly limit: Limit | undefined;
 }
 
 export interface LoadData extends SourceSpan {
   readonly kind: 'load-data';
   readonly format: 'data' | 'xml' | 'parquet';
   readonly local: boolean;
-  readonly priority: 'low' | 'concurrent' | undefined;
   readonly file: string;
   readonly duplicates: 'replace' | 'ignore' | undefined;
   readonly table: TableName;

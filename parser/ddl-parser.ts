@@ -14,8 +14,6 @@ import type {
   CreateTableLike,
   CreateView,
   DatabaseOptions,
-  DropProgram,
-  DropTable,
   IndexOptions,
   RenameTable,
   SequenceStatement,
@@ -31,12 +29,7 @@ import type { Mutable } from './token-reader.ts';
 type ProgramType = CreateProgram['type'];
 
 /** The clauses between CREATE and the object type. */
-interface CreateModifiers {
-  readonly orReplace: boolean;
-  readonly algorithm: CreateView['algorithm'];
-  readonly definer: AccountName | undefined;
-  readonly security: CreateView['security'];
-}
+type CreateModifiers = Pick<CreateView, 'algorithm' | 'definer' | 'security'> & Pick<CreateProgram, 'orReplace'>;
 
 export abstract class DdlParser extends AlterTableParser {
   protected abstract accountName(): AccountName;
@@ -59,8 +52,9 @@ export abstract class DdlParser extends AlterTableParser {
       this.clause(this.index - 1, 'extension');
       return this.#parseCreateTable(start);
     }
-    if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') && !this.#isSpatialReference)
-      return this.#parseCreateIndex(start);
+    // CREATE SPATIAL REFERENCE SYSTEM does not create an index.
+    if (this.is('SPATIAL') && this.peekIs(1, 'REFERENCE')) return undefined;
+    if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR')) return this.#parseCreateIndex(start);
     if (this.is('SEQUENCE')) return this.#parseSequenceStatement(start, 'create');
     if (
       this.isAny('OR', 'ALGORITHM', 'DEFINER', 'SQL', 'VIEW', 'PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT', 'AGGREGATE')
@@ -68,11 +62,6 @@ export abstract class DdlParser extends AlterTableParser {
       return this.#parseCreateWithModifiers(start);
     }
     return undefined;
-  }
-
-  /** CREATE SPATIAL REFERENCE SYSTEM. */
-  get #isSpatialReference(): boolean {
-    return this.is('SPATIAL') && this.peekIs(1, 'REFERENCE');
   }
 
   protected databaseOptions(): DatabaseOptions {
@@ -104,17 +93,13 @@ export abstract class DdlParser extends AlterTableParser {
     }
   }
 
-  /** Rejects a name such as SUM before a parenthesis, which MySQL always reads as a function call. */
-  #refuseFunctionKeyword(): void {
-    const word = this.tokenText.toLowerCase();
-    if (isFunctionKeyword(word)) throw this.unexpected();
-  }
-
   #parseCreateTable(start: number): CreateTable | CreateTableLike {
     const temporary = this.accept('TEMPORARY');
     this.expect('TABLE');
     const ifNotExists = this.ifNotExists();
-    if (this.peekIs(1, '(') && (this.touchesNext || this.mode.ignoreSpace)) this.#refuseFunctionKeyword();
+    // MySQL always reads a name such as SUM before a parenthesis as a function call.
+    const isCall = this.peekIs(1, '(') && (this.touchesNext || this.mode.ignoreSpace);
+    if (isCall && isFunctionKeyword(this.tokenText.toLowerCase())) throw this.unexpected();
     const table = this.tableName();
     const like = this.#parseLikeTable();
     if (like !== undefined) {
@@ -123,7 +108,7 @@ export abstract class DdlParser extends AlterTableParser {
     const { columns, constraints } = this.#parseTableElements();
     const options = this.tableOptions();
     const partitioning = this.is('PARTITION') ? this.partitioning() : undefined;
-    const deletesRowsOnCommit = this.#parseOnCommitClause() === 'DELETE';
+    const deletesRowsOnCommit = this.recorded('extension', () => this.#parseOnCommitClause()) === 'DELETE';
     const as = this.#parseTableSelect();
     if (columns.length === 0 && as === undefined) throw this.unexpected();
     return {
@@ -144,11 +129,9 @@ export abstract class DdlParser extends AlterTableParser {
 
   /** Parses TiDB's ON COMMIT DELETE ROWS or ON COMMIT PRESERVE ROWS. */
   #parseOnCommitClause(): 'DELETE' | 'PRESERVE' | undefined {
-    const from = this.index;
     if (!this.acceptAll('ON', 'COMMIT')) return undefined;
     const word = this.expectOneOf('DELETE', 'PRESERVE');
     this.expect('ROWS');
-    this.clause(from, 'extension');
     return word;
   }
 
@@ -161,10 +144,7 @@ export abstract class DdlParser extends AlterTableParser {
     return like;
   }
 
-  #parseTableElements(): {
-    readonly columns: readonly ColumnDefinition[];
-    readonly constraints: readonly TableConstraint[];
-  } {
+  #parseTableElements(): Pick<CreateTable, 'columns' | 'constraints'> {
     const columns: ColumnDefinition[] = [];
     const constraints: TableConstraint[] = [];
     if (this.isQueryAt(this.index) || !this.accept('(')) return { columns, constraints };
@@ -185,8 +165,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #parseCreateIndex(start: number): CreateIndex {
-    const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') ?? 'index';
-    if (type === 'vector') this.clause(this.index - 1, 'extension');
+    const type = this.indexType();
     this.expect('INDEX');
     const ifNotExists = this.condition('not-exists');
     const name = this.identifier();
@@ -209,19 +188,9 @@ export abstract class DdlParser extends AlterTableParser {
     const { orReplace, definer } = prefix;
     const from = this.start;
     const definition = this.programDefinition(type);
-    const body = this.text(from, this.end);
-    return {
-      kind: 'create-program',
-      type,
-      orReplace,
-      definer,
-      ifNotExists,
-      name,
-      definition,
-      body,
-      start,
-      end: this.end,
-    };
+    const { end } = this;
+    const body = this.text(from, end);
+    return { kind: 'create-program', type, orReplace, definer, ifNotExists, name, definition, body, start, end };
   }
 
   protected createPrefix(): CreateModifiers {
@@ -237,7 +206,7 @@ export abstract class DdlParser extends AlterTableParser {
         this.expect('=');
         definer = this.accountName();
       } else if (this.acceptAll('SQL', 'SECURITY')) {
-        security = this.expectOneOf('DEFINER', 'INVOKER') === 'DEFINER' ? 'definer' : 'invoker';
+        security = this.expectKeyword('DEFINER', 'INVOKER');
       } else return { orReplace, algorithm, definer, security };
     }
   }
@@ -253,58 +222,31 @@ export abstract class DdlParser extends AlterTableParser {
       checkOption = this.acceptOneOf('CASCADED', 'LOCAL') === 'LOCAL' ? 'local' : 'cascaded';
       this.expect('CHECK', 'OPTION');
     }
-    const { algorithm, definer, security } = prefix;
-    return {
-      kind: 'create-view',
-      mode,
-      algorithm,
-      definer,
-      security,
-      ifNotExists,
-      view,
-      columns,
-      query,
-      checkOption,
-      start,
-      end: this.end,
-    };
+    const { orReplace: _, ...options } = prefix;
+    const { end } = this;
+    return { kind: 'create-view', mode, ...options, ifNotExists, view, columns, query, checkOption, start, end };
   }
 
   /* ------------------------------------------------------------------ ALTER */
 
   /** Parses the rest of an ALTER of a schema object. Returns undefined, without advancing, for any other object. */
   protected alterObject(start: number): DdlStatement | AnalyzeTable | TableMaintenance | undefined {
-    switch (this.symbol) {
-      case 'TABLE':
-        return this.alterTable(start);
-      case 'DATABASE':
-      case 'SCHEMA': {
-        this.index++;
-        const isNamed = this.isIdentifier() && !this.isAny('CHARSET', 'ENCRYPTION', 'PLACEMENT');
-        const name = isNamed ? this.identifier() : undefined;
-        const hasOptions = !this.is('SET');
-        const options = this.databaseOptions();
-        const replicas = hasOptions ? {} : { tiflashReplicas: this.tiflashReplica().count };
-        return { kind: 'alter-database', name, options, ...replicas, start, end: this.end };
-      }
-      case 'SEQUENCE':
-        return this.#parseSequenceStatement(start, 'alter');
-      case 'PROCEDURE':
-      case 'FUNCTION':
-        return this.#parseAlterProgram(start, undefined);
-      case 'ALGORITHM':
-      case 'DEFINER':
-      case 'SQL':
-      case 'VIEW':
-      case 'EVENT': {
-        const prefix = this.createPrefix();
-        if (this.is('EVENT')) return this.#parseAlterProgram(start, prefix.definer);
-        this.expect('VIEW');
-        return this.createView(start, 'alter', prefix);
-      }
-      default:
-        return undefined;
+    if (this.accept('TABLE')) return this.alterTable(start);
+    if (this.acceptOneOf('DATABASE', 'SCHEMA')) {
+      const isNamed = this.isIdentifier() && !this.isAny('CHARSET', 'ENCRYPTION', 'PLACEMENT');
+      const name = isNamed ? this.identifier() : undefined;
+      const hasOptions = !this.is('SET');
+      const options = this.databaseOptions();
+      const replicas = hasOptions ? {} : { tiflashReplicas: this.tiflashReplica().count };
+      return { kind: 'alter-database', name, options, ...replicas, start, end: this.end };
     }
+    if (this.is('SEQUENCE')) return this.#parseSequenceStatement(start, 'alter');
+    if (this.isAny('PROCEDURE', 'FUNCTION')) return this.#parseAlterProgram(start, undefined);
+    if (!this.isAny('ALGORITHM', 'DEFINER', 'SQL', 'VIEW', 'EVENT')) return undefined;
+    const prefix = this.createPrefix();
+    if (this.is('EVENT')) return this.#parseAlterProgram(start, prefix.definer);
+    this.expect('VIEW');
+    return this.createView(start, 'alter', prefix);
   }
 
   #parseAlterProgram(start: number, definer: AccountName | undefined): AlterProgram {
@@ -321,57 +263,33 @@ export abstract class DdlParser extends AlterTableParser {
 
   /** Parses the rest of a DROP of a schema object. Returns undefined, without advancing, for any other object. */
   protected dropObject(start: number): DdlStatement | undefined {
-    switch (this.symbol) {
-      case 'DATABASE':
-      case 'SCHEMA': {
-        this.index++;
-        const ifExists = this.ifExists();
-        return { kind: 'drop-database', ifExists, name: this.identifier(), start, end: this.end };
-      }
-      case 'TEMPORARY':
-      case 'TABLE':
-      case 'TABLES':
-        return this.#parseDropTable(start);
-      case 'VIEW': {
-        this.index++;
-        const ifExists = this.ifExists();
-        const views = this.tableNames();
-        this.acceptOneOf('RESTRICT', 'CASCADE');
-        return { kind: 'drop-view', ifExists, views, start, end: this.end };
-      }
-      case 'INDEX': {
-        this.index++;
-        const ifExists = this.condition('exists');
-        const name = this.indexName();
-        this.expect('ON');
-        const table = this.tableName();
-        return { kind: 'drop-index', ifExists, name, table, ...this.algorithmAndLock(), start, end: this.end };
-      }
-      case 'PROCEDURE':
-      case 'FUNCTION':
-      case 'TRIGGER':
-      case 'EVENT':
-        return this.#parseDropProgram(start);
-      case 'SEQUENCE':
-        return this.#parseSequenceStatement(start, 'drop');
-      default:
-        return undefined;
+    if (this.acceptOneOf('DATABASE', 'SCHEMA'))
+      return { kind: 'drop-database', ifExists: this.ifExists(), name: this.identifier(), start, end: this.end };
+    if (this.isAny('TEMPORARY', 'TABLE', 'TABLES')) {
+      const temporary = this.accept('TEMPORARY');
+      this.expectOneOf('TABLE', 'TABLES');
+      const ifExists = this.ifExists();
+      return { kind: 'drop-table', temporary, ifExists, tables: this.#parseDroppedNames(), start, end: this.end };
     }
+    if (this.accept('VIEW'))
+      return { kind: 'drop-view', ifExists: this.ifExists(), views: this.#parseDroppedNames(), start, end: this.end };
+    if (this.accept('INDEX')) {
+      const ifExists = this.condition('exists');
+      const name = this.indexName();
+      this.expect('ON');
+      const table = this.tableName();
+      return { kind: 'drop-index', ifExists, name, table, ...this.algorithmAndLock(), start, end: this.end };
+    }
+    if (this.is('SEQUENCE')) return this.#parseSequenceStatement(start, 'drop');
+    const type = this.acceptKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
+    if (type === undefined) return undefined;
+    return { kind: 'drop-program', type, ifExists: this.ifExists(), name: this.tableName(), start, end: this.end };
   }
 
-  #parseDropTable(start: number): DropTable {
-    const temporary = this.accept('TEMPORARY');
-    this.expectOneOf('TABLE', 'TABLES');
-    const ifExists = this.ifExists();
-    const tables = this.tableNames();
+  #parseDroppedNames(): TableName[] {
+    const names = this.tableNames();
     this.acceptOneOf('RESTRICT', 'CASCADE');
-    return { kind: 'drop-table', temporary, ifExists, tables, start, end: this.end };
-  }
-
-  #parseDropProgram(start: number): DropProgram {
-    const type = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
-    const ifExists = this.ifExists();
-    return { kind: 'drop-program', type, ifExists, name: this.tableName(), start, end: this.end };
+    return names;
   }
 
   /** Parses the rest of RENAME TABLE, after RENAME. */
@@ -381,9 +299,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { kind: 'rename-table', renames, start, end: this.end };
   }
 
-  protected truncate(): TruncateTable {
-    const { start } = this;
-    this.expect('TRUNCATE');
+  protected truncate(start: number): TruncateTable {
     this.accept('TABLE');
     return { kind: 'truncate-table', table: this.tableName(), start, end: this.end };
   }

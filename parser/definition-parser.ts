@@ -2,10 +2,12 @@
 
 import type { DataType, Expression, Identifier } from './ast.ts';
 import type {
+  CheckConstraint,
   ColumnDefinition,
   ColumnOption,
   ForeignKeyReference,
   IndexOptions,
+  IndexType,
   KeyPart,
   PartitionDefinition,
   Partitioning,
@@ -102,23 +104,25 @@ export class DefinitionParser extends DmlParser {
     return key;
   }
 
+  /** Records the tokens that `parse` consumes, if any, as the clause `key`. */
+  protected recorded<T>(key: ClauseKey | undefined, parse: () => T): T {
+    const from = this.index;
+    const parsed = parse();
+    this.clause(from, key);
+    return parsed;
+  }
+
   protected override takeIdentifier(): Identifier {
     return this.clause(this.index, super.takeIdentifier());
   }
 
   protected override vectorDimension(clause?: 'vector-type' | 'vector-cast'): number | undefined {
-    const from = this.index;
-    const dimension = super.vectorDimension();
-    this.clause(from, clause);
-    return dimension;
+    return this.recorded(clause, () => super.vectorDimension());
   }
 
   /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */
   protected condition(kind: 'exists' | 'not-exists'): boolean {
-    const from = this.index;
-    const isGiven = kind === 'exists' ? this.ifExists() : this.ifNotExists();
-    this.clause(from, 'extension');
-    return isGiven;
+    return this.recorded('extension', () => (kind === 'exists' ? this.ifExists() : this.ifNotExists()));
   }
 
   /* ------------------------------------------------------------------ columns */
@@ -135,11 +139,10 @@ export class DefinitionParser extends DmlParser {
   protected columnDefinitionOf(name: Identifier): ColumnDefinition {
     const isSerial = this.is('SERIAL');
     const type: DataType = this.dataType();
-    const options: ColumnOption[] = isSerial
+    const implied: ColumnOption[] = isSerial
       ? [{ kind: 'not-null' }, { kind: 'auto-increment' }, { kind: 'unique' }]
       : [];
-    const next = (): ColumnOption | undefined => this.clause(this.index, this.#parseColumnOption());
-    for (let option = next(); option !== undefined; option = next()) options.push(option);
+    const options = implied.concat(this.repeated(() => this.clause(this.index, this.#parseColumnOption())));
     const last = options.findLast((option) => option.kind === 'collate');
     return { name, type: last === undefined ? type : { ...type, collation: last.collation }, options };
   }
@@ -151,34 +154,20 @@ export class DefinitionParser extends DmlParser {
     if (this.accept('AUTO_INCREMENT')) return { kind: 'auto-increment' };
     if (this.accept('COMMENT')) return { kind: 'comment', text: this.joinedText() };
     if (this.accept('COLLATE')) return { kind: 'collate', collation: this.collationName() };
-    switch (this.symbol) {
-      case 'ON':
-        this.expect('ON', 'UPDATE');
-        return { kind: 'on-update-now', fractionDigits: this.#parseCurrentTimestampPrecision() };
-      case 'SERIAL':
-        this.expect('SERIAL', 'DEFAULT', 'VALUE');
-        return { kind: 'serial-default' };
-      case 'PRIMARY':
-        this.expect('PRIMARY', 'KEY');
-        return { kind: 'primary-key', clustered: this.#parseClustered(), ...this.#parseIndexScope() };
-      case 'KEY':
-        this.index++;
-        return { kind: 'primary-key', clustered: this.#parseClustered(), ...this.#parseIndexScope() };
-      case 'UNIQUE':
-        this.index++;
-        this.accept('KEY');
-        return { kind: 'unique', ...this.#parseIndexScope() };
-      case 'REFERENCES':
-        return { kind: 'references', references: this.#parseReferences() };
-      case 'CHECK':
-      case 'CONSTRAINT':
-        return this.#parseColumnCheck();
-      default:
-        return this.#parseRareColumnOption();
+    if (this.accept('ON')) {
+      this.expect('UPDATE');
+      return { kind: 'on-update-now', fractionDigits: this.#parseCurrentTimestampPrecision() };
     }
-  }
-
-  #parseRareColumnOption(): ColumnOption | undefined {
+    if (this.acceptAll('SERIAL', 'DEFAULT', 'VALUE')) return { kind: 'serial-default' };
+    if (this.acceptAll('PRIMARY', 'KEY') || this.accept('KEY'))
+      return { kind: 'primary-key', clustered: this.#parseClustered(), ...this.#parseIndexScope() };
+    if (this.accept('UNIQUE')) {
+      this.accept('KEY');
+      return { kind: 'unique', ...this.#parseIndexScope() };
+    }
+    if (this.is('REFERENCES')) return { kind: 'references', references: this.#parseReferences() };
+    if (this.isAny('CHECK', 'CONSTRAINT'))
+      return this.#parseCheck(this.accept('CONSTRAINT') && !this.is('CHECK') ? this.identifier() : undefined);
     if (this.isAny('GENERATED', 'AS')) return this.#parseGeneratedColumn();
     if (this.accept('COLUMN_FORMAT'))
       return { kind: 'column-format', format: this.expectKeyword('FIXED', 'DYNAMIC', 'DEFAULT') };
@@ -216,29 +205,20 @@ export class DefinitionParser extends DmlParser {
   }
 
   #parseClustered(): boolean | undefined {
-    const word = this.acceptOneOf('CLUSTERED', 'NONCLUSTERED');
-    if (word === undefined) return undefined;
-    this.clause(this.index - 1, 'extension');
-    return word === 'CLUSTERED';
+    const word = this.recorded('extension', () => this.acceptOneOf('CLUSTERED', 'NONCLUSTERED'));
+    return word && word === 'CLUSTERED';
   }
 
   /** Parses an optional GLOBAL or LOCAL. */
   #parseIndexScope(): { readonly global: boolean } | undefined {
-    const word = this.acceptOneOf('GLOBAL', 'LOCAL');
-    if (word === undefined) return undefined;
-    this.clause(this.index - 1, 'extension');
-    return { global: word === 'GLOBAL' };
+    const word = this.recorded('extension', () => this.acceptOneOf('GLOBAL', 'LOCAL'));
+    return word && { global: word === 'GLOBAL' };
   }
 
-  #parseColumnCheck(): ColumnOption {
-    const name = this.accept('CONSTRAINT') && !this.is('CHECK') ? this.identifier() : undefined;
-    return { kind: 'check', name, ...this.#parseCheckConstraintBody() };
-  }
-
-  #parseCheckConstraintBody(): { readonly expression: Expression; readonly enforced: boolean } {
+  #parseCheck(name: Identifier | undefined): CheckConstraint {
     this.expect('CHECK');
     const expression = this.expressionInParentheses();
-    return { expression, enforced: this.enforcement() ?? true };
+    return { kind: 'check', name, expression, enforced: this.enforcement() ?? true };
   }
 
   /** Parses an optional ENFORCED or NOT ENFORCED. */
@@ -258,13 +238,7 @@ export class DefinitionParser extends DmlParser {
   #parseAutoRandom(): ColumnOption {
     const isInComment = isInTidbComment(this.source, this.start);
     this.expect('AUTO_RANDOM');
-    let shardBits: number | undefined;
-    let rangeBits: number | undefined;
-    if (this.accept('(')) {
-      shardBits = this.integer();
-      if (this.accept(',')) rangeBits = this.integer();
-      this.expect(')');
-    }
+    const { length: shardBits, scale: rangeBits } = this.optionalPrecision();
     return { kind: 'auto-random', shardBits, rangeBits, isInComment };
   }
 
@@ -283,39 +257,21 @@ export class DefinitionParser extends DmlParser {
   #parseConstraint(): TableConstraint {
     let symbol: Identifier | undefined;
     if (this.accept('CONSTRAINT') && !this.isAny('PRIMARY', 'UNIQUE', 'FOREIGN', 'CHECK')) symbol = this.identifier();
-    switch (this.symbol) {
-      case 'CHECK':
-        return { kind: 'check', name: symbol, ...this.#parseCheckConstraintBody() };
-      case 'FOREIGN':
-        return this.#parseForeignKey(symbol);
-      case 'PRIMARY':
-        this.expect('PRIMARY', 'KEY');
-        return this.#parseIndex('primary', symbol);
-      case 'UNIQUE':
-        this.index++;
-        this.acceptOneOf('INDEX', 'KEY');
-        return this.#parseIndex('unique', symbol);
-      case 'VECTOR':
-        this.clause(this.index++, 'extension');
-        this.acceptOneOf('INDEX', 'KEY');
-        return this.#parseIndex('vector', undefined);
-      case 'FULLTEXT':
-      case 'SPATIAL': {
-        const type = this.symbol === 'FULLTEXT' ? 'fulltext' : 'spatial';
-        this.index++;
-        this.acceptOneOf('INDEX', 'KEY');
-        return this.#parseIndex(type, undefined);
-      }
-      default:
-        this.expectOneOf('INDEX', 'KEY');
-        return this.#parseIndex('index', undefined);
-    }
+    if (this.is('CHECK')) return this.#parseCheck(symbol);
+    if (this.is('FOREIGN')) return this.#parseForeignKey(symbol);
+    if (this.acceptAll('PRIMARY', 'KEY')) return this.#parseIndex('primary', symbol);
+    const type = this.indexType();
+    if (this.acceptOneOf('INDEX', 'KEY') === undefined && type === 'index') throw this.unexpected();
+    return this.#parseIndex(type, type === 'unique' ? symbol : undefined);
   }
 
-  #parseIndex(
-    type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector',
-    symbol: Identifier | undefined,
-  ): TableConstraint {
+  protected indexType(): IndexType {
+    const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') ?? 'index';
+    if (type === 'vector') this.clause(this.index - 1, 'extension');
+    return type;
+  }
+
+  #parseIndex(type: IndexType | 'primary', symbol: Identifier | undefined): TableConstraint {
     const ifNotExists = this.condition('not-exists');
     const isNamed = this.isIdentifier() && !(this.is('TYPE') && !this.peekIs(1, '('));
     const name = isNamed ? this.identifier() : undefined;
@@ -333,9 +289,7 @@ export class DefinitionParser extends DmlParser {
 
   /** Accepts a word that is too common as a name to be a keyword, which would change the digests of statements. */
   #acceptName(name: string): boolean {
-    const isNext =
-      this.isIdentifier() &&
-      this.text(this.start, this.tokens.ends[this.index]!).replaceAll('`', '').toLowerCase() === name;
+    const isNext = this.isIdentifier() && this.tokenText.replaceAll('`', '').toLowerCase() === name;
     if (isNext) this.index++;
     return isNext;
   }
@@ -513,9 +467,8 @@ export class DefinitionParser extends DmlParser {
   protected partitioning(): Partitioning {
     this.expect('PARTITION', 'BY');
     const method = this.#parsePartitionMethod();
-    let count: number | undefined;
     let subpartition: Partitioning['subpartition'];
-    if (this.accept('PARTITIONS')) count = this.integer();
+    const count = this.accept('PARTITIONS') ? this.integer() : undefined;
     if (this.acceptAll('SUBPARTITION', 'BY')) {
       if (!this.isAny('LINEAR', 'HASH', 'KEY')) throw this.unexpected();
       const inner = this.#parsePartitionMethod();
@@ -546,7 +499,7 @@ export class DefinitionParser extends DmlParser {
     }
     if (linear) throw this.unexpected();
     if (this.acceptOneOf('SYSTEM_TIME') !== undefined) return { kind: 'system-time' };
-    const kind = this.expectOneOf('RANGE', 'LIST') === 'RANGE' ? 'range' : 'list';
+    const kind = this.expectKeyword('RANGE', 'LIST');
     if (this.acceptOneOf('COLUMNS', 'FIELDS') === undefined)
       return { kind, expression: this.expressionInParentheses() };
     return { kind: `${kind}-columns`, columns: this.identifiersInParentheses() };
@@ -560,29 +513,24 @@ export class DefinitionParser extends DmlParser {
     this.expect('PARTITION');
     const name = this.identifier();
     const values = this.#parsePartitionValues();
-    const options = this.#parsePartitionOptions();
+    const options = this.repeated(() => this.tableOption());
     const subpartitions = this.is('(')
       ? this.listInParentheses(() => {
           this.expect('SUBPARTITION');
           const inner = this.type === TOKEN.string ? { name: this.stringText(), quoted: true } : this.identifier();
-          return { name: inner, options: this.#parsePartitionOptions() };
+          return { name: inner, options: this.repeated(() => this.tableOption()) };
         })
       : [];
     return { name, values, options, subpartitions };
-  }
-
-  #parsePartitionOptions(): TableOption[] {
-    const options: TableOption[] = [];
-    for (let option = this.tableOption(); option !== undefined; option = this.tableOption()) options.push(option);
-    return options;
   }
 
   #parsePartitionValues(): PartitionValues | undefined {
     if (this.accept('DEFAULT')) return { kind: 'in', values: ['default'] };
     if (!this.accept('VALUES')) return undefined;
     if (this.accept('IN')) {
+      // An item is a value, or (a, b) for LIST COLUMNS.
       const values = this.listInParentheses(() =>
-        this.accept('DEFAULT') ? 'default' : this.#parseListPartitionValue(),
+        this.accept('DEFAULT') ? 'default' : this.clause(this.index, this.expression()),
       );
       return { kind: 'in', values };
     }
@@ -592,11 +540,6 @@ export class DefinitionParser extends DmlParser {
       this.accept('MAXVALUE') ? 'maxvalue' : this.clause(this.index, this.bitExpression()),
     );
     return { kind: 'less-than', values };
-  }
-
-  /** Parses a value, or (a, b) for LIST COLUMNS. */
-  #parseListPartitionValue(): Expression {
-    return this.clause(this.index, this.expression());
   }
 }
 

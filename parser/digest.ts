@@ -142,14 +142,8 @@ class Digest {
   #appendKeyword(symbol: string): void {
     this.#outputTokens.push(CANONICAL_KEYWORD_SPELLINGS.get(symbol) ?? symbol);
     if (symbol === 'BY') this.#groupOrOrderByDepth = this.#parenthesisDepth;
-    else if (
-      this.#parenthesisDepth === this.#groupOrOrderByDepth &&
-      symbol !== ',' &&
-      symbol !== 'ASC' &&
-      symbol !== 'DESC'
-    ) {
-      this.#groupOrOrderByDepth = /^[A-Z]/.test(symbol) ? -1 : this.#groupOrOrderByDepth;
-    }
+    else if (this.#parenthesisDepth === this.#groupOrOrderByDepth && endsOrderList(symbol))
+      this.#groupOrOrderByDepth = -1;
   }
 
   #identifierText(at: number): string {
@@ -212,6 +206,10 @@ class Digest {
       pieces[pieces.length - 1] = row + MORE_ROWS_SUFFIX;
     } else pieces.push(row);
   }
+}
+
+function endsOrderList(symbol: string): boolean {
+  return symbol !== 'ASC' && symbol !== 'DESC' && /^[A-Z]/.test(symbol);
 }
 
 function isOperand(piece: string | undefined): boolean {

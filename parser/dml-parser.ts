@@ -102,24 +102,13 @@ export class DmlParser extends QueryParser {
   protected update(start: number, clause: WithClause | undefined): Update {
     this.expect('UPDATE');
     const hints = this.hints();
-    const lowPriority = this.accept('LOW_PRIORITY');
+    this.accept('LOW_PRIORITY');
     const ignore = this.accept('IGNORE');
     const tables = this.tableReferences();
     this.expect('SET');
     const assignments = this.assignments();
     const tail = this.#parseWhereOrderLimit();
-    return {
-      kind: 'update',
-      with: clause,
-      hints,
-      lowPriority,
-      ignore,
-      tables,
-      assignments,
-      ...tail,
-      start,
-      end: this.end,
-    };
+    return { kind: 'update', with: clause, hints, ignore, tables, assignments, ...tail, start, end: this.end };
   }
 
   #parseWhereOrderLimit(): Pick<Update, 'where' | 'orderBy' | 'limit'> {
@@ -135,19 +124,14 @@ export class DmlParser extends QueryParser {
   protected delete(start: number, clause: WithClause | undefined): Delete {
     this.expect('DELETE');
     const hints = this.hints();
-    const modifiers = { lowPriority: false, quick: false, ignore: false };
-    for (;;) {
-      if (this.accept('LOW_PRIORITY')) modifiers.lowPriority = true;
-      else if (this.accept('QUICK')) modifiers.quick = true;
-      else if (this.accept('IGNORE')) modifiers.ignore = true;
-      else break;
-    }
+    let ignore = false;
+    while (this.acceptOneOf('LOW_PRIORITY', 'QUICK', 'IGNORE')) ignore ||= this.peekIs(-1, 'IGNORE');
     const { targets, from } = this.#parseDeleteTables();
     const tail =
       targets === undefined
         ? this.#parseWhereOrderLimit()
         : { where: this.#parseWhere(), orderBy: [], limit: undefined };
-    return { kind: 'delete', with: clause, hints, ...modifiers, targets, from, ...tail, start, end: this.end };
+    return { kind: 'delete', with: clause, hints, ignore, targets, from, ...tail, start, end: this.end };
   }
 
   /** Parses the three forms `FROM t`, `t1, t2 FROM refs` and `FROM t1, t2 USING refs`. */
@@ -184,8 +168,7 @@ export class DmlParser extends QueryParser {
     const { start } = this;
     this.expect('LOAD');
     const isXml = this.expectOneOf('DATA', 'XML') === 'XML';
-    const word = this.acceptOneOf('LOW_PRIORITY', 'CONCURRENT');
-    const priority = word === undefined ? undefined : word === 'CONCURRENT' ? 'concurrent' : 'low';
+    this.acceptOneOf('LOW_PRIORITY', 'CONCURRENT');
     this.accept('FROM');
     const local = this.accept('LOCAL');
     this.expect('INFILE');
@@ -202,13 +185,11 @@ export class DmlParser extends QueryParser {
     const rowsIdentifiedBy = this.acceptAll('ROWS', 'IDENTIFIED', 'BY') ? this.literalText() : undefined;
     const fields = this.dataFormat();
     const ignoreLines = this.#parseIgnoreLines();
-    const columns = this.is('(') ? this.#parseLoadColumns() : [];
-    const assignments = this.accept('SET') ? this.assignments() : [];
+    const targets = this.#parseLoadTargets();
     return {
       kind: 'load-data',
       format: isXml ? 'xml' : isParquet ? 'parquet' : 'data',
       local,
-      priority,
       file,
       duplicates,
       table,
@@ -217,8 +198,7 @@ export class DmlParser extends QueryParser {
       fields,
       rowsIdentifiedBy,
       ignoreLines,
-      columns,
-      assignments,
+      ...targets,
       start,
       end: this.end,
     };
@@ -229,8 +209,7 @@ export class DmlParser extends QueryParser {
     const { start, index } = this;
     this.expect('IMPORT', 'INTO');
     const table = this.tableName();
-    const columns = this.is('(') ? this.#parseLoadColumns() : [];
-    const assignments = this.accept('SET') ? this.assignments() : [];
+    const targets = this.#parseLoadTargets();
     this.expect('FROM');
     if (this.isAny('SELECT', 'WITH', '(')) {
       this.index = index;
@@ -244,7 +223,6 @@ export class DmlParser extends QueryParser {
       kind: 'load-data',
       format: 'data',
       local: isStream,
-      priority: undefined,
       file,
       duplicates: undefined,
       table,
@@ -253,8 +231,7 @@ export class DmlParser extends QueryParser {
       fields: CSV,
       rowsIdentifiedBy: undefined,
       ignoreLines: 0,
-      columns,
-      assignments,
+      ...targets,
       importClauses: { isStream, format, options },
       start,
       end: this.end,
@@ -275,9 +252,10 @@ export class DmlParser extends QueryParser {
     return count;
   }
 
-  #parseLoadColumns(): (ColumnReference | UserVariable)[] {
+  #parseLoadTargets(): Pick<LoadData, 'columns' | 'assignments'> {
     const column = (): ColumnReference | UserVariable =>
       this.type === TOKEN.userVariable ? this.userVariable() : this.columnReference();
-    return this.listInParentheses(column, 'may be empty');
+    const columns = this.is('(') ? this.listInParentheses(column, 'may be empty') : [];
+    return { columns, assignments: this.accept('SET') ? this.assignments() : [] };
   }
 }

@@ -52,6 +52,11 @@ const COMPARISONS = new Map<string, ComparisonOperator>(
   (['=', '<=>', '<>', '<', '<=', '>', '>='] satisfies ComparisonOperator[]).map((operator) => [operator, operator]),
 );
 
+const PREDICATE_WORDS: ReadonlySet<string> = new Set(['IN', 'BETWEEN', 'LIKE', 'REGEXP', 'RLIKE', 'SOUNDS', 'MEMBER']);
+const UNARY_OPERATORS: ReadonlySet<string> = new Set(['-', '+', '~', '!', 'BINARY']);
+/** The symbols that may follow a parenthesised query inside a larger query. */
+const QUERY_CONTINUATIONS = new Set([')', 'UNION', 'EXCEPT', 'INTERSECT', 'ORDER', 'LIMIT', 'FOR', 'INTO', 'LOCK']);
+
 function endsWithInto(body: QueryBody): boolean {
   if (body.kind === 'query') return body.into !== undefined || endsWithInto(body.body);
   return body.kind === 'set-operation' && endsWithInto(body.right);
@@ -74,10 +79,7 @@ export abstract class ExpressionParser extends FunctionParser {
   /* ------------------------------------------------------------------ logic */
 
   protected expressionInParentheses(): Expression {
-    this.expect('(');
-    const expression = this.expression();
-    this.expect(')');
-    return expression;
+    return this.inParentheses(() => this.expression());
   }
 
   #parseLogical(minimum: number): Expression {
@@ -182,17 +184,16 @@ export abstract class ExpressionParser extends FunctionParser {
   #parseIsPredicate(operand: Expression): IsExpression {
     this.index++;
     const negated = this.accept('NOT');
-    const word = this.expectOneOf('NULL', 'TRUE', 'FALSE', 'UNKNOWN');
-    const tests = { NULL: 'null', TRUE: 'true', FALSE: 'false', UNKNOWN: 'unknown' } as const;
-    return { kind: 'is', operand, test: tests[word], negated, start: operand.start, end: this.end };
+    const test = this.expectKeyword('NULL', 'TRUE', 'FALSE', 'UNKNOWN');
+    return { kind: 'is', operand, test, negated, start: operand.start, end: this.end };
   }
 
   /* ------------------------------------------------------------------ predicates */
 
   #parsePredicate(): Expression {
     const operand = this.bitExpression();
-    const isNegated = this.is('NOT') && this.#isPredicateWord(this.tokens.symbols[this.index + 1]!);
-    if (!isNegated && !this.#isPredicateWord(this.symbol)) return operand;
+    const isNegated = this.is('NOT') && PREDICATE_WORDS.has(this.tokens.symbols[this.index + 1]!);
+    if (!isNegated && !PREDICATE_WORDS.has(this.symbol)) return operand;
     if (isNegated) this.index++;
     const operandHeight = this.height;
     this.height = 0;
@@ -201,53 +202,22 @@ export abstract class ExpressionParser extends FunctionParser {
     return predicate;
   }
 
-  #isPredicateWord(symbol: string): boolean {
-    switch (symbol) {
-      case 'IN':
-      case 'BETWEEN':
-      case 'LIKE':
-      case 'REGEXP':
-      case 'RLIKE':
-      case 'SOUNDS':
-      case 'MEMBER':
-        return true;
-      default:
-        return false;
-    }
-  }
-
   #parsePredicateAfterOperand(operand: Expression, negated: boolean): Expression {
     const { start } = operand;
-    switch (this.symbol) {
-      case 'IN':
-        this.index++;
-        return this.#parseInPredicate(operand, negated);
-      case 'BETWEEN': {
-        this.index++;
-        const low = this.bitExpression();
-        this.expect('AND');
-        const high = this.#parsePredicate();
-        return { kind: 'between', operand, low, high, negated, start, end: this.end };
-      }
-      case 'LIKE': {
-        this.index++;
-        const pattern = this.#parseConcatenation();
-        const escapeWith = this.accept('ESCAPE') ? this.#parseConcatenation() : undefined;
-        return { kind: 'like', operand, pattern, escape: escapeWith, negated, start, end: this.end };
-      }
-      case 'REGEXP':
-      case 'RLIKE': {
-        this.index++;
-        const pattern = this.bitExpression();
-        return { kind: 'regexp', operand, pattern, negated, start, end: this.end };
-      }
-      default:
-        return this.#parseRarePredicate(operand, negated);
+    if (this.accept('IN')) return this.#parseInPredicate(operand, negated);
+    if (this.accept('BETWEEN')) {
+      const low = this.bitExpression();
+      this.expect('AND');
+      const high = this.#parsePredicate();
+      return { kind: 'between', operand, low, high, negated, start, end: this.end };
     }
-  }
-
-  #parseRarePredicate(operand: Expression, negated: boolean): Expression {
-    const { start } = operand;
+    if (this.accept('LIKE')) {
+      const pattern = this.#parseConcatenation();
+      const escapeWith = this.accept('ESCAPE') ? this.#parseConcatenation() : undefined;
+      return { kind: 'like', operand, pattern, escape: escapeWith, negated, start, end: this.end };
+    }
+    if (this.acceptOneOf('REGEXP', 'RLIKE'))
+      return { kind: 'regexp', operand, pattern: this.bitExpression(), negated, start, end: this.end };
     if (negated) throw this.unexpected();
     if (this.acceptAll('SOUNDS', 'LIKE')) {
       const right = this.bitExpression();
@@ -318,12 +288,9 @@ export abstract class ExpressionParser extends FunctionParser {
     if (!this.peekIs(1, '(')) return false;
     const close = this.closingOf(this.index + 1);
     if (close < 0) return false;
-    let depth = 0;
-    for (let i = this.index + 1; i < close; i++) {
-      const symbol = this.tokens.symbols[i];
-      if (symbol === '(') depth++;
-      else if (symbol === ')') depth--;
-      else if (symbol === ',' && depth === 1) return true;
+    for (let i = this.index + 2; i < close; i++) {
+      if (this.tokens.symbols[i] === ',') return true;
+      if (this.tokens.symbols[i] === '(') i = this.closingOf(i);
     }
     return false;
   }
@@ -357,18 +324,7 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   #isUnaryOperator(symbol: string): boolean {
-    switch (symbol) {
-      case '-':
-      case '+':
-      case '~':
-      case '!':
-      case 'BINARY':
-        return true;
-      case 'NOT':
-        return this.mode.highNotPrecedence;
-      default:
-        return false;
-    }
+    return symbol === 'NOT' ? this.mode.highNotPrecedence : UNARY_OPERATORS.has(symbol);
   }
 
   #parseCollated(): Expression {
@@ -393,7 +349,7 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   #parseNamePrimary(start: number): Expression {
-    if (this.isCall) return this.namedFunction(start);
+    if (this.peekIs(1, '(') && this.type === TOKEN.word) return this.namedFunction(start);
     const literal = this.literal();
     if (literal !== undefined) return literal;
     if (this.peekIs(1, '.') && this.peekIs(3, '(')) return this.identifierCall(start);
@@ -418,16 +374,8 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   #parseOperatorPrimary(start: number): Expression {
-    switch (this.symbol) {
-      case '(':
-        return this.#parseParenthesised(start);
-      case '@@':
-        return this.systemVariable();
-      case '{':
-        return this.#parseOdbcEscape(start);
-      default:
-        throw this.unexpected();
-    }
+    if (this.is('(')) return this.#parseParenthesised(start);
+    return this.is('{') ? this.#parseOdbcEscape(start) : this.systemVariable();
   }
 
   /**
@@ -450,41 +398,29 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   #parseReservedPrimary(start: number): Expression {
-    switch (this.symbol) {
-      case 'CASE':
-        return this.#parseCase(start);
-      case 'EXISTS': {
-        this.index++;
-        if (!this.isQueryAt(this.index)) throw this.unexpected();
-        const query = this.queryInParentheses();
-        return { kind: 'exists', query, start, end: this.end };
-      }
-      case 'ROW': {
-        this.index++;
-        this.expect('(');
-        const items = this.expressionList();
-        if (items.length === 1) throw this.unexpected();
-        return { kind: 'row', items, start, end: this.closeParenthesis() };
-      }
-      case 'MATCH':
-        this.index++;
-        return this.match(start);
-      case 'INTERVAL': {
-        if (!this.isIntervalFunction()) throw this.unexpected();
-        this.index += 2;
-        const args = this.expressionList();
-        return { kind: 'call', schema: undefined, name: 'interval', args, start, end: this.closeParenthesis() };
-      }
-      default: {
-        const call = this.reservedFunction(start);
-        if (call === undefined) throw this.unexpected();
-        return call;
-      }
+    if (this.accept('CASE')) return this.#parseCase(start);
+    if (this.accept('EXISTS')) {
+      if (!this.isQueryAt(this.index)) throw this.unexpected();
+      return { kind: 'exists', query: this.queryInParentheses(), start, end: this.end };
     }
+    if (this.accept('ROW')) {
+      this.expect('(');
+      const items = this.expressionList();
+      if (items.length === 1) throw this.unexpected();
+      return { kind: 'row', items, start, end: this.closeParenthesis() };
+    }
+    if (this.accept('MATCH')) return this.match(start);
+    if (this.is('INTERVAL') && this.isIntervalFunction()) {
+      this.index += 2;
+      const args = this.expressionList();
+      return { kind: 'call', schema: undefined, name: 'interval', args, start, end: this.closeParenthesis() };
+    }
+    const call = this.reservedFunction(start);
+    if (call === undefined) throw this.unexpected();
+    return call;
   }
 
   #parseCase(start: number): Expression {
-    this.expect('CASE');
     const operand = this.is('WHEN') ? undefined : this.expression();
     const branches: { readonly when: Expression; readonly result: Expression }[] = [];
     do {
@@ -505,15 +441,11 @@ export abstract class ExpressionParser extends FunctionParser {
   #parseOdbcEscape(start: number): Expression {
     this.index++;
     const word = this.identifier().name.toLowerCase();
-    const type = ({ d: 'DATE', t: 'TIME', ts: 'TIMESTAMP' } as const)[word];
-    if (type !== undefined && this.type === TOKEN.string) {
-      const literal = this.temporalLiteral(start, type);
-      this.expect('}');
-      return { ...literal, end: this.end };
-    }
-    const expression = this.expression();
+    const type = ({ d: 'date', t: 'time', ts: 'timestamp' } as const)[word];
+    const isLiteral = type !== undefined && this.type === TOKEN.string;
+    const expression = isLiteral ? this.temporalLiteral(start, type) : this.expression();
     this.expect('}');
-    return expression;
+    return isLiteral ? { ...expression, end: this.end } : expression;
   }
 
   /* ------------------------------------------------------------------ queries in parentheses */
@@ -537,22 +469,15 @@ export abstract class ExpressionParser extends FunctionParser {
     for (let i = inner - 1; i > open; i--) {
       const close = this.closingOf(i);
       if (close < 0) return false;
-      if (!continuesQuery(symbols[close + 1]!)) return false;
+      if (!QUERY_CONTINUATIONS.has(symbols[close + 1]!)) return false;
     }
     return true;
   }
 
   #beginsQuery(index: number): boolean {
-    switch (this.tokens.symbols[index]) {
-      case 'SELECT':
-      case 'WITH':
-      case 'TABLE':
-        return true;
-      case 'VALUES':
-        return this.tokens.symbols[index + 1] === 'ROW';
-      default:
-        return false;
-    }
+    const symbol = this.tokens.symbols[index];
+    if (symbol === 'VALUES') return this.tokens.symbols[index + 1] === 'ROW';
+    return symbol === 'SELECT' || symbol === 'WITH' || symbol === 'TABLE';
   }
 
   /** Returns the token index of the parenthesis that closes the one at `open`, or −1. */
@@ -580,22 +505,4 @@ export abstract class ExpressionParser extends FunctionParser {
 function pushOperands(operands: Expression[], operand: Expression, operator: 'and' | 'or'): void {
   if (operand.kind !== 'logical' || operand.operator !== operator) operands.push(operand);
   else for (const inner of operand.operands) operands.push(inner);
-}
-
-/** Returns whether the symbol may follow a parenthesised query inside a larger query. */
-function continuesQuery(symbol: string): boolean {
-  switch (symbol) {
-    case ')':
-    case 'UNION':
-    case 'EXCEPT':
-    case 'INTERSECT':
-    case 'ORDER':
-    case 'LIMIT':
-    case 'FOR':
-    case 'INTO':
-    case 'LOCK':
-      return true;
-    default:
-      return false;
-  }
 }

@@ -1,55 +1,18 @@
 /** Function names that the grammar treats specially. */
 
 import type { AggregateName } from './ast.ts';
+import { AGGREGATE_NAMES } from './ast.ts';
 
 /** Maps the lower-case names of aggregate functions to their canonical names. */
 export const AGGREGATES = new Map<string, AggregateName>([
-  ['count', 'count'],
-  ['sum', 'sum'],
-  ['avg', 'avg'],
-  ['min', 'min'],
-  ['max', 'max'],
-  ['bit_and', 'bit_and'],
-  ['bit_or', 'bit_or'],
-  ['bit_xor', 'bit_xor'],
+  ...AGGREGATE_NAMES.map((name) => [name, name] as const),
   ['std', 'stddev_pop'],
   ['stddev', 'stddev_pop'],
-  ['stddev_pop', 'stddev_pop'],
-  ['stddev_samp', 'stddev_samp'],
   ['variance', 'var_pop'],
-  ['var_pop', 'var_pop'],
-  ['var_samp', 'var_samp'],
-  ['group_concat', 'group_concat'],
-  ['st_collect', 'st_collect'],
-  ['json_arrayagg', 'json_arrayagg'],
-  ['json_objectagg', 'json_objectagg'],
-  ['approx_count_distinct', 'approx_count_distinct'],
-  ['approx_percentile', 'approx_percentile'],
 ]);
 
 /** The aggregates whose names are not keywords, so that white space may precede the parenthesis. */
 export const NON_KEYWORD_AGGREGATES = new Set(['avg', 'approx_count_distinct', 'approx_percentile']);
-
-/** The function names that are keywords only if the parenthesis follows immediately, or under IGNORE_SPACE. */
-export const IGNORE_SPACE_FUNCTIONS = new Set([
-  'adddate',
-  'cast',
-  'curdate',
-  'curtime',
-  'date_add',
-  'date_sub',
-  'extract',
-  'mid',
-  'now',
-  'position',
-  'session_user',
-  'subdate',
-  'substr',
-  'substring',
-  'sysdate',
-  'system_user',
-  'trim',
-]);
 
 /** The subset of IGNORE_SPACE_FUNCTIONS that the AST keeps as calls with the same name. */
 const SPACE_SENSITIVE_CALL_NAMES = new Set([
@@ -60,6 +23,21 @@ const SPACE_SENSITIVE_CALL_NAMES = new Set([
   'substring',
   'sysdate',
   'system_user',
+]);
+
+/** The function names that are keywords only if the parenthesis follows immediately, or under IGNORE_SPACE. */
+export const IGNORE_SPACE_FUNCTIONS = new Set([
+  ...SPACE_SENSITIVE_CALL_NAMES,
+  'adddate',
+  'cast',
+  'date_add',
+  'date_sub',
+  'extract',
+  'mid',
+  'position',
+  'subdate',
+  'substr',
+  'trim',
 ]);
 
 const NONRESERVED_FUNCTION_NAMES = new Set(['adddate', 'subdate', 'session_user', 'system_user', 'sysdate']);

@@ -19,12 +19,12 @@ import type {
   WindowFunction,
   WindowSpecification,
 } from './ast.ts';
+import { WINDOW_FUNCTION_ARITY } from './ast.ts';
 import { AGGREGATES, IGNORE_SPACE_FUNCTIONS, NON_KEYWORD_AGGREGATES } from './function-names.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_IF_CHAIN, MAX_NESTED_IFS } from './limits.ts';
 import { stringLiteral } from './literal-nodes.ts';
 import { nestingTooDeep, syntaxError } from './syntax-error.ts';
-import { TOKEN } from './tokens.ts';
 import { TypeParser } from './type-parser.ts';
 
 type WindowFunctionName = WindowFunction['name'];
@@ -38,19 +38,6 @@ interface NestedIfCall {
 
 /** The kinds of expression that are not allowed as the row count of NTILE, LAG and LEAD. */
 const NON_INTEGER_LITERALS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
-const WINDOW_FUNCTION_ARITY: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
-  row_number: [0, 0],
-  rank: [0, 0],
-  dense_rank: [0, 0],
-  cume_dist: [0, 0],
-  percent_rank: [0, 0],
-  ntile: [1, 1],
-  lead: [1, 3],
-  lag: [1, 3],
-  first_value: [1, 1],
-  last_value: [1, 1],
-  nth_value: [2, 2],
-};
 
 const WINDOW_FUNCTIONS = new Map(
   Object.keys(WINDOW_FUNCTION_ARITY).map((name) => [name.toUpperCase(), name as WindowFunctionName]),
@@ -97,7 +84,7 @@ export abstract class FunctionParser extends TypeParser {
   protected reservedFunction(start: number): Expression | undefined {
     const { symbol } = this;
     const bare = OPTIONAL_PARENTHESES_FUNCTIONS.get(symbol);
-    if (bare !== undefined) return this.#parseOptionalParenthesesCall(start, bare);
+    if (bare !== undefined) return this.#parseCall(start, bare);
     if (!this.peekIs(1, '(')) {
       if (this.#isReservedFunctionName(symbol)) this.index++;
       return undefined;
@@ -182,9 +169,10 @@ export abstract class FunctionParser extends TypeParser {
 
   /* ------------------------------------------------------------------ calls by name */
 
+  /** The parentheses are optional for some functions, such as CURRENT_TIMESTAMP. */
   #parseCall(start: number, name: string): Expression {
     this.index++;
-    const args = this.#parseArguments(name);
+    const args = this.is('(') ? this.#parseArguments(name) : [];
     return { kind: 'call', schema: undefined, name, args, start, end: this.end };
   }
 
@@ -252,16 +240,6 @@ export abstract class FunctionParser extends TypeParser {
     return list;
   }
 
-  /**
-   * Parses a function whose parentheses are optional, such as CURRENT_TIMESTAMP, CURRENT_TIMESTAMP() or
-   * CURRENT_TIMESTAMP(n).
-   */
-  #parseOptionalParenthesesCall(start: number, name: string): Expression {
-    this.index++;
-    const args = this.is('(') ? this.#parseArguments(name) : [];
-    return { kind: 'call', schema: undefined, name, args, start, end: this.end };
-  }
-
   /** Parses a, t.a or db.t.a. */
   protected columnReference(): ColumnReference {
     const start = this.start;
@@ -284,7 +262,7 @@ export abstract class FunctionParser extends TypeParser {
     const operand = this.expression();
     let timeZone: string | undefined;
     if (this.acceptAll('AT', 'TIME', 'ZONE')) {
-      if (this.symbol === 'INTERVAL') this.index++;
+      this.accept('INTERVAL');
       timeZone = this.stringText();
     }
     this.expect('AS');
@@ -330,20 +308,13 @@ export abstract class FunctionParser extends TypeParser {
 
   #parseTrim(start: number): Expression {
     this.index += 2;
-    const side = this.acceptKeyword('LEADING', 'TRAILING', 'BOTH') ?? 'both';
-    const isSided = this.tokens.symbols[this.index - 1] !== '(';
-    let remove: Expression | undefined;
-    let operand: Expression;
-    if (isSided && this.accept('FROM')) operand = this.expression();
-    else {
-      operand = this.expression();
-      if (isSided || this.is('FROM')) {
-        this.expect('FROM');
-        remove = operand;
-        operand = this.expression();
-      }
-    }
-    return { kind: 'trim', side, remove, operand, start, end: this.closeParenthesis() };
+    const side = this.acceptKeyword('LEADING', 'TRAILING', 'BOTH');
+    const first = side !== undefined && this.is('FROM') ? undefined : this.expression();
+    if (side === undefined && first !== undefined && !this.is('FROM'))
+      return { kind: 'trim', side: 'both', remove: undefined, operand: first, start, end: this.closeParenthesis() };
+    this.expect('FROM');
+    const operand = this.expression();
+    return { kind: 'trim', side: side ?? 'both', remove: first, operand, start, end: this.closeParenthesis() };
   }
 
   #parsePosition(start: number): Expression {
@@ -425,17 +396,13 @@ export abstract class FunctionParser extends TypeParser {
     let onEmpty: JsonOnEmptyOrError | undefined;
     let onError: JsonOnEmptyOrError | undefined;
     while (this.isAny('NULL', 'ERROR', 'DEFAULT')) {
-      const response = this.#parseJsonFallback();
+      const kind = this.expectKeyword('NULL', 'ERROR', 'DEFAULT');
+      const response = kind === 'default' ? { kind, value: this.bitExpression() } : { kind };
       this.expect('ON');
       if (this.expectOneOf('EMPTY', 'ERROR') === 'EMPTY') onEmpty = response;
       else onError = response;
     }
     return { onEmpty, onError };
-  }
-
-  #parseJsonFallback(): JsonOnEmptyOrError {
-    const kind = this.expectKeyword('NULL', 'ERROR', 'DEFAULT');
-    return kind === 'default' ? { kind, value: this.bitExpression() } : { kind };
   }
 
   /** Parses the rest of MATCH (a, b) AGAINST (expression mode), after MATCH. */
@@ -485,8 +452,7 @@ export abstract class FunctionParser extends TypeParser {
     const count = name === 'ntile' ? args[0] : name === 'lag' || name === 'lead' ? args[1] : undefined;
     if (count !== undefined && NON_INTEGER_LITERALS.has(count.kind)) throw syntaxError(this.source, count.start);
     this.expect(')');
-    let fromLast = false;
-    if (name === 'nth_value' && this.accept('FROM')) fromLast = this.expectOneOf('FIRST', 'LAST') === 'LAST';
+    const fromLast = name === 'nth_value' && this.accept('FROM') && this.expectOneOf('FIRST', 'LAST') === 'LAST';
     const nulls = this.acceptKeyword('RESPECT', 'IGNORE');
     if (nulls !== undefined) this.expect('NULLS');
     const over = this.#parseOverClause();
@@ -500,9 +466,4 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   protected abstract windowSpecification(): WindowSpecification;
-
-  /** True if the cursor is on a non-reserved word that is followed by `(`. */
-  protected get isCall(): boolean {
-    return this.peekIs(1, '(') && this.type === TOKEN.word;
-  }
 }

@@ -10,24 +10,14 @@ import type { Hint } from './ast.ts';
  */
 export function parseHints(text: string): Hint[] {
   const hints: Hint[] = [];
-  let at = 0;
-  for (;;) {
-    const word = /[A-Za-z_][A-Za-z0-9_]*/g;
-    word.lastIndex = at;
-    const found = word.exec(text);
-    if (found === null) return hints;
-    at = word.lastIndex;
-    const open = /\s*\(/y;
-    open.lastIndex = at;
-    if (!open.test(text)) {
-      hints.push({ name: found[0].toUpperCase(), argument: '' });
-      continue;
-    }
-    const start = open.lastIndex;
-    at = closingParenthesis(text, start);
-    hints.push({ name: found[0].toUpperCase(), argument: text.slice(start, at).trim() });
-    at++;
+  const hintStart = /([A-Za-z_]\w*)(\s*\()?/g;
+  for (let found = hintStart.exec(text); found !== null; found = hintStart.exec(text)) {
+    const [, name = '', parenthesis] = found;
+    const start = hintStart.lastIndex;
+    if (parenthesis !== undefined) hintStart.lastIndex = closingParenthesis(text, start);
+    hints.push({ name: name.toUpperCase(), argument: text.slice(start, hintStart.lastIndex).trim() });
   }
+  return hints;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The public API of the SQL parser: the AST, parsing, printing, digests and plan cache keys. */
 
 export type * from './ast.ts';
+export { SPATIAL_TYPES } from './ast.ts';
 export type * from './ast-ddl.ts';
 export type * from './ast-program.ts';
 export type * from './ast-utility.ts';
@@ -10,7 +11,7 @@ export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { SqlListEditor } from './list-editor.ts';
-export { isLeafKind, isLiteralKind } from './literals.ts';
+export { isLeafKind, isLiteral, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';
 export { type ExtractedLiterals, LITERAL_KIND, type NormalizedStatement, Normalizer } from './normalize.ts';
 export {
@@ -24,7 +25,8 @@ export {
 } from './parse.ts';
 export { PLACEMENT_STRING_OPTIONS, REPLICA_COUNT_OPTIONS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
-export { groupByText, printExpression, printQuery } from './print.ts';
+export { groupByText, printExpression, printQuery, printReference } from './print.ts';
+export { printTypeLength } from './print-expression.ts';
 export { isSameUnion } from './query/unions.ts';
 export {
   escapeQuotes,
@@ -45,6 +47,6 @@ export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
 export { statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
-export { plainColumn, plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
+export { plainColumn, plainQuery, plainSelect, plainSelectItem, queryOf } from './synthetic-query.ts';
 export { withoutSecrets } from './url-secrets.ts';
 export { nodesOfKind, treeNodes } from './walk.ts';

@@ -71,7 +71,10 @@ const HINTABLE = new Set(['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'WI
 /** After one of these keywords, an INSERT can no longer have a VALUES list. */
 const KEYWORDS_PRECLUDING_VALUES = new Set(['SELECT', 'SET', 'TABLE', 'WITH', 'ON']);
 
-const TWO_CHAR_OPERATORS = new Set(['<=', '>=', '<>', '!=', '<<', '>>', '||', '&&', ':=', '->', '@@']);
+/** Maps each operator to a string constant, which compares by pointer. A slice of the source would compare by content. */
+const LONG_OPERATORS = new Map(
+  ['<=>', '->>', '<=', '>=', '<>', '<<', '>>', '||', '&&', ':=', '->'].map((operator) => [operator, operator]),
+).set('!=', '<>');
 const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c) =>
   '()+-*/%^&|~!=<>,.:;{}@[]'.includes(String.fromCharCode(c)) ? String.fromCharCode(c) : '',
 );
@@ -286,14 +289,10 @@ class Lexer {
     const third = codeAt(source, start + 2);
     if (third === 0x21) return this.#scanVersionComment(start);
     if (third === 0x54 && codeAt(source, start + 3) === 0x21) return this.#scanTidbComment(start);
-    if (third === 0x2b && HINTABLE.has(this.#tokens.symbols.at(-1) ?? '')) {
-      const end = source.indexOf('*/', start + 3);
-      if (end < 0) return false;
-      this.#pushToken(TOKEN.hint, start, end + 2, '');
-      return true;
-    }
     const end = source.indexOf('*/', start + 2);
     if (end < 0) return false;
+    const isHint = third === 0x2b && HINTABLE.has(this.#tokens.symbols.at(-1) ?? '');
+    if (isHint) this.#pushToken(TOKEN.hint, start, end + 2, '');
     this.#position = end + 2;
     return true;
   }
@@ -303,18 +302,13 @@ class Lexer {
     let at = start + 3;
     while (at < start + 9 && CHARACTER_CLASSES[codeAt(this.#source, at)]! & DIGIT) at++;
     if (at === start + 9 && !(CHARACTER_CLASSES[codeAt(this.#source, at)]! & SPACE)) at--;
-    const digits = at - start - 3;
-    if (digits < 5) {
-      this.#insideVersionComment = true;
-      this.#recordRemovedRange(start, start + 3);
-      return true;
-    }
-    if (Number(this.#source.slice(start + 3, at)) <= (this.#mode.versionId ?? DEFAULT_VERSION_ID)) {
-      this.#insideVersionComment = true;
-      this.#recordRemovedRange(start, at);
-      return true;
-    }
-    return this.#skipNestedComment(start);
+    const version = this.#source.slice(start + 3, at);
+    const hasVersion = version.length >= 5;
+    if (hasVersion && Number(version) > (this.#mode.versionId ?? DEFAULT_VERSION_ID))
+      return this.#skipNestedComment(start);
+    this.#insideVersionComment = true;
+    this.#recordRemovedRange(start, hasVersion ? at : start + 3);
+    return true;
   }
 
   /** Skips a versioned comment for a newer server, which may contain ordinary comments. */
@@ -497,11 +491,8 @@ class Lexer {
     if (char === 0x2f && next === 0x2a) return this.#pushToken(TOKEN.invalid, start, source.length, '');
     if (next === 0x3d || next === 0x3e || next === 0x3c || next === 0x7c || next === 0x26) {
       const three = source.slice(start, start + 3);
-      if (three === '<=>' || three === '->>')
-        return this.#pushToken(TOKEN.operator, start, start + 3, internThree(three));
-      const two = three.slice(0, 2);
-      if (TWO_CHAR_OPERATORS.has(two))
-        return this.#pushToken(TOKEN.operator, start, start + 2, internTwoCharOperator(two));
+      const operator = LONG_OPERATORS.get(three) ?? LONG_OPERATORS.get(three.slice(0, 2));
+      if (operator !== undefined) return this.#pushToken(TOKEN.operator, start, start + operator.length, operator);
     }
     const symbol = ONE_CHAR_OPERATORS[char] ?? '';
     return this.#pushToken(symbol === '' ? TOKEN.invalid : TOKEN.operator, start, start + 1, symbol);
@@ -510,19 +501,4 @@ class Lexer {
 
 function isName(type: number): boolean {
   return type === TOKEN.word || type === TOKEN.reserved || type === TOKEN.quotedIdentifier;
-}
-
-/**
- * Returns the operator as a string constant, which compares by pointer. A slice of the source would compare by content.
- */
-function internThree(operator: string): string {
-  return operator === '<=>' ? '<=>' : '->>';
-}
-
-const internedOperators = new Map(
-  [...TWO_CHAR_OPERATORS].map((operator) => [operator, operator === '!=' ? '<>' : operator]),
-);
-
-function internTwoCharOperator(operator: string): string {
-  return internedOperators.get(operator)!;
 }

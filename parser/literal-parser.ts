@@ -13,6 +13,7 @@ import type {
   UserVariable,
   VariableScope,
 } from './ast.ts';
+import { INTERVAL_UNITS } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
 import { MAX_PARAMETERS } from './limits.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
@@ -28,32 +29,7 @@ export interface ParameterizedLiteralOffsets {
   readonly starts: { readonly [index: number]: number };
 }
 
-const UNITS = new Map<string, IntervalUnit>(
-  (
-    [
-      'microsecond',
-      'second',
-      'minute',
-      'hour',
-      'day',
-      'week',
-      'month',
-      'quarter',
-      'year',
-      'second_microsecond',
-      'minute_microsecond',
-      'minute_second',
-      'hour_microsecond',
-      'hour_second',
-      'hour_minute',
-      'day_microsecond',
-      'day_second',
-      'day_minute',
-      'day_hour',
-      'year_month',
-    ] satisfies IntervalUnit[]
-  ).map((unit) => [unit.toUpperCase(), unit]),
-);
+const UNITS = new Map(INTERVAL_UNITS.map((unit) => [unit.toUpperCase(), unit]));
 
 /** The prefix of unit names such as SQL_TSI_DAY. */
 const TSI_PREFIX = 'SQL_TSI_';
@@ -151,7 +127,7 @@ export class LiteralParser extends TokenReader {
     const next = this.peekType(1);
     if (next !== TOKEN.string && next !== TOKEN.hex && next !== TOKEN.bit) return undefined;
     if (next === TOKEN.string) {
-      const type = this.acceptOneOf('DATE', 'TIME', 'TIMESTAMP');
+      const type = this.acceptKeyword('DATE', 'TIME', 'TIMESTAMP');
       if (type !== undefined) return this.temporalLiteral(start, type);
     }
     const word = this.source.slice(start, this.tokens.ends[this.index]!);
@@ -161,10 +137,8 @@ export class LiteralParser extends TokenReader {
     return next === TOKEN.string ? this.stringLiteral(charset, start) : this.#parseBytes(start, charset);
   }
 
-  protected temporalLiteral(start: number, type: 'DATE' | 'TIME' | 'TIMESTAMP'): TemporalLiteral {
-    const value = this.stringText();
-    const kinds = { DATE: 'date', TIME: 'time', TIMESTAMP: 'timestamp' } as const;
-    return { kind: 'temporal', type: kinds[type], value, start, end: this.end };
+  protected temporalLiteral(start: number, type: TemporalLiteral['type']): TemporalLiteral {
+    return { kind: 'temporal', type, value: this.stringText(), start, end: this.end };
   }
 
   protected userVariable(): UserVariable {
@@ -172,12 +146,8 @@ export class LiteralParser extends TokenReader {
     if (this.type !== TOKEN.userVariable) throw this.unexpected();
     const end = this.tokens.ends[this.index]!;
     this.index++;
-    return {
-      kind: 'user-variable',
-      name: decodeSource(variableName(this.source, start, end, this.mode)),
-      start,
-      end,
-    };
+    const name = decodeSource(variableName(this.source, start, end, this.mode));
+    return { kind: 'user-variable', name, start, end };
   }
 
   /** Parses a system variable. The cursor is on `@@`. */
@@ -214,10 +184,5 @@ export class LiteralParser extends TokenReader {
     if (unit === undefined) throw this.unexpected();
     this.index++;
     return unit;
-  }
-
-  protected isIntervalUnit(offset = 0): boolean {
-    const symbol = this.tokens.symbols[this.index + offset] ?? '';
-    return UNITS.has(symbol) || symbol.startsWith(TSI_PREFIX);
   }
 }

@@ -3,7 +3,7 @@
  * thousands.
  */
 
-import type { Literal } from './ast.ts';
+import type { Expression, Literal } from './ast.ts';
 
 const KINDS: ReadonlySet<unknown> = new Set<Literal['kind']>([
   'string',
@@ -18,6 +18,10 @@ const KINDS: ReadonlySet<unknown> = new Set<Literal['kind']>([
 
 export function isLiteralKind(kind: unknown): boolean {
   return KINDS.has(kind);
+}
+
+export function isLiteral(node: Expression): node is Literal {
+  return KINDS.has(node.kind);
 }
 
 /** Returns whether an expression of this kind has no subexpressions. */

@@ -3,7 +3,6 @@
 import type { Expression, Identifier, TableName } from './ast.ts';
 import type {
   AdminAction,
-  AdminStatement,
   AnalyzeTable,
   BackupStatement,
   FlushStatement,
@@ -34,18 +33,14 @@ const FLUSH_TARGETS: readonly (readonly Keyword[])[] = [
 export abstract class MaintenanceParser extends ReplicationParser {
   /* ------------------------------------------------------------------ tables */
 
-  protected analyze(): AnalyzeTable {
-    const { start } = this;
-    this.expect('ANALYZE');
+  protected analyze(start: number): AnalyzeTable {
     const isLocal = this.#acceptNoWriteToBinlog();
     if (this.accept('INCREMENTAL')) this.clause(this.index - 1, 'extension');
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
-    let from = this.index;
-    const partitions = this.accept('PARTITION') ? this.identifierList() : [];
-    this.clause(from, 'extension');
+    const partitions = this.recorded('extension', () => (this.accept('PARTITION') ? this.identifierList() : []));
     const histogram = this.#parseHistogram();
-    from = this.index;
+    const from = this.index;
     let columns: Identifier[] = [];
     let indexes: Identifier[] = [];
     if (this.accept('COLUMNS')) columns = this.identifierList();
@@ -54,18 +49,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
       indexes = this.isIdentifier() || this.is('PRIMARY') ? this.commaList(() => this.indexName()) : [];
     const options = this.accept('WITH') ? this.#parseAnalyzeOptions() : [];
     this.clause(from, 'extension');
-    return {
-      kind: 'analyze-table',
-      isLocal,
-      tables,
-      partitions,
-      columns,
-      indexes,
-      histogram,
-      options,
-      start,
-      end: this.end,
-    };
+    const { end } = this;
+    return { kind: 'analyze-table', isLocal, tables, partitions, columns, indexes, histogram, options, start, end };
   }
 
   #acceptNoWriteToBinlog(): boolean {
@@ -79,11 +64,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
     this.expect('HISTOGRAM', 'ON');
     const columns = this.identifierList();
     if (action === 'drop') return { action, columns };
-    let buckets: number | undefined;
-    if (this.accept('WITH')) {
-      buckets = this.integer();
-      this.expect('BUCKETS');
-    }
+    const buckets = this.accept('WITH') ? this.integer() : undefined;
+    if (buckets !== undefined) this.expect('BUCKETS');
     if (this.accept('USING')) {
       this.expect('DATA');
       this.stringText();
@@ -102,22 +84,12 @@ export abstract class MaintenanceParser extends ReplicationParser {
     });
   }
 
-  /** Parses CHECK, OPTIMIZE, REPAIR or CHECKSUM TABLE. */
-  protected tableMaintenance(): UtilityStatement {
-    const { start } = this;
-    const operation = this.expectKeyword('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
+  /** Parses the rest of CHECK, OPTIMIZE, REPAIR or CHECKSUM TABLE. */
+  protected tableMaintenance(start: number, operation: TableMaintenance['operation']): UtilityStatement {
     const isLocal = this.#acceptNoWriteToBinlog();
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
-    const options: string[] = [];
-    for (;;) {
-      if (this.acceptAll('FOR', 'UPGRADE')) options.push('for upgrade');
-      else {
-        const option = this.acceptOneOf('QUICK', 'FAST', 'MEDIUM', 'EXTENDED', 'CHANGED', 'USE_FRM');
-        if (option === undefined) break;
-        options.push(option.toLowerCase());
-      }
-    }
+    const options = this.repeated(() => (this.acceptAll('FOR', 'UPGRADE') ? 'for upgrade' : this.checkOption()));
     return { kind: 'table-maintenance', isLocal, operation, tables, options, start, end: this.end };
   }
 
@@ -125,8 +97,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
    * Parses CACHE INDEX … IN or LOAD INDEX INTO CACHE …. The named indexes and partitions are dropped, because InnoDB
    * ignores them too.
    */
-  protected keyCacheStatement(): TableMaintenance {
-    const { start } = this;
+  protected keyCacheStatement(start: number): TableMaintenance {
     const isLoad = this.expectOneOf('CACHE', 'LOAD') === 'LOAD';
     this.expect('INDEX');
     if (isLoad) this.expect('INTO', 'CACHE');
@@ -147,9 +118,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     this.listInParentheses(() => this.accept(word) || this.identifier(), 'may be empty');
   }
 
-  protected flush(): FlushStatement {
-    const { start } = this;
-    this.expect('FLUSH');
+  protected flush(start: number): FlushStatement {
     const isLocal = this.#acceptNoWriteToBinlog();
     if (this.acceptOneOf('TABLES', 'TABLE') !== undefined) return this.#parseFlushTables(start, isLocal);
     const targets = this.commaList(() => this.#parseFlushTarget());
@@ -167,7 +136,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
   #parseFlushTarget(): string {
     for (const words of FLUSH_TARGETS) {
       if (!this.acceptAll(...words)) continue;
-      if (words[0] === 'RELAY' && this.acceptAll('FOR', 'CHANNEL')) this.identifierOrText();
+      if (words[0] === 'RELAY') this.channel();
       return words.join(' ').toLowerCase();
     }
     throw this.unexpected();
@@ -175,9 +144,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
 
   /* ------------------------------------------------------------------ logs */
 
-  protected purge(): PurgeBinaryLogs {
-    const { start } = this;
-    this.expect('PURGE');
+  protected purge(start: number): PurgeBinaryLogs {
     this.expectOneOf('BINARY', 'MASTER');
     this.expect('LOGS');
     if (this.accept('TO'))
@@ -186,9 +153,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind: 'purge-binary-logs', to: undefined, before: this.expression(), start, end: this.end };
   }
 
-  protected reset(): UtilityStatement {
+  protected reset(start: number): UtilityStatement {
     if (this.peekIs(1, 'REPLICA') || this.peekIs(1, 'SLAVE')) return this.replication();
-    const { start } = this;
     this.expect('RESET');
     const first = this.index;
     const word = this.expectOneOf('MASTER', 'BINARY', 'PERSIST', 'QUERY');
@@ -206,8 +172,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
   /* ------------------------------------------------------------------ TiDB extensions */
 
   /** Parses a backup or restore statement. Returns undefined for other statements that start with the same keyword. */
-  protected backup(): BackupStatement | undefined {
-    const { start } = this;
+  protected backup(start: number): BackupStatement | undefined {
     const all = { databases: [], tables: [] };
     if (this.acceptAll('STOP', 'BACKUP', 'LOGS'))
       return { kind: 'backup', action: 'stop-log', ...all, target: '', options: [], start, end: this.end };
@@ -219,12 +184,9 @@ export abstract class MaintenanceParser extends ReplicationParser {
     this.index += 2;
     const list = <Name>(name: () => Name): readonly { readonly name: Name; readonly as: Name | undefined }[] =>
       this.commaList(() => ({ name: name(), as: action === 'restore' && this.accept('AS') ? name() : undefined }));
-    if (isOfTables) return this.#parseBackupScope(action, { ...all, tables: list(() => this.tableName()) }, start);
-    return this.#parseBackupScope(
-      action,
-      this.accept('*') ? all : { ...all, databases: list(() => this.identifier()) },
-      start,
-    );
+    const tables = isOfTables ? list(() => this.tableName()) : [];
+    const databases = isOfTables || this.accept('*') ? [] : list(() => this.identifier());
+    return this.#parseBackupScope(action, { databases, tables }, start);
   }
 
   #parseBackupScope(
@@ -251,13 +213,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     this.expect('/', 'SECOND');
   }
 
-  protected admin(): AdminStatement {
-    const { start } = this;
-    this.expect('ADMIN');
-    return { kind: 'admin', action: this.#parseAdminAction(), start, end: this.end };
-  }
-
-  #parseAdminAction(): AdminAction {
+  protected adminAction(): AdminAction {
     if (this.acceptAll('SHOW', 'DDL', 'JOBS')) {
       const limit = this.type === TOKEN.integer ? this.integer() : undefined;
       return { kind: 'show-ddl-jobs', limit, where: this.accept('WHERE') ? this.expression() : undefined };
@@ -301,9 +257,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind, table, index: this.indexName() };
   }
 
-  protected split(): SplitStatement {
-    const { start } = this;
-    this.expect('SPLIT');
+  protected split(start: number): SplitStatement {
     this.acceptAll('REGION', 'FOR');
     this.accept('PARTITION');
     this.expect('TABLE');

@@ -24,6 +24,7 @@ import type {
   WindowSpecification,
 } from './ast.ts';
 import { isAffectedByIgnoreSpace } from './function-names.ts';
+import { isLiteral } from './literals.ts';
 import { quoteIdentifier, quoteQualified, quoteString } from './quoting.ts';
 
 /** Prints a subquery. `print.ts` supplies this function. */
@@ -41,9 +42,13 @@ function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex');
 }
 
+/** Prints the `(length)` or `(length,scale)` of a type, if it has one. */
+export function printTypeLength({ length, scale }: CastType | DataType): string {
+  return length === undefined ? '' : `(${length}${scale === undefined ? '' : `,${scale}`})`;
+}
+
 function printCastType(type: CastType): string {
-  let text: string = type.name;
-  if (type.length !== undefined) text += `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
+  let text = type.name + printTypeLength(type);
   if (type.charset !== undefined) text += ` charset ${type.charset}`;
   if (type.binaryCollation) text += ' binary';
   return type.array ? `${text} array` : text;
@@ -53,7 +58,7 @@ function printCastType(type: CastType): string {
 export function printDataType(type: DataType): string {
   let text: string = type.name;
   if (type.elements.length > 0) text += `(${type.elements.map(quoteString).join(',')})`;
-  if (type.length !== undefined) text += `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
+  text += printTypeLength(type);
   if (type.unsigned) text += ' unsigned';
   if (type.zerofill) text += ' zerofill';
   if (type.charset !== undefined) text += ` character set ${type.charset}`;
@@ -70,16 +75,9 @@ export class ExpressionPrinter {
 
   /** Prints an expression without surrounding parentheses. */
   print(node: Expression): string {
+    if (isLiteral(node)) return printLiteral(node);
+    if (isCompound(node)) return this.#printOperator(node);
     switch (node.kind) {
-      case 'string':
-      case 'integer':
-      case 'decimal':
-      case 'float':
-      case 'bytes':
-      case 'null':
-      case 'boolean':
-      case 'temporal':
-        return printLiteral(node);
       case 'parameter':
         return '?';
       case 'column':
@@ -92,20 +90,57 @@ export class ExpressionPrinter {
         return `@${quoteIdentifier(node.name)}`;
       case 'system-variable':
         return `@@${node.scope === undefined ? '' : `${node.scope}.`}${node.name.split('.').map(quoteIdentifier).join('.')}`;
-      case 'variable-assignment':
-        return `@${quoteIdentifier(node.name)} := ${this.operand(node.value)}`;
       case 'exists':
         return `exists(${this.#printQuery(node.query)})`;
       case 'subquery':
         return `(${this.#printQuery(node.query)})`;
+      case 'case':
+        return this.#printCase(node);
+      case 'call':
+        return this.#printFunctionCall(node);
+      case 'row':
+        return `row(${this.list(node.items)})`;
+      case 'cast': {
+        const zone = node.timeZone === undefined ? '' : ` at time zone ${quoteString(node.timeZone)}`;
+        return `cast(${this.print(node.operand)}${zone} as ${printCastType(node.type)})`;
+      }
+      case 'convert-using':
+        return `convert(${this.print(node.operand)} using ${node.charset})`;
+      case 'trim': {
+        const remove = node.remove === undefined ? '' : `${this.print(node.remove)} `;
+        return `trim(${node.side} ${remove}from ${this.print(node.operand)})`;
+      }
+      case 'extract':
+        return `extract(${node.unit} from ${this.print(node.operand)})`;
+      case 'timestamp-function':
+        return `${node.name}(${node.unit}, ${this.print(node.left)}, ${this.print(node.right)})`;
+      case 'char':
+        return `char(${this.list(node.args)}${node.charset === undefined ? '' : ` using ${node.charset}`})`;
+      case 'weight-string': {
+        const length = node.length === undefined ? '' : `(${node.length})`;
+        return `weight_string(${this.print(node.operand)}${node.as === undefined ? '' : ` as ${node.as}${length}`})`;
+      }
+      case 'json-value': {
+        const returning = node.returning === undefined ? '' : ` returning ${printCastType(node.returning)}`;
+        const responses = this.responses(node.onEmpty, node.onError);
+        return `json_value(${this.print(node.document)}, ${this.print(node.path)}${returning}${responses})`;
+      }
+      case 'match': {
+        const mode = node.mode === undefined ? '' : MATCH_MODE_CLAUSES[node.mode];
+        return `match (${this.list(node.columns)}) against (${this.operand(node.against)}${mode})`;
+      }
+      case 'aggregate':
+        return this.#printAggregate(node);
+      case 'window-function':
+        return this.#printWindowFunction(node);
       default:
-        return this.#printOperator(node);
+        return assertNever(node);
     }
   }
 
   /** Prints an expression as an operand, in parentheses unless it is atomic. */
   operand(node: Expression): string {
-    return isAtomicExpression(node) ? this.print(node) : `(${this.print(node)})`;
+    return isCompound(node) ? `(${this.print(node)})` : this.print(node);
   }
 
   list(nodes: readonly Expression[]): string {
@@ -123,7 +158,7 @@ export class ExpressionPrinter {
     return items.map((item) => `${this.print(item.expression)}${item.descending ? ' desc' : ''}`).join(', ');
   }
 
-  #printOperator(node: Exclude<Expression, Literal>): string {
+  #printOperator(node: CompoundExpression): string {
     switch (node.kind) {
       case 'logical':
         return node.operands.map((operand) => this.operand(operand)).join(` ${node.operator} `);
@@ -156,10 +191,8 @@ export class ExpressionPrinter {
         return `${this.operand(node.operand)} ${node.operator} interval ${this.operand(node.amount)} ${node.unit}`;
       case 'json-extract':
         return `${this.column(node.column)}${node.unquote ? '->>' : '->'}${printLiteral(node.path)}`;
-      case 'case':
-        return this.#printCase(node);
-      default:
-        return this.#printCallLike(node as CallLike);
+      case 'variable-assignment':
+        return `@${quoteIdentifier(node.name)} := ${this.operand(node.value)}`;
     }
   }
 
@@ -170,50 +203,6 @@ export class ExpressionPrinter {
     );
     const otherwise = node.otherwise === undefined ? '' : ` else ${this.operand(node.otherwise)}`;
     return `case${operand}${branches.join('')}${otherwise} end`;
-  }
-
-  #printCallLike(node: CallLike): string {
-    switch (node.kind) {
-      case 'call':
-        return this.#printFunctionCall(node);
-      case 'row':
-        return `row(${this.list(node.items)})`;
-      case 'cast': {
-        const zone = node.timeZone === undefined ? '' : ` at time zone ${quoteString(node.timeZone)}`;
-        return `cast(${this.print(node.operand)}${zone} as ${printCastType(node.type)})`;
-      }
-      case 'convert-using':
-        return `convert(${this.print(node.operand)} using ${node.charset})`;
-      case 'trim': {
-        const remove = node.remove === undefined ? '' : `${this.print(node.remove)} `;
-        return `trim(${node.side} ${remove}from ${this.print(node.operand)})`;
-      }
-      case 'extract':
-        return `extract(${node.unit} from ${this.print(node.operand)})`;
-      case 'timestamp-function':
-        return `${node.name}(${node.unit}, ${this.print(node.left)}, ${this.print(node.right)})`;
-      case 'char':
-        return `char(${this.list(node.args)}${node.charset === undefined ? '' : ` using ${node.charset}`})`;
-      case 'weight-string': {
-        const length = node.length === undefined ? '' : `(${node.length})`;
-        return `weight_string(${this.print(node.operand)}${node.as === undefined ? '' : ` as ${node.as}${length}`})`;
-      }
-      case 'json-value': {
-        const returning = node.returning === undefined ? '' : ` returning ${printCastType(node.returning)}`;
-        const responses = this.responses(node.onEmpty, node.onError);
-        return `json_value(${this.print(node.document)}, ${this.print(node.path)}${returning}${responses})`;
-      }
-      case 'match': {
-        const columns = node.columns.map((column) => this.column(column)).join(', ');
-        return `match (${columns}) against (${this.operand(node.against)}${matchMode(node.mode)})`;
-      }
-      case 'aggregate':
-        return this.#printAggregate(node);
-      case 'window-function':
-        return this.#printWindowFunction(node);
-      default:
-        return assertNever(node);
-    }
   }
 
   #printFunctionCall(node: Extract<Expression, { readonly kind: 'call' }>): string {
@@ -280,28 +269,8 @@ export class ExpressionPrinter {
   }
 }
 
-/** Nodes that print as a call and need no parentheses. */
-type CallLike = Extract<
-  Expression,
-  {
-    readonly kind:
-      | 'call'
-      | 'row'
-      | 'cast'
-      | 'convert-using'
-      | 'trim'
-      | 'extract'
-      | 'timestamp-function'
-      | 'char'
-      | 'weight-string'
-      | 'json-value'
-      | 'match'
-      | 'aggregate'
-      | 'window-function';
-  }
->;
-
-const COMPOUND_EXPRESSION_KINDS = new Set<Expression['kind']>([
+/** The kinds of nodes that need parentheses as an operand. */
+const COMPOUND_EXPRESSION_KINDS = [
   'logical',
   'unary',
   'binary',
@@ -317,30 +286,24 @@ const COMPOUND_EXPRESSION_KINDS = new Set<Expression['kind']>([
   'date-arithmetic',
   'json-extract',
   'variable-assignment',
-]);
+] as const;
 
-function isAtomicExpression(node: Expression): boolean {
-  return !COMPOUND_EXPRESSION_KINDS.has(node.kind);
+type CompoundExpression = Extract<Expression, { readonly kind: (typeof COMPOUND_EXPRESSION_KINDS)[number] }>;
+
+function isCompound(node: Expression): node is CompoundExpression {
+  return (COMPOUND_EXPRESSION_KINDS as readonly string[]).includes(node.kind);
 }
 
 function notKeywordIf(negated: boolean): string {
   return negated ? ' not' : '';
 }
 
-function matchMode(mode: Extract<Expression, { readonly kind: 'match' }>['mode']): string {
-  switch (mode) {
-    case undefined:
-      return '';
-    case 'boolean':
-      return ' in boolean mode';
-    case 'query expansion':
-      return ' with query expansion';
-    case 'natural':
-      return ' in natural language mode';
-    default:
-      return ' in natural language mode with query expansion';
-  }
-}
+const MATCH_MODE_CLAUSES = {
+  boolean: ' in boolean mode',
+  'query expansion': ' with query expansion',
+  natural: ' in natural language mode',
+  'natural with query expansion': ' in natural language mode with query expansion',
+};
 
 function printLiteral(node: Literal): string {
   switch (node.kind) {

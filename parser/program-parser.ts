@@ -5,6 +5,7 @@
 
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression, Identifier } from './ast.ts';
+import type { CreateProgram } from './ast-ddl.ts';
 import type {
   BodyStatement,
   ConditionalBranch,
@@ -17,7 +18,6 @@ import type {
   LoopStatement,
   ProgramDefinition,
   RoutineCharacteristics,
-  RoutineDefinition,
   RoutineParameter,
   TriggerDefinition,
 } from './ast-program.ts';
@@ -25,9 +25,6 @@ import { BindingParser } from './binding-parser.ts';
 import { tokenizeNextStatement } from './lexer.ts';
 import type { Statement } from './statement.ts';
 import type { Mutable } from './token-reader.ts';
-import { TOKEN } from './tokens.ts';
-
-type ProgramType = 'procedure' | 'function' | 'trigger' | 'event';
 
 const BLOCK_END_KEYWORDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
 
@@ -36,17 +33,11 @@ export abstract class ProgramParser extends BindingParser {
   protected abstract anyStatement(): Statement;
 
   /** Parses the part of a CREATE that follows the name. */
-  protected programDefinition(type: ProgramType): ProgramDefinition {
-    switch (type) {
-      case 'procedure':
-      case 'function':
-        return this.#parseRoutine(type);
-      case 'trigger':
-        return this.#parseTrigger();
-      case 'event':
-        this.expect('ON', 'SCHEDULE');
-        return this.#parseEvent(this.#parseSchedule());
-    }
+  protected programDefinition(type: CreateProgram['type']): ProgramDefinition {
+    if (type === 'trigger') return this.#parseTrigger();
+    if (type !== 'event') return this.#parseRoutine(type);
+    this.expect('ON', 'SCHEDULE');
+    return this.#parseEvent(this.#parseSchedule());
   }
 
   /* ------------------------------------------------------------------ headers */
@@ -62,11 +53,8 @@ export abstract class ProgramParser extends BindingParser {
     const parameters = this.is(')') ? [] : this.commaList(() => this.#parseParameter(type));
     const parameterText = this.text(textStart, this.start);
     this.expect(')');
-    let returns: RoutineDefinition['returns'];
-    if (type === 'function') {
-      this.expect('RETURNS');
-      returns = this.dataType();
-    }
+    if (type === 'function') this.expect('RETURNS');
+    const returns = type === 'function' ? this.dataType() : undefined;
     const characteristics = this.routineCharacteristics();
     return { kind: 'routine', parameters, parameterText, returns, characteristics, ...this.#parseBody() };
   }
@@ -93,14 +81,13 @@ export abstract class ProgramParser extends BindingParser {
       else if (this.acceptAll('NO', 'SQL')) found.dataAccess = 'no sql';
       else if (this.acceptAll('READS', 'SQL', 'DATA')) found.dataAccess = 'reads sql data';
       else if (this.acceptAll('MODIFIES', 'SQL', 'DATA')) found.dataAccess = 'modifies sql data';
-      else if (this.acceptAll('SQL', 'SECURITY')) {
-        found.security = this.expectOneOf('DEFINER', 'INVOKER') === 'DEFINER' ? 'definer' : 'invoker';
-      } else return found;
+      else if (this.acceptAll('SQL', 'SECURITY')) found.security = this.expectKeyword('DEFINER', 'INVOKER');
+      else return found;
     }
   }
 
   #parseTrigger(): TriggerDefinition {
-    const time = this.expectOneOf('BEFORE', 'AFTER') === 'BEFORE' ? 'before' : 'after';
+    const time = this.expectKeyword('BEFORE', 'AFTER');
     const event = this.expectKeyword('INSERT', 'UPDATE', 'DELETE');
     this.expect('ON');
     const table = this.tableName();
@@ -183,40 +170,22 @@ export abstract class ProgramParser extends BindingParser {
   }
 
   #parseBodyStatement(): BodyStatement {
-    this.enter();
-    const statement = this.#dispatchBodyStatement();
-    this.leave();
-    return statement;
+    return this.nested(() => this.#dispatchBodyStatement());
   }
 
   #dispatchBodyStatement(): BodyStatement {
     const { start } = this;
     if (this.isIdentifier() && this.peekIs(1, ':')) return this.#parseLabelledStatement();
-    switch (this.symbol) {
-      case 'BEGIN':
-        return this.#parseBlock(undefined);
-      case 'IF':
-        return this.#parseIf();
-      case 'CASE':
-        return this.#parseCase();
-      case 'LOOP':
-      case 'WHILE':
-      case 'REPEAT':
-        return this.#parseLoop(undefined);
-      case 'LEAVE':
-      case 'ITERATE':
-        return { kind: this.expectKeyword('LEAVE', 'ITERATE'), label: this.identifier(), start, end: this.end };
-      case 'RETURN':
-        this.index++;
-        return { kind: 'return', value: this.expression(), start, end: this.end };
-      case 'OPEN':
-      case 'CLOSE':
-        return { kind: this.expectKeyword('OPEN', 'CLOSE'), cursor: this.identifier(), start, end: this.end };
-      case 'FETCH':
-        return this.#parseFetch();
-      default:
-        return { kind: 'sql', statement: this.anyStatement(), start, end: this.end };
-    }
+    if (this.is('BEGIN')) return this.#parseBlock(undefined);
+    if (this.accept('IF')) return { kind: 'if', ...this.#parseBranches('ELSEIF', 'IF'), start, end: this.end };
+    if (this.accept('CASE')) return this.#parseCase(start);
+    if (this.isAny('LOOP', 'WHILE', 'REPEAT')) return this.#parseLoop(undefined);
+    if (this.accept('RETURN')) return { kind: 'return', value: this.expression(), start, end: this.end };
+    if (this.accept('FETCH')) return this.#parseFetch(start);
+    const kind = this.acceptKeyword('LEAVE', 'ITERATE', 'OPEN', 'CLOSE');
+    if (kind === 'leave' || kind === 'iterate') return { kind, label: this.identifier(), start, end: this.end };
+    if (kind !== undefined) return { kind, cursor: this.identifier(), start, end: this.end };
+    return { kind: 'sql', statement: this.anyStatement(), start, end: this.end };
   }
 
   #parseLabelledStatement(): BodyStatement {
@@ -246,12 +215,6 @@ export abstract class ProgramParser extends BindingParser {
     return { kind: 'block', label, declarations, statements, start, end: this.end };
   }
 
-  #parseIf(): BodyStatement {
-    const { start } = this;
-    this.expect('IF');
-    return { kind: 'if', ...this.#parseBranches('ELSEIF', 'IF'), start, end: this.end };
-  }
-
   /** Parses an IF or CASE statement from its first condition to its end. */
   #parseBranches(next: 'ELSEIF' | 'WHEN', last: 'IF' | 'CASE'): Pick<IfStatement, 'branches' | 'otherwise'> {
     const branches: ConditionalBranch[] = [];
@@ -265,9 +228,7 @@ export abstract class ProgramParser extends BindingParser {
     return { branches, otherwise };
   }
 
-  #parseCase(): BodyStatement {
-    const { start } = this;
-    this.expect('CASE');
+  #parseCase(start: number): BodyStatement {
     const operand: Expression | undefined = this.is('WHEN') ? undefined : this.expression();
     this.expect('WHEN');
     return { kind: 'case-statement', operand, ...this.#parseBranches('WHEN', 'CASE'), start, end: this.end };
@@ -292,9 +253,7 @@ export abstract class ProgramParser extends BindingParser {
     return { kind: kinds[word], label, condition, statements, start, end: this.end };
   }
 
-  #parseFetch(): BodyStatement {
-    const { start } = this;
-    this.expect('FETCH');
+  #parseFetch(start: number): BodyStatement {
     if (!this.acceptAll('NEXT', 'FROM')) this.accept('FROM');
     const cursor = this.identifier();
     this.expect('INTO');
@@ -328,14 +287,19 @@ export abstract class ProgramParser extends BindingParser {
     return query;
   }
 
+  /** Parses an optional SQLSTATE [VALUE] 'state'. */
+  protected sqlState(): string | undefined {
+    if (!this.accept('SQLSTATE')) return undefined;
+    this.accept('VALUE');
+    return this.stringText();
+  }
+
   #parseConditionValue(): ConditionValue {
-    if (this.accept('SQLSTATE')) {
-      this.accept('VALUE');
-      const sqlState = this.stringText();
+    const sqlState = this.sqlState();
+    if (sqlState !== undefined) {
       if (!/^[0-9A-Z]{5}$/.test(sqlState) || sqlState.startsWith('00')) throw sqlErrors.spBadSqlstate(sqlState);
       return { kind: 'sqlstate', sqlState };
     }
-    if (this.type !== TOKEN.integer) throw this.unexpected();
     const errno = this.integer();
     if (errno === 0) throw sqlErrors.wrongValue('CONDITION', '0');
     return { kind: 'errno', errno };

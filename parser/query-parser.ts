@@ -35,7 +35,7 @@ import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
 import { MAX_SET_OPERATIONS, UNION_GROUP } from './limits.ts';
 import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } from './query/grouping-sets.ts';
-import { JoinChain, type JoinOperator } from './query/join-chain.ts';
+import { JoinChain, type JoinOperator, joinOf } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
 import { nameOfAlias, resultColumnName } from './result-name.ts';
 import { decodeSource } from './source.ts';
@@ -98,10 +98,8 @@ export class QueryParser extends ExpressionParser {
     const locking = this.#parseLockingClauses();
     if (into === undefined && this.is('INTO')) into = this.#parseInto();
     if (into !== undefined && this.is('INTO')) throw repeatedInto();
-    const isBare =
-      clause === undefined && orderBy.length === 0 && limit === undefined && locking.length === 0 && into === undefined;
-    if (body.kind === 'query' && isBare) return body;
-    return { kind: 'query', with: clause, body, orderBy, limit, locking, into, start, end: this.end };
+    const query = { kind: 'query', with: clause, body, orderBy, limit, locking, into, start, end: this.end } as const;
+    return body.kind === 'query' && hasNoOuterClauses(query) ? body : query;
   }
 
   #takeIntoBeforeFrom(): IntoClause | undefined {
@@ -139,21 +137,13 @@ export class QueryParser extends ExpressionParser {
       if (!all) this.accept('DISTINCT');
       const right = this.#parseSetOperations(level + 1);
       const { end } = this;
-      const joined = (first: QueryBody): SetOperation => ({
-        kind: 'set-operation',
-        operator,
-        all,
-        left: first,
-        right,
-        start: first.start,
-        end,
-      });
-      if (count >= UNION_GROUP && grouped < UNION_GROUP && isSameUnion(left, { operator, all })) {
-        left = { ...left, right: joined(left.right), end };
+      const operation: SetOperation = { kind: 'set-operation', operator, all, left, right, start: left.start, end };
+      if (count >= UNION_GROUP && grouped < UNION_GROUP && isSameUnion(left, operation)) {
+        left = { ...left, right: { ...operation, left: left.right, start: left.right.start }, end };
         grouped++;
       } else {
         if (++count > MAX_SET_OPERATIONS) throw nestingTooDeep();
-        left = joined(left);
+        left = operation;
         grouped = 1;
       }
     }
@@ -161,29 +151,14 @@ export class QueryParser extends ExpressionParser {
 
   #parseQueryPrimary(): QueryBody {
     const { start } = this;
-    switch (this.symbol) {
-      case 'SELECT':
-        return this.#parseSelect(start);
-      case 'VALUES':
-        return this.#parseValues(start);
-      case 'TABLE': {
-        this.index++;
-        const table = this.tableName();
-        return { kind: 'table-query', table, start, end: this.end };
-      }
-      case '(': {
-        this.index++;
-        const inner = this.query();
-        this.expect(')');
-        return hasNoOuterClauses(inner) ? inner.body : inner;
-      }
-      default:
-        throw this.unexpected();
-    }
+    if (this.accept('SELECT')) return this.#parseSelect(start);
+    if (this.accept('VALUES')) return this.#parseValues(start);
+    if (this.accept('TABLE')) return { kind: 'table-query', table: this.tableName(), start, end: this.end };
+    const inner = this.inParentheses(() => this.query());
+    return hasNoOuterClauses(inner) ? inner.body : inner;
   }
 
   #parseValues(start: number): QueryBody {
-    this.expect('VALUES');
     const rows = this.commaList(() => {
       this.expect('ROW');
       return this.rowValues();
@@ -214,7 +189,6 @@ export class QueryParser extends ExpressionParser {
   /* ------------------------------------------------------------------ SELECT */
 
   #parseSelect(start: number): Select {
-    this.expect('SELECT');
     const hints = this.hints();
     const options = this.#parseSelectOptions();
     const items = this.commaList(() => this.#parseSelectItem());
@@ -288,14 +262,10 @@ export class QueryParser extends ExpressionParser {
     const { start } = this;
     if (this.accept('*')) return { kind: 'wildcard', schema: undefined, table: undefined, start, end: this.end };
     if (!this.isIdentifier() || !this.peekIs(1, '.')) return undefined;
-    if (this.peekIs(2, '*')) {
-      const table = this.identifier();
-      this.index += 2;
-      return { kind: 'wildcard', schema: undefined, table, start, end: this.end };
-    }
-    if (!this.peekIs(3, '.') || !this.peekIs(4, '*')) return undefined;
-    const schema = this.identifier();
-    this.index++;
+    const hasSchema = !this.peekIs(2, '*');
+    if (hasSchema && !(this.peekIs(3, '.') && this.peekIs(4, '*'))) return undefined;
+    const schema = hasSchema ? this.identifier() : undefined;
+    if (hasSchema) this.index++;
     const table = this.identifier();
     this.index += 2;
     return { kind: 'wildcard', schema, table, start, end: this.end };
@@ -322,10 +292,8 @@ export class QueryParser extends ExpressionParser {
   /** Parses ROLLUP, CUBE, GROUPING SETS or `()`, if one comes next, and adds its expressions to `items`. */
   #parseGroupingElement(items: OrderItem[]): readonly GroupingSet[] | undefined {
     const list = <T>(item: () => T): T[] => {
-      this.enter();
-      const parsed = this.commaList(item);
+      const parsed = this.nested(() => this.commaList(item));
       this.expect(')');
-      this.leave();
       return parsed;
     };
     const set = (): GroupingSet => {
@@ -377,7 +345,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   #parseLockingClause(): LockingClause {
-    const strength = this.expectOneOf('UPDATE', 'SHARE') === 'UPDATE' ? 'update' : 'share';
+    const strength = this.expectKeyword('UPDATE', 'SHARE');
     const tables = this.accept('OF') ? this.tableNames() : [];
     let wait: LockingClause['wait'] = 'wait';
     let waitSeconds: number | undefined;
@@ -491,7 +459,7 @@ export class QueryParser extends ExpressionParser {
     if (!this.accept('EXCLUDE')) return undefined;
     if (this.acceptAll('CURRENT', 'ROW')) return 'current row';
     if (this.acceptAll('NO', 'OTHERS')) return 'no others';
-    return this.expectOneOf('GROUP', 'TIES') === 'GROUP' ? 'group' : 'ties';
+    return this.expectKeyword('GROUP', 'TIES');
   }
 
   /* ------------------------------------------------------------------ table references */
@@ -543,40 +511,14 @@ export class QueryParser extends ExpressionParser {
   }
 
   #parseJoinOperator(): JoinOperator | undefined {
-    switch (this.symbol) {
-      case 'JOIN':
-      case 'INNER':
-        this.accept('INNER');
-        this.expect('JOIN');
-        return { type: 'inner', natural: false };
-      case 'CROSS':
-        this.index++;
-        this.expect('JOIN');
-        return { type: 'cross', natural: false };
-      case 'STRAIGHT_JOIN':
-        this.index++;
-        return { type: 'straight', natural: false };
-      case 'LEFT':
-      case 'RIGHT':
-        return this.#parseOuterJoin(false);
-      case 'FULL':
-        return this.peekIs(1, 'OUTER') || this.peekIs(1, 'JOIN') ? this.#parseOuterJoin(false) : undefined;
-      case 'NATURAL':
-        this.index++;
-        if (this.isAny('LEFT', 'RIGHT', 'FULL')) return this.#parseOuterJoin(true);
-        this.accept('INNER');
-        this.expect('JOIN');
-        return { type: 'inner', natural: true };
-      default:
-        return undefined;
-    }
-  }
-
-  #parseOuterJoin(natural: boolean): JoinOperator {
-    const type = this.expectKeyword('LEFT', 'RIGHT', 'FULL');
-    this.accept('OUTER');
+    if (this.accept('STRAIGHT_JOIN')) return { type: 'straight', natural: false };
+    if (this.is('FULL') && !this.peekIs(1, 'OUTER') && !this.peekIs(1, 'JOIN')) return undefined;
+    const natural = this.accept('NATURAL');
+    const type = !natural && this.accept('CROSS') ? 'cross' : this.acceptKeyword('INNER', 'LEFT', 'RIGHT', 'FULL');
+    if (type === undefined && !natural && !this.is('JOIN')) return undefined;
+    if (type === 'left' || type === 'right' || type === 'full') this.accept('OUTER');
     this.expect('JOIN');
-    return { type, natural };
+    return { type: type ?? 'inner', natural };
   }
 
   #parseTableFactor(): TableReference {
@@ -606,21 +548,9 @@ export class QueryParser extends ExpressionParser {
   /** Parses (t1, t2 JOIN t3 …). Commas inside parentheses are cross joins. */
   #parseJoinInParentheses(): TableReference {
     this.enter();
-    this.expect('(');
-    const references = this.tableReferences();
-    this.expect(')');
+    const references = this.inParentheses(() => this.tableReferences());
     this.leave();
-    return references.reduce((left, right) => ({
-      kind: 'join',
-      type: 'cross',
-      natural: false,
-      left,
-      right,
-      on: undefined,
-      using: [],
-      start: left.start,
-      end: right.end,
-    }));
+    return references.reduce((left, right) => joinOf({ type: 'cross', natural: false }, left, right, right.end));
   }
 
   /** Parses the ODBC escape { OJ t1 LEFT JOIN t2 ON … }. */
@@ -636,22 +566,13 @@ export class QueryParser extends ExpressionParser {
     const { start } = this;
     const table = this.tableName();
     const partitions = this.partitionList();
-    const asOf = this.#parseAsOfTimestamp();
-    const sample = this.#parseTableSample();
+    const asOf = this.acceptAll('AS', 'OF', 'TIMESTAMP') ? this.expression() : undefined;
+    let sample = this.#parseTableSample();
     const hasAs = this.accept('AS');
     const alias = hasAs || this.#isAlias() ? this.identifier() : undefined;
     const indexHints = this.#parseIndexHints();
-    return {
-      kind: 'table',
-      table,
-      alias,
-      partitions,
-      indexHints,
-      asOf,
-      sample: sample ?? this.#parseTableSample(),
-      start,
-      end: this.end,
-    };
+    sample ??= this.#parseTableSample();
+    return { kind: 'table', table, alias, partitions, indexHints, asOf, sample, start, end: this.end };
   }
 
   /** FULL and QUALIFY are not reserved. They are keywords where an alias could not be followed by the next token. */
@@ -664,12 +585,7 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses an optional PARTITION (p0, p1). */
   protected partitionList(): Identifier[] {
-    return this.is('PARTITION') && this.peekIs(1, '(') && ++this.index > 0 ? this.identifiersInParentheses() : [];
-  }
-
-  #parseAsOfTimestamp(): Expression | undefined {
-    if (!this.acceptAll('AS', 'OF', 'TIMESTAMP')) return undefined;
-    return this.expression();
+    return this.peekIs(1, '(') && this.accept('PARTITION') ? this.identifiersInParentheses() : [];
   }
 
   #parseTableSample(): TableSample | undefined {
@@ -729,10 +645,7 @@ export class QueryParser extends ExpressionParser {
       this.index++;
       this.accept('PATH');
       const path = this.joinedText();
-      this.enter();
-      const columns = this.#parseJsonColumns();
-      this.leave();
-      return { kind: 'nested', path, columns };
+      return { kind: 'nested', path, columns: this.nested(() => this.#parseJsonColumns()) };
     }
     const name = this.identifier();
     if (this.acceptAll('FOR', 'ORDINALITY')) return { kind: 'ordinality', name };

@@ -2,6 +2,7 @@
 
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from './ast-utility.ts';
 import { PlacementParser } from './placement-parser.ts';
+import { decodeSource } from './source.ts';
 import { TOKEN } from './tokens.ts';
 
 type ValueKind = 'text' | 'integer' | 'number' | 'integers' | 'word';
@@ -28,6 +29,7 @@ const UNTIL_OPTIONS = valueKindsByOption({
   text: 'SOURCE_LOG_FILE RELAY_LOG_FILE SQL_BEFORE_GTIDS SQL_AFTER_GTIDS',
   integer: 'SOURCE_LOG_POS RELAY_LOG_POS',
 });
+const THREAD_TYPES = ['IO_THREAD', 'RELAY_THREAD', 'SQL_THREAD'] as const;
 const CONNECTION_OPTIONS = valueKindsByOption({ text: 'USER PASSWORD DEFAULT_AUTH PLUGIN_DIR' });
 
 export abstract class ReplicationParser extends PlacementParser {
@@ -35,7 +37,7 @@ export abstract class ReplicationParser extends PlacementParser {
   protected replication(): ReplicationStatement {
     const { start } = this;
     const command = this.#parseCommand();
-    const channel = this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
+    const channel = this.channel();
     return { kind: 'replication', command, channel, start, end: this.end };
   }
 
@@ -48,7 +50,9 @@ export abstract class ReplicationParser extends PlacementParser {
       return { action: 'group-replication' };
     }
     if (verb === 'RESET') return { action: 'reset', all: this.accept('ALL') };
-    const threads = this.#isThreadType() ? this.commaList(() => this.#parseThreadType()) : ['receiver', 'applier'];
+    const threads = this.isAny(...THREAD_TYPES)
+      ? this.commaList(() => this.#parseThreadType())
+      : ['receiver', 'applier'];
     const selected = { receiver: threads.includes('receiver'), applier: threads.includes('applier') };
     if (verb === 'STOP') return { action: 'stop', ...selected };
     const until = this.accept('UNTIL') ? this.commaList(() => this.#parseOption(UNTIL_OPTIONS)) : [];
@@ -68,18 +72,11 @@ export abstract class ReplicationParser extends PlacementParser {
   /** Returns the current token in upper case and in its newer spelling, or '' if it is not a word. */
   #parseWord(): string {
     if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) return '';
-    return this.text(this.start, this.tokens.ends[this.index]!).toUpperCase().replace('MASTER_', 'SOURCE_');
-  }
-
-  #isThreadType(): boolean {
-    return /^(IO|RELAY|SQL)_THREAD$/.test(this.#parseWord());
+    return decodeSource(this.tokenText).toUpperCase().replace('MASTER_', 'SOURCE_');
   }
 
   #parseThreadType(): string {
-    if (!this.#isThreadType()) throw this.unexpected();
-    const thread = this.#parseWord() === 'SQL_THREAD' ? 'applier' : 'receiver';
-    this.index++;
-    return thread;
+    return this.expectOneOf(...THREAD_TYPES) === 'SQL_THREAD' ? 'applier' : 'receiver';
   }
 
   #parseOption(known: ReadonlyMap<string, ValueKind>): ReplicationOption {
@@ -96,7 +93,7 @@ export abstract class ReplicationParser extends PlacementParser {
     if (kind === 'integers') return this.listInParentheses(() => this.integer(), 'may be empty');
     if (kind === 'word') return this.#parseWordValue();
     if (kind === 'integer' || (this.type !== TOKEN.decimal && this.type !== TOKEN.float)) return this.integer();
-    const value = Number(this.text(this.start, this.tokens.ends[this.index]!));
+    const value = Number(decodeSource(this.tokenText));
     this.index++;
     return value;
   }
@@ -124,12 +121,7 @@ export abstract class ReplicationParser extends PlacementParser {
     if (/^REPLICATE_(WILD_(DO|IGNORE)_TABLE|SELECTION)$/.test(name)) return () => [this.stringText()];
     if (/^REPLICATE_(DO|IGNORE)_TABLE$/.test(name)) return () => this.#parseTwoNames('.');
     if (name !== 'REPLICATE_REWRITE_DB') throw this.unexpected();
-    return () => {
-      this.expect('(');
-      const names = this.#parseTwoNames(',');
-      this.expect(')');
-      return names;
-    };
+    return () => this.inParentheses(() => this.#parseTwoNames(','));
   }
 
   #parseTwoNames(separator: '.' | ','): readonly string[] {

@@ -39,30 +39,21 @@ export abstract class ResourceParser extends MaintenanceParser {
   }
 
   #parseValue(): ResourceGroupOption['value'] {
-    if (this.accept('(')) {
-      const options = this.#parseOptions();
-      this.expect(')');
-      return options;
-    }
+    if (this.is('(')) return this.inParentheses(() => this.#parseOptions());
     if (this.accept('NULL')) return null;
     if (this.accept('-')) return -this.integer();
     if (this.type === TOKEN.integer) return this.integer();
     if (this.type === TOKEN.string) return this.stringText();
     const word = this.#parseWord();
-    if (word !== 'SWITCH_GROUP') return word;
-    this.expect('(');
-    const group = this.#parseGroupName();
-    this.expect(')');
-    return `${word}(${group})`;
+    return word === 'SWITCH_GROUP' ? `${word}(${this.inParentheses(() => this.#parseGroupName())})` : word;
   }
 
   /** Parses a word, which may be reserved, and returns it in upper case. */
   #parseWord(): string {
     if (this.type !== TOKEN.word && this.symbol === '') throw this.unexpected();
-    if (!/^\w+$/.test(this.text(this.start, this.tokens.ends[this.index]!))) throw this.unexpected();
-    const word = this.text(this.start, this.tokens.ends[this.index]!).toUpperCase();
+    if (!/^\w+$/.test(this.tokenText)) throw this.unexpected();
     this.index++;
-    return word;
+    return this.wordAt(-1);
   }
 
   /** Parses a list of CPU ranges, such as 0-3,5. */

@@ -2,46 +2,9 @@
 
 import { AccountParser } from './account-parser.ts';
 import type { Identifier, TableName } from './ast.ts';
-import type { BareShowKind, DescribeTable, ShowFilter, ShowLimit, ShowStatement, ShowTarget } from './ast-utility.ts';
-import type { Keyword } from './keywords.ts';
+import type { DescribeTable, ShowFilter, ShowLimit, ShowStatement, ShowTarget } from './ast-utility.ts';
+import { ARGUMENTLESS_SHOW_FORMS } from './ast-utility.ts';
 import { TOKEN } from './tokens.ts';
-
-/** The forms that consist only of keywords. If one is a prefix of another, the longer comes first. */
-const ARGUMENTLESS_SHOW_FORMS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
-  ['databases', 'DATABASES'],
-  ['databases', 'SCHEMAS'],
-  ['character set', 'CHARACTER', 'SET'],
-  ['character set', 'CHAR', 'SET'],
-  ['character set', 'CHARSET'],
-  ['collation', 'COLLATION'],
-  ['plugins', 'PLUGINS'],
-  ['privileges', 'PRIVILEGES'],
-  ['profiles', 'PROFILES'],
-  ['procedure status', 'PROCEDURE', 'STATUS'],
-  ['function status', 'FUNCTION', 'STATUS'],
-  ['library status', 'LIBRARY', 'STATUS'],
-  ['binary logs', 'BINARY', 'LOGS'],
-  ['binary logs', 'MASTER', 'LOGS'],
-  ['master status', 'MASTER', 'STATUS'],
-  ['master status', 'BINARY', 'LOG', 'STATUS'],
-  ['replicas', 'REPLICAS'],
-  ['slave hosts', 'SLAVE', 'HOSTS'],
-  ['builtins', 'BUILTINS'],
-  ['stats_meta', 'STATS_META'],
-  ['stats_histograms', 'STATS_HISTOGRAMS'],
-  ['stats_topn', 'STATS_TOPN'],
-  ['stats_buckets', 'STATS_BUCKETS'],
-  ['stats_healthy', 'STATS_HEALTHY'],
-  ['analyze status', 'ANALYZE', 'STATUS'],
-  ['config', 'CONFIG'],
-  ['placement labels', 'PLACEMENT', 'LABELS'],
-  ['placement', 'PLACEMENT'],
-  ['backups', 'BACKUPS'],
-  ['restores', 'RESTORES'],
-  ['backup logs status', 'BACKUP', 'LOGS', 'STATUS'],
-  ['regions', 'REGIONS'],
-  ['sequences', 'SEQUENCES'],
-];
 
 /** The first keywords of the forms that are accepted but kept as text. */
 const UNPARSED_SHOW_KEYWORDS = [
@@ -55,9 +18,7 @@ const UNPARSED_SHOW_KEYWORDS = [
 ] as const;
 
 export abstract class ShowParser extends AccountParser {
-  protected show(): ShowStatement {
-    const { start } = this;
-    this.expect('SHOW');
+  protected show(start: number): ShowStatement {
     const what = this.#parseTarget();
     const filter = this.#parseFilter();
     return { kind: 'show', what, filter, start, end: this.end };
@@ -70,41 +31,19 @@ export abstract class ShowParser extends AccountParser {
   }
 
   #parseTarget(): ShowTarget {
-    if (this.acceptAll('REPLICA', 'STATUS')) return { kind: 'replica status', channel: this.#parseChannel() };
-    if (this.acceptAll('SLAVE', 'STATUS')) return { kind: 'slave status', channel: this.#parseChannel() };
+    if (this.acceptAll('REPLICA', 'STATUS')) return { kind: 'replica status', channel: this.channel() };
+    if (this.acceptAll('SLAVE', 'STATUS')) return { kind: 'slave status', channel: this.channel() };
     for (const [kind, ...words] of ARGUMENTLESS_SHOW_FORMS) {
       if (!this.acceptAll(...words)) continue;
       return kind === 'placement' && this.accept('FOR') ? this.#parseShowPlacement() : { kind };
     }
-    switch (this.symbol) {
-      case 'FULL':
-      case 'EXTENDED':
-      case 'TABLES':
-      case 'COLUMNS':
-      case 'FIELDS':
-      case 'PROCESSLIST':
-      case 'INDEX':
-      case 'INDEXES':
-      case 'KEYS':
-        return this.#parseExtendedOrFull();
-      case 'GLOBAL':
-      case 'SESSION':
-      case 'LOCAL':
-      case 'BINDINGS':
-      case 'VARIABLES':
-      case 'STATUS':
-        return this.#parseGlobalOrSession();
-      case 'CREATE':
-        this.index++;
-        return this.#parseShowCreate();
-      case 'GRANTS':
-        this.index++;
-        return this.#parseGrants();
-      case '':
-        return this.#parseWarningOrErrorCount() ?? this.#parseTargetAsText();
-      default:
-        return this.#parseObjectListing() ?? this.#parseUncommonTarget() ?? this.#parseTargetAsText();
-    }
+    if (this.isAny('FULL', 'EXTENDED', 'TABLES', 'COLUMNS', 'FIELDS', 'PROCESSLIST', 'INDEX', 'INDEXES', 'KEYS'))
+      return this.#parseExtendedOrFull();
+    if (this.isAny('GLOBAL', 'SESSION', 'LOCAL', 'BINDINGS', 'VARIABLES', 'STATUS')) return this.#parseScopedListing();
+    if (this.accept('CREATE')) return this.#parseShowCreate();
+    if (this.accept('GRANTS')) return this.#parseGrants();
+    const target = this.#parseWarningOrErrorCount() ?? this.#parseObjectListing() ?? this.#parseUncommonTarget();
+    return target ?? this.#parseTargetAsText();
   }
 
   /* ------------------------------------------------------------------ listings */
@@ -132,12 +71,14 @@ export abstract class ShowParser extends AccountParser {
     return database === undefined ? table : { schema: database, name: table.name };
   }
 
-  #parseGlobalOrSession(): ShowTarget {
-    const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL');
-    const scope = word === undefined ? undefined : word === 'GLOBAL' ? 'global' : 'session';
+  #parseScopedListing(): ShowTarget {
+    const scope = this.globalOrSession();
     if (this.accept('BINDINGS')) return { kind: 'bindings', scope: scope ?? 'session' };
-    const kind = this.expectOneOf('VARIABLES', 'STATUS') === 'VARIABLES' ? 'variables' : 'status';
-    return { kind, scope };
+    return { kind: this.expectKeyword('VARIABLES', 'STATUS'), scope };
+  }
+
+  protected globalOrSession(): 'global' | 'session' | undefined {
+    return this.accept('LOCAL') ? 'session' : this.acceptKeyword('GLOBAL', 'SESSION');
   }
 
   #parseObjectListing(): ShowTarget | undefined {
@@ -236,11 +177,11 @@ export abstract class ShowParser extends AccountParser {
     const file = this.accept('IN') ? this.stringText() : undefined;
     const position = this.accept('FROM') ? this.wideInteger() : undefined;
     const limit = this.#parseLimit();
-    return { kind, file, position, limit, channel: this.#parseChannel() };
+    return { kind, file, position, limit, channel: this.channel() };
   }
 
   /** Parses an optional FOR CHANNEL 'x'. */
-  #parseChannel(): string | undefined {
+  protected channel(): string | undefined {
     return this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
   }
 

@@ -62,7 +62,6 @@ const UNSUPPORTED_OBJECT_TYPES = new Set<string>([
   'MATERIALIZED',
   'EXTERNAL',
   'OR',
-  'USER',
 ] satisfies Keyword[]);
 
 /** The condition information items that SIGNAL may set. */
@@ -122,8 +121,6 @@ export class StatementParser extends ProgramParser {
       case 'COMMIT':
       case 'ROLLBACK':
         return this.endTransaction();
-      case 'SHOW':
-        return this.show();
       default:
         return (
           this.#parseDdlStatement() ??
@@ -149,44 +146,27 @@ export class StatementParser extends ProgramParser {
   #parseDdlStatement(): Statement | undefined {
     const { start } = this;
     if (this.isPlacement) return this.placementStatement();
-    switch (this.symbol) {
-      case 'CREATE':
-        this.index++;
-        if (this.accept('USER')) return this.createUser(start);
-        if (this.accept('ROLE')) return this.role(start, 'create-role');
-        if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, 'create');
-        return this.binding(start, 'create') ?? this.createObject(start) ?? this.#otherObject(start, 'CREATE');
-      case 'ALTER':
-        this.index++;
-        if (this.accept('USER')) return this.alterUser(start);
-        if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, 'alter');
-        return this.alterObject(start) ?? this.#otherObject(start, 'ALTER');
-      case 'DROP':
-        this.index++;
-        if (this.is('PREPARE')) return this.#parseDeallocate(start);
-        if (this.accept('USER')) {
-          const ifExists = this.ifExists();
-          return { kind: 'drop-user', ifExists, accounts: this.accountNames(), start, end: this.end };
-        }
-        if (this.accept('ROLE')) return this.role(start, 'drop-role');
-        if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, 'drop');
-        return this.binding(start, 'drop') ?? this.dropObject(start) ?? this.#otherObject(start, 'DROP');
-      case 'RENAME':
-        this.index++;
-        return this.accept('USER') ? this.renameUser(start) : this.renameTable(start);
-      case 'TRUNCATE':
-        return this.truncate();
-      case 'FLASHBACK':
-        return this.#parseFlashback(start);
-      case 'RECOVER':
-        return this.#parseRecover(start);
-      case 'GRANT':
-        return this.grant();
-      case 'REVOKE':
-        return this.revoke();
-      default:
-        return undefined;
-    }
+    if (this.accept('RENAME')) return this.accept('USER') ? this.renameUser(start) : this.renameTable(start);
+    if (this.accept('TRUNCATE')) return this.truncate(start);
+    if (this.is('FLASHBACK')) return this.#parseFlashback(start);
+    if (this.accept('RECOVER')) return this.#parseRecover(start);
+    if (this.accept('GRANT')) return this.grant(start);
+    if (this.accept('REVOKE')) return this.revoke(start);
+    const verb = this.acceptKeyword('CREATE', 'ALTER', 'DROP');
+    if (verb === undefined) return undefined;
+    return this.#parseObjectStatement(start, verb) ?? this.#otherObject(start, verb.toUpperCase());
+  }
+
+  #parseObjectStatement(start: number, verb: 'create' | 'alter' | 'drop'): Statement | undefined {
+    if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, verb);
+    if (verb === 'alter') return this.accept('USER') ? this.alterUser(start) : this.alterObject(start);
+    if (this.accept('ROLE')) return this.role(start, `${verb}-role`);
+    if (verb === 'create')
+      return this.accept('USER') ? this.createUser(start) : (this.binding(start, verb) ?? this.createObject(start));
+    if (this.is('PREPARE')) return this.#parseDeallocate(start);
+    if (this.accept('USER'))
+      return { kind: 'drop-user', ifExists: this.ifExists(), accounts: this.accountNames(), start, end: this.end };
+    return this.binding(start, verb) ?? this.dropObject(start);
   }
 
   #parseFlashback(start: number): Statement | undefined {
@@ -197,7 +177,7 @@ export class StatementParser extends ProgramParser {
       return { kind: 'flashback-database', name, to: isRenamed ? this.identifier() : undefined, start, end: this.end };
     }
     if (!this.acceptAll('FLASHBACK', 'TABLE')) return undefined;
-    const tables = this.commaList(() => this.tableName());
+    const tables = this.tableNames();
     const hasTarget = this.accept('TO');
     if (hasTarget && this.#isPointInTime()) {
       const time = this.accept('TIMESTAMP') ? this.expression() : this.#parseTsoTimestamp();
@@ -215,16 +195,11 @@ export class StatementParser extends ProgramParser {
 
   #parseTsoTimestamp(): string {
     this.expect('TSO');
-    const { start } = this;
-    this.index++;
-    const digits = this.text(start, this.end);
-    if (/^\d+$/.test(digits)) return digits;
-    this.index--;
-    throw this.unexpected();
+    if (this.type !== TOKEN.integer) throw this.unexpected();
+    return this.#captureSourceText(() => this.integer());
   }
 
   #parseRecover(start: number): Statement {
-    this.index++;
     this.expect('TABLE');
     if (this.acceptAll('BY', 'JOB')) return this.#parseUnsupported(start, 'RECOVER TABLE BY JOB');
     return { kind: 'flashback-table', table: this.tableName(), to: undefined, start, end: this.end };
@@ -253,68 +228,38 @@ export class StatementParser extends ProgramParser {
 
   #parseSessionStatement(): Statement | undefined {
     const { start } = this;
-    switch (this.symbol) {
-      case 'USE':
-        this.index++;
-        return { kind: 'use', database: this.identifier(), start, end: this.end };
-      case 'EXPLAIN':
-      case 'DESCRIBE':
-      case 'DESC':
-        return this.#parseExplain();
-      case 'PREPARE':
-        return this.#parsePrepare();
-      case 'EXECUTE': {
-        this.index++;
-        const name = this.identifier();
-        const variables = this.accept('USING') ? this.commaList(() => this.userVariable()) : [];
-        return { kind: 'execute', name, variables, start, end: this.end };
-      }
-      case 'DEALLOCATE':
-        this.index++;
-        return this.#parseDeallocate(start);
-      case 'DO':
-        this.index++;
-        return { kind: 'do', expressions: this.#parseAliasedExpressions(), start, end: this.end };
-      case 'CALL':
-        return this.#parseCall();
-      case 'KILL':
-        return this.#parseKill();
-      case 'SAVEPOINT':
-      case 'RELEASE':
-        return this.savepoint();
-      case 'XA':
-        return this.xa();
-      case 'LOCK':
-        return this.lock();
-      case 'UNLOCK':
-        return this.unlock();
-      case 'SIGNAL':
-      case 'RESIGNAL':
-        return this.#parseSignal();
-      case 'GET':
-        return this.#parseGetDiagnostics();
-      case 'HANDLER':
-        return this.#parseHandler();
-      case 'HELP':
-        this.index++;
-        return { kind: 'help', topic: this.identifierOrText(), start, end: this.end };
-      default:
-        return undefined;
+    if (this.accept('USE')) return { kind: 'use', database: this.identifier(), start, end: this.end };
+    if (this.accept('PREPARE')) return this.#parsePrepare(start);
+    if (this.accept('EXECUTE')) {
+      const name = this.identifier();
+      const variables = this.accept('USING') ? this.commaList(() => this.userVariable()) : [];
+      return { kind: 'execute', name, variables, start, end: this.end };
     }
+    if (this.accept('DEALLOCATE')) return this.#parseDeallocate(start);
+    if (this.accept('DO'))
+      return { kind: 'do', expressions: this.commaList(() => this.#parseAliasedExpression()), start, end: this.end };
+    if (this.accept('CALL')) return this.#parseCall(start);
+    if (this.accept('KILL')) return this.#parseKill(start);
+    if (this.isAny('SAVEPOINT', 'RELEASE')) return this.savepoint(start);
+    if (this.accept('XA')) return this.xa(start);
+    if (this.accept('LOCK')) return this.lock(start);
+    if (this.accept('UNLOCK')) return this.unlock(start);
+    if (this.accept('SHOW')) return this.show(start);
+    if (this.acceptOneOf('EXPLAIN', 'DESCRIBE', 'DESC')) return this.#parseExplain(start);
+    if (this.isAny('SIGNAL', 'RESIGNAL')) return this.#parseSignal(start);
+    if (this.accept('GET')) return this.#parseGetDiagnostics(start);
+    if (this.accept('HANDLER')) return this.#parseHandler(start);
+    return this.accept('HELP') ? { kind: 'help', topic: this.identifierOrText(), start, end: this.end } : undefined;
   }
 
-  /** Parses the expressions of DO and CALL, whose aliases are accepted and ignored. */
-  #parseAliasedExpressions(): Expression[] {
-    return this.commaList(() => {
-      const expression = this.expression();
-      if (this.accept('AS') || this.isIdentifier()) this.identifierOrText();
-      return expression;
-    });
+  /** Parses an expression of DO or CALL, whose alias is accepted and ignored. */
+  #parseAliasedExpression(): Expression {
+    const expression = this.expression();
+    if (this.accept('AS') || this.isIdentifier()) this.identifierOrText();
+    return expression;
   }
 
-  #parseExplain(): Statement {
-    const { start } = this;
-    this.expectOneOf('EXPLAIN', 'DESCRIBE', 'DESC');
+  #parseExplain(start: number): Statement {
     const analyze = this.accept('ANALYZE');
     const format = this.acceptAll('FORMAT', '=') ? this.identifierOrText().toLowerCase() : undefined;
     if (format === undefined && !this.accept('EXTENDED')) this.accept('PARTITIONS');
@@ -326,21 +271,12 @@ export class StatementParser extends ProgramParser {
     if (this.acceptAll('FOR', 'DATABASE') || this.acceptAll('FOR', 'SCHEMA')) this.identifier();
     const isTable = !analyze && format === undefined && this.isIdentifier() && !this.isAny('DO');
     if (isTable) return this.describeTable(start);
-    const statement = this.#parseExplainable();
+    if (!this.isAny(...BINDABLE_FIRST_TOKENS, 'TABLE', 'VALUES', 'ALTER', 'DO', 'LOAD')) throw this.unexpected();
+    const statement = this.nested(() => this.anyStatement());
     return { kind: 'explain', analyze, format, into, target: { kind: 'statement', statement }, start, end: this.end };
   }
 
-  #parseExplainable(): Statement {
-    if (!this.isAny(...BINDABLE_FIRST_TOKENS, 'TABLE', 'VALUES', 'ALTER', 'DO', 'LOAD')) throw this.unexpected();
-    this.enter();
-    const statement = this.anyStatement();
-    this.leave();
-    return statement;
-  }
-
-  #parsePrepare(): PrepareStatement {
-    const { start } = this;
-    this.expect('PREPARE');
+  #parsePrepare(start: number): PrepareStatement {
     const name = this.identifier();
     this.expect('FROM');
     const source: PrepareStatement['source'] =
@@ -353,34 +289,21 @@ export class StatementParser extends ProgramParser {
     return { kind: 'deallocate', name: this.identifier(), start, end: this.end };
   }
 
-  #parseCall(): Statement {
-    const { start } = this;
-    this.expect('CALL');
+  #parseCall(start: number): Statement {
     const procedure = this.tableName();
-    let args: Expression[] = [];
-    if (this.accept('(')) {
-      args = this.is(')') ? [] : this.#parseAliasedExpressions();
-      this.expect(')');
-    }
+    const args = this.is('(') ? this.listInParentheses(() => this.#parseAliasedExpression(), 'may be empty') : [];
     return { kind: 'call', procedure, args, start, end: this.end };
   }
 
-  #parseKill(): Statement {
-    const { start } = this;
-    this.expect('KILL');
+  #parseKill(start: number): Statement {
     this.accept('TIDB');
     const target = this.acceptOneOf('CONNECTION', 'QUERY') === 'QUERY' ? 'query' : 'connection';
     return { kind: 'kill', target, id: this.expression(), start, end: this.end };
   }
 
-  #parseSignal(): SignalStatement {
-    const { start } = this;
-    const kind = this.expectOneOf('SIGNAL', 'RESIGNAL') === 'SIGNAL' ? 'signal' : 'resignal';
-    let sqlState: string | undefined;
-    if (this.accept('SQLSTATE')) {
-      this.accept('VALUE');
-      sqlState = this.stringText();
-    }
+  #parseSignal(start: number): SignalStatement {
+    const kind = this.expectKeyword('SIGNAL', 'RESIGNAL');
+    const sqlState = this.sqlState();
     const condition = sqlState === undefined && this.isIdentifier() ? this.identifier() : undefined;
     if (kind === 'signal' && sqlState === undefined && condition === undefined) throw this.unexpected();
     const items = this.accept('SET') ? this.commaList(() => this.#parseSignalItem()) : [];
@@ -401,9 +324,7 @@ export class StatementParser extends ProgramParser {
     return name;
   }
 
-  #parseGetDiagnostics(): GetDiagnostics {
-    const { start } = this;
-    this.expect('GET');
+  #parseGetDiagnostics(start: number): GetDiagnostics {
     const area = this.acceptOneOf('CURRENT', 'STACKED') === 'STACKED' ? 'stacked' : 'current';
     this.expect('DIAGNOSTICS');
     const condition = this.accept('CONDITION') ? this.expression() : undefined;
@@ -416,13 +337,10 @@ export class StatementParser extends ProgramParser {
     return { kind: 'get-diagnostics', area, condition, items, start, end: this.end };
   }
 
-  #parseHandler(): HandlerStatement {
-    const { start } = this;
-    this.expect('HANDLER');
+  #parseHandler(start: number): HandlerStatement {
     const table = this.tableName();
     const action = this.expectKeyword('OPEN', 'READ', 'CLOSE');
-    const hasAs = action === 'open' && this.accept('AS');
-    const alias = hasAs || (action === 'open' && this.isIdentifier()) ? this.identifier() : undefined;
+    const alias = action === 'open' && (this.accept('AS') || this.isIdentifier()) ? this.identifier() : undefined;
     const read = action === 'read' ? this.#parseHandlerRead() : undefined;
     return { kind: 'handler', table, action, alias, read, start, end: this.end };
   }
@@ -455,48 +373,23 @@ export class StatementParser extends ProgramParser {
 
   #parseAdministration(): Statement | undefined {
     const { start } = this;
-    switch (this.symbol) {
-      case 'START':
-        if (this.acceptAll('START', 'TRANSACTION')) return this.startTransaction(start);
-        return this.replication();
-      case 'STOP':
-        return this.backup() ?? this.replication();
-      case 'BACKUP':
-      case 'RESTORE':
-        return this.backup();
-      case 'CHANGE':
-        return this.replication();
-      case 'ANALYZE':
-        return this.analyze();
-      case 'CHECK':
-      case 'OPTIMIZE':
-      case 'REPAIR':
-      case 'CHECKSUM':
-        return this.tableMaintenance();
-      case 'FLUSH':
-        return this.flush();
-      case 'RESET':
-        return this.reset();
-      case 'PURGE':
-        return this.purge();
-      case 'BINLOG':
-        this.index++;
-        return { kind: 'binlog', text: this.joinedText(), start, end: this.end };
-      case 'ADMIN':
-        return this.admin();
-      case 'SPLIT':
-        return this.split();
-      case 'BATCH':
-        return this.#parseBatchDml();
-      case 'CACHE':
-        return this.keyCacheStatement();
-      case 'LOAD':
-        return this.peekIs(1, 'INDEX') ? this.keyCacheStatement() : this.#parseLoad();
-      case 'IMPORT':
-        return this.peekIs(1, 'INTO') ? this.importInto() : undefined;
-      default:
-        return undefined;
-    }
+    if (this.acceptAll('START', 'TRANSACTION')) return this.startTransaction(start);
+    if (this.isAny('START', 'CHANGE')) return this.replication();
+    if (this.is('STOP')) return this.backup(start) ?? this.replication();
+    if (this.isAny('BACKUP', 'RESTORE')) return this.backup(start);
+    if (this.accept('ANALYZE')) return this.analyze(start);
+    const operation = this.acceptKeyword('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
+    if (operation !== undefined) return this.tableMaintenance(start, operation);
+    if (this.accept('FLUSH')) return this.flush(start);
+    if (this.is('RESET')) return this.reset(start);
+    if (this.accept('PURGE')) return this.purge(start);
+    if (this.accept('BINLOG')) return { kind: 'binlog', text: this.joinedText(), start, end: this.end };
+    if (this.accept('ADMIN')) return { kind: 'admin', action: this.adminAction(), start, end: this.end };
+    if (this.accept('SPLIT')) return this.split(start);
+    if (this.is('BATCH')) return this.#parseBatchDml();
+    if (this.is('CACHE')) return this.keyCacheStatement(start);
+    if (this.is('LOAD')) return this.peekIs(1, 'INDEX') ? this.keyCacheStatement(start) : this.#parseLoad();
+    return this.is('IMPORT') && this.peekIs(1, 'INTO') ? this.importInto() : undefined;
   }
 
   #parseLoad(): Statement {

@@ -43,13 +43,15 @@ export function plainQuery(body: Select): QueryExpression {
 
 /** Returns `SELECT expression, …`. */
 export function queryOf(expressions: readonly Expression[], span: SourceSpan): QueryExpression {
-  const items = expressions.map(
-    (expression): SelectItem => ({ kind: 'expression', expression, alias: undefined, name: '' }),
-  );
+  const items = expressions.map((expression) => plainSelectItem(expression, ''));
   return plainQuery(plainSelect(items, [], span));
 }
 
 /** Returns a reference to a column without a table name. */
 export function plainColumn(name: Identifier, { start, end }: SourceSpan): ColumnReference {
   return { kind: 'column', schema: undefined, table: undefined, name, start, end };
+}
+
+export function plainSelectItem(expression: Expression, name: string): SelectItem {
+  return { kind: 'expression', expression, alias: undefined, name };
 }

@@ -199,6 +199,14 @@ export class TokenReader {
     this.#nestingDepth--;
   }
 
+  /** Parses a construct one nesting level deeper. */
+  protected nested<T>(parse: () => T): T {
+    this.enter();
+    const parsed = parse();
+    this.leave();
+    return parsed;
+  }
+
   /** Records a node above subtrees of the given height. */
   protected raise(height: number): void {
     if (height >= MAX_TREE_HEIGHT) throw nestingTooDeep();
@@ -223,10 +231,8 @@ export class TokenReader {
   /** Returns the tokens from `first` up to the cursor, in lower case and separated by single spaces. */
   protected wordsFrom(first: number): string {
     const { starts, ends } = this.tokens;
-    const words: string[] = [];
-    for (let i = first; i < this.index; i++)
-      words.push(decodeSource(this.source.slice(starts[i], ends[i])).toLowerCase());
-    return words.join(' ');
+    const words = starts.slice(first, this.index).map((start, i) => this.source.slice(start, ends[first + i]));
+    return decodeSource(words.join(' ')).toLowerCase();
   }
 
   protected skipToEnd(): void {
@@ -291,6 +297,20 @@ export class TokenReader {
     this.expect('(');
     const items = size === 'may be empty' && this.is(')') ? [] : this.commaList(item);
     this.expect(')');
+    return items;
+  }
+
+  protected inParentheses<T>(parse: () => T): T {
+    this.expect('(');
+    const parsed = parse();
+    this.expect(')');
+    return parsed;
+  }
+
+  /** Parses items that have no separator, until `item` returns undefined. */
+  protected repeated<T>(item: () => T | undefined): T[] {
+    const items: T[] = [];
+    for (let next = item(); next !== undefined; next = item()) items.push(next);
     return items;
   }
 

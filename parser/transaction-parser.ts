@@ -25,6 +25,7 @@ export abstract class TransactionParser extends ShowParser {
     this.expect('BEGIN');
     this.accept('WORK');
     const mode = this.acceptKeyword('PESSIMISTIC', 'OPTIMISTIC');
+    const { end } = this;
     return {
       kind: 'start-transaction',
       consistentSnapshot: false,
@@ -32,7 +33,7 @@ export abstract class TransactionParser extends ShowParser {
       mode,
       asOf: undefined,
       start,
-      end: this.end,
+      end,
     };
   }
 
@@ -76,17 +77,14 @@ export abstract class TransactionParser extends ShowParser {
     return { kind, chain, release, start, end: this.end };
   }
 
-  protected savepoint(): UtilityStatement {
-    const { start } = this;
+  protected savepoint(start: number): UtilityStatement {
     if (this.accept('SAVEPOINT')) return { kind: 'savepoint', name: this.identifier(), start, end: this.end };
     this.expect('RELEASE', 'SAVEPOINT');
     return { kind: 'release-savepoint', name: this.identifier(), start, end: this.end };
   }
 
-  /** Parses LOCK TABLES or LOCK INSTANCE FOR BACKUP. */
-  protected lock(): UtilityStatement {
-    const { start } = this;
-    this.expect('LOCK');
+  /** Parses the rest of LOCK TABLES or LOCK INSTANCE FOR BACKUP. */
+  protected lock(start: number): UtilityStatement {
     if (this.acceptAll('INSTANCE', 'FOR', 'BACKUP')) return { kind: 'lock-instance', start, end: this.end };
     this.expectOneOf('TABLES', 'TABLE');
     const tables: LockTables['tables'] = this.commaList(() => this.#parseTableLock());
@@ -104,16 +102,12 @@ export abstract class TransactionParser extends ShowParser {
     return { table, alias, mode: 'write' };
   }
 
-  protected unlock(): UtilityStatement {
-    const { start } = this;
-    this.expect('UNLOCK');
+  protected unlock(start: number): UtilityStatement {
     const word = this.expectOneOf('TABLES', 'TABLE', 'INSTANCE');
     return { kind: word === 'INSTANCE' ? 'unlock-instance' : 'unlock-tables', start, end: this.end };
   }
 
-  protected xa(): XaStatement {
-    const { start } = this;
-    this.expect('XA');
+  protected xa(start: number): XaStatement {
     const word = this.expectKeyword('START', 'BEGIN', 'END', 'PREPARE', 'COMMIT', 'ROLLBACK', 'RECOVER');
     const action = word === 'begin' ? 'start' : word;
     const xid = action === 'recover' ? undefined : this.#parseXid();
@@ -136,9 +130,7 @@ export abstract class TransactionParser extends ShowParser {
   }
 
   #parseXidPart(): string {
-    const literal = this.literal();
-    if (literal?.kind !== 'string' && literal?.kind !== 'bytes') throw this.unexpected();
-    const bytes = Buffer.from(literal.kind === 'bytes' ? literal.bytes : (literal.bytes ?? Buffer.from(literal.value)));
+    const bytes = Buffer.from(this.literalBytes());
     if (bytes.length > MAX_XID_PART_BYTES) throw this.unexpected();
     return bytes.toString('latin1');
   }
@@ -161,7 +153,7 @@ export abstract class TransactionParser extends ShowParser {
     }
     if (this.is('ROLE') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) {
       this.index++;
-      return this.setRole(start);
+      return { kind: 'set-role', roles: this.roleSelection(), start, end: this.end };
     }
     if (this.acceptAll('DEFAULT', 'ROLE')) return this.setDefaultRole(start);
     if (this.acceptAll('RESOURCE', 'GROUP')) return this.#parseResourceGroup(start);
@@ -190,7 +182,7 @@ export abstract class TransactionParser extends ShowParser {
   #parseSetTransaction(start: number): SetTransaction | undefined {
     const scoped = this.isAny('GLOBAL', 'SESSION', 'LOCAL') && this.peekIs(1, 'TRANSACTION');
     if (!scoped && !(this.is('TRANSACTION') && !this.peekIs(1, '='))) return undefined;
-    const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL');
+    const scope = this.globalOrSession();
     this.expect('TRANSACTION');
     let isolation: SetTransaction['isolation'];
     let access: SetTransaction['access'];
@@ -200,7 +192,6 @@ export abstract class TransactionParser extends ShowParser {
       else access = this.#parseAccessMode();
       if (this.acceptAll('AS', 'OF', 'TIMESTAMP')) asOf = this.expression();
     } while (this.accept(','));
-    const scope = word === undefined ? undefined : word === 'GLOBAL' ? 'global' : 'session';
     return { kind: 'set-transaction', scope, isolation, access, asOf, start, end: this.end };
   }
 
@@ -231,29 +222,25 @@ export abstract class TransactionParser extends ShowParser {
     }
     if (this.type === TOKEN.userVariable) {
       const variable: UserVariable = this.userVariable();
-      this.#expectAssignmentOperator();
+      this.expectOneOf('=', ':=');
       return { kind: 'user-variable', name: variable.name, value: this.expression() };
     }
     if (this.is('@@')) {
       // A name with `@@` is never a variable of a stored program, so it gets an explicit scope.
       const { scope: own = 'session', name } = this.systemVariable();
-      this.#expectAssignmentOperator();
+      this.expectOneOf('=', ':=');
       return { kind: 'system-variable', scope: own, name, value: this.#parseAssignedValue() };
     }
     if (scope === undefined && this.peekIs(1, '.') && /^(new|old)$/i.test(this.tokenText)) {
       const row = this.identifier();
       this.expect('.');
       const column = this.identifier();
-      this.#expectAssignmentOperator();
+      this.expectOneOf('=', ':=');
       return { kind: 'row-variable', row, column, value: this.expression() };
     }
     const name = this.systemVariableName();
-    this.#expectAssignmentOperator();
+    this.expectOneOf('=', ':=');
     return { kind: 'system-variable', scope, name, value: this.#parseAssignedValue() };
-  }
-
-  #expectAssignmentOperator(): void {
-    if (!this.accept(':=')) this.expect('=');
   }
 
   #parseSetNames(): SetAssignment {
@@ -277,17 +264,9 @@ export abstract class TransactionParser extends ShowParser {
       return 'default';
     }
     const { start } = this;
-    if (this.isAny('ON', 'ALL', 'BINARY', 'ROW', 'SYSTEM') && this.#endsValue(this.index + 1))
-      return this.#parseWordValue(start);
-    const isBareWord = this.type === TOKEN.word && this.#endsValue(this.index + 1);
-    return isBareWord ? this.#parseWordValue(start) : this.expression();
-  }
-
-  #endsValue(index: number): boolean {
-    return this.tokens.symbols[index] === ',' || this.tokens.types[index] === TOKEN.end;
-  }
-
-  #parseWordValue(start: number): Expression {
+    const isWord = this.type === TOKEN.word || this.isAny('ON', 'ALL', 'BINARY', 'ROW', 'SYSTEM');
+    const isAlone = this.peekIs(1, ',') || this.peekType(1) === TOKEN.end;
+    if (!isWord || !isAlone) return this.expression();
     const value = this.takeIdentifier().name;
     const { end } = this;
     return { kind: 'string', value, national: false, charset: undefined, bytes: undefined, slot: -1, start, end };

@@ -1,96 +1,33 @@
 /** Parses data types: column types and the target types of CAST. */
 
-import type { CastType, CastTypeName, DataType, DataTypeName, SpatialTypeName } from './ast.ts';
+import type { CastType, CastTypeName, DataType, DataTypeName } from './ast.ts';
+import { SIMPLE_CAST_TYPES, SPATIAL_TYPES } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
+import type { Keyword } from './keywords.ts';
 import { LiteralParser } from './literal-parser.ts';
-import { unquoteString } from './literal-text.ts';
-import { decodeSource } from './source.ts';
 import { unknownCharacterSet } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 
-const INTEGER_TYPES = new Map<string, DataTypeName>([
-  ['TINYINT', 'tinyint'],
-  ['INT1', 'tinyint'],
-  ['SMALLINT', 'smallint'],
-  ['INT2', 'smallint'],
-  ['MEDIUMINT', 'mediumint'],
-  ['MIDDLEINT', 'mediumint'],
-  ['INT3', 'mediumint'],
-  ['INT', 'int'],
-  ['INTEGER', 'int'],
-  ['INT4', 'int'],
-  ['BIGINT', 'bigint'],
-  ['INT8', 'bigint'],
-]);
+const INTEGER_TYPES = ['TINYINT', 'SMALLINT', 'MEDIUMINT', 'INT', 'BIGINT'] as const;
+const TEMPORAL_TYPES = ['YEAR', 'DATE', 'DATETIME', 'TIMESTAMP', 'TIME'] as const;
+const BINARY_TYPES = ['BIT', 'BINARY', 'VARBINARY', 'TINYBLOB', 'BLOB', 'MEDIUMBLOB', 'LONGBLOB'] as const;
+const TEXT_TYPES = ['CHAR', 'VARCHAR', 'TINYTEXT', 'TEXT', 'MEDIUMTEXT', 'LONGTEXT'] as const;
 
-const REAL_TYPES = new Map<string, DataTypeName>([
-  ['DECIMAL', 'decimal'],
-  ['DEC', 'decimal'],
-  ['NUMERIC', 'decimal'],
-  ['FIXED', 'decimal'],
-  ['FLOAT', 'float'],
-  ['FLOAT4', 'float'],
-  ['DOUBLE', 'double'],
-  ['FLOAT8', 'double'],
-  ['REAL', 'double'],
-]);
+const TYPE_SYNONYMS: Readonly<Partial<Record<Keyword, readonly Keyword[]>>> = {
+  TINYINT: ['INT1'],
+  SMALLINT: ['INT2'],
+  MEDIUMINT: ['INT3', 'MIDDLEINT'],
+  INT: ['INT4', 'INTEGER'],
+  BIGINT: ['INT8'],
+  DECIMAL: ['DEC', 'NUMERIC', 'FIXED'],
+  FLOAT: ['FLOAT4'],
+  DOUBLE: ['FLOAT8', 'REAL'],
+  CHAR: ['CHARACTER'],
+  VARCHAR: ['VARCHARACTER'],
+  GEOMETRYCOLLECTION: ['GEOMCOLLECTION'],
+};
 
-/** Types with an optional length and nothing else. */
-const TYPES_WITH_LENGTH = new Map<string, DataTypeName>([
-  ['BIT', 'bit'],
-  ['YEAR', 'year'],
-  ['DATE', 'date'],
-  ['DATETIME', 'datetime'],
-  ['TIMESTAMP', 'timestamp'],
-  ['TIME', 'time'],
-  ['BINARY', 'binary'],
-  ['VARBINARY', 'varbinary'],
-  ['TINYBLOB', 'tinyblob'],
-  ['BLOB', 'blob'],
-  ['MEDIUMBLOB', 'mediumblob'],
-  ['LONGBLOB', 'longblob'],
-  ['JSON', 'json'],
-]);
-
-const TEXT_TYPES = new Map<string, DataTypeName>([
-  ['CHAR', 'char'],
-  ['CHARACTER', 'char'],
-  ['VARCHAR', 'varchar'],
-  ['VARCHARACTER', 'varchar'],
-  ['TINYTEXT', 'tinytext'],
-  ['TEXT', 'text'],
-  ['MEDIUMTEXT', 'mediumtext'],
-  ['LONGTEXT', 'longtext'],
-]);
-
-const SPATIAL_TYPES = new Map<string, SpatialTypeName>([
-  ['GEOMETRY', 'geometry'],
-  ['POINT', 'point'],
-  ['LINESTRING', 'linestring'],
-  ['POLYGON', 'polygon'],
-  ['MULTIPOINT', 'multipoint'],
-  ['MULTILINESTRING', 'multilinestring'],
-  ['MULTIPOLYGON', 'multipolygon'],
-  ['GEOMETRYCOLLECTION', 'geometrycollection'],
-  ['GEOMCOLLECTION', 'geometrycollection'],
-]);
-
-const CAST_TYPES = new Map<string, CastTypeName>([
-  ['BINARY', 'binary'],
-  ['DATE', 'date'],
-  ['DATETIME', 'datetime'],
-  ['TIME', 'time'],
-  ['YEAR', 'year'],
-  ['FLOAT', 'float'],
-  ['DOUBLE', 'double'],
-  ['JSON', 'json'],
-]);
-
-interface CharsetAttributes {
-  readonly charset: string | undefined;
-  readonly binaryCollation: boolean;
-  readonly collation: string | undefined;
-}
+type CharsetAttributes = Pick<DataType, 'charset' | 'binaryCollation' | 'collation'>;
 
 const NO_CHARSET: CharsetAttributes = { charset: undefined, binaryCollation: false, collation: undefined };
 
@@ -101,28 +38,28 @@ export class TypeParser extends LiteralParser {
     if (this.#acceptVectorFallbackType('LONGBLOB'))
       return { ...plainType('vector', this.vectorDimension()), followsBlob: true };
     const word = this.symbol;
-    const integer = INTEGER_TYPES.get(word);
-    if (integer !== undefined) {
-      this.index++;
-      const length = this.optionalLength();
-      return this.#parseNumeric(integer, length, undefined);
-    }
-    const real = REAL_TYPES.get(word);
+    const integer = this.#acceptTypeName(...INTEGER_TYPES);
+    if (integer !== undefined) return this.#parseNumeric(integer, this.optionalLength(), undefined);
+    const real = this.#acceptTypeName('DECIMAL', 'FLOAT', 'DOUBLE');
     if (real !== undefined) return this.#parseRealType(real, word);
-    const sized = TYPES_WITH_LENGTH.get(word);
-    if (sized !== undefined) {
-      this.index++;
-      const type = plainType(sized, this.optionalLength());
-      return sized === 'year' ? { ...type, ...this.#parseUnsignedZerofill() } : type;
-    }
-    const text = TEXT_TYPES.get(word);
+    // These types have an optional length and nothing else, except that YEAR is also a number.
+    const sized = this.acceptKeyword(...TEMPORAL_TYPES, ...BINARY_TYPES, 'JSON');
+    if (sized === 'year') return this.#parseNumeric(sized, this.optionalLength(), undefined);
+    if (sized !== undefined) return plainType(sized, this.optionalLength());
+    const text = this.#acceptTypeName(...TEXT_TYPES);
     if (text !== undefined) return this.#parseTextType(text);
-    const spatial = SPATIAL_TYPES.get(word);
-    if (spatial !== undefined) {
-      this.index++;
-      return plainType(spatial, undefined);
-    }
-    return this.#parseOtherType();
+    const spatial = this.#acceptTypeName(...SPATIAL_TYPES);
+    if (spatial !== undefined) return plainType(spatial, undefined);
+    if (this.acceptOneOf('BOOL', 'BOOLEAN')) return plainType('tinyint', 1);
+    if (this.accept('SERIAL')) return { ...plainType('bigint', undefined), unsigned: true };
+    if (this.isAny('NATIONAL', 'NCHAR', 'NVARCHAR')) return this.#parseNationalType();
+    return this.accept('LONG') ? this.#parseLongType() : this.#parseEnumType(this.expectKeyword('ENUM', 'SET'));
+  }
+
+  /** Like `acceptKeyword`, but also accepts the synonyms of each type. */
+  #acceptTypeName<K extends Keyword>(...names: readonly K[]): Lowercase<K> | undefined {
+    const found = names.find((name) => this.acceptOneOf<Keyword>(name, ...(TYPE_SYNONYMS[name] ?? [])));
+    return found?.toLowerCase() as Lowercase<K> | undefined;
   }
 
   /** The binlog has a type that MySQL 8.0 knows, followed by VECTOR in a comment that only Shoal executes. */
@@ -141,65 +78,26 @@ export class TypeParser extends LiteralParser {
   }
 
   #parseNumeric(name: DataTypeName, length: number | undefined, scale: number | undefined): DataType {
-    return { ...plainType(name, length), scale, ...this.#parseUnsignedZerofill() };
-  }
-
-  #parseUnsignedZerofill(): { readonly unsigned: boolean; readonly zerofill: boolean } {
-    let unsigned = false;
-    let zerofill = false;
-    for (;;) {
-      if (this.accept('UNSIGNED')) unsigned = true;
-      else if (this.accept('ZEROFILL')) zerofill = true;
-      else if (!this.accept('SIGNED')) break;
-    }
-    return { unsigned: unsigned || zerofill, zerofill };
+    const words = this.repeated(() => this.acceptOneOf('UNSIGNED', 'ZEROFILL', 'SIGNED'));
+    const zerofill = words.includes('ZEROFILL');
+    return { ...plainType(name, length), scale, unsigned: zerofill || words.includes('UNSIGNED'), zerofill };
   }
 
   #parseRealType(name: DataTypeName, word: string): DataType {
-    this.index++;
     if (name === 'double') this.accept('PRECISION');
     const real = word === 'REAL' && this.mode.realAsFloat ? 'float' : name;
-    const { length, scale } = this.#parseOptionalPrecision();
-    const bits = real === 'float' && scale === undefined ? length : undefined;
+    const { length, scale } = this.optionalPrecision();
+    if (real !== 'float' || length === undefined || scale !== undefined) return this.#parseNumeric(real, length, scale);
     // The precision exceeds that of DOUBLE. It is rejected later, where the column's name is known for the error
     // message.
-    if (bits !== undefined && bits > 53) return this.#parseNumeric(real, bits, undefined);
-    const isWide = bits !== undefined && bits > 24;
-    return this.#parseNumeric(
-      isWide ? 'double' : real,
-      real === 'float' && scale === undefined ? undefined : length,
-      scale,
-    );
+    if (length > 53) return this.#parseNumeric(real, length, undefined);
+    return this.#parseNumeric(length > 24 ? 'double' : real, undefined, undefined);
   }
 
   #parseTextType(name: DataTypeName): DataType {
-    this.index++;
     const varying = name === 'char' && this.accept('VARYING');
     const length = this.optionalLength();
     return { ...plainType(varying ? 'varchar' : name, length), ...this.charsetAttributes() };
-  }
-
-  #parseOtherType(): DataType {
-    switch (this.symbol) {
-      case 'BOOL':
-      case 'BOOLEAN':
-        this.index++;
-        return plainType('tinyint', 1);
-      case 'SERIAL':
-        this.index++;
-        return { ...plainType('bigint', undefined), unsigned: true };
-      case 'NATIONAL':
-      case 'NCHAR':
-      case 'NVARCHAR':
-        return this.#parseNationalType();
-      case 'LONG':
-        return this.#parseLongType();
-      case 'ENUM':
-      case 'SET':
-        return this.#parseEnumType(this.symbol === 'ENUM' ? 'enum' : 'set');
-      default:
-        throw this.unexpected();
-    }
   }
 
   /** Parses NATIONAL CHAR, NATIONAL VARCHAR, NCHAR, NCHAR VARYING, NVARCHAR and their synonyms. */
@@ -218,7 +116,6 @@ export class TypeParser extends LiteralParser {
 
   /** LONG, LONG VARCHAR, LONG CHAR VARYING are mediumtext; LONG VARBINARY is mediumblob. */
   #parseLongType(): DataType {
-    this.expect('LONG');
     if (this.accept('VARBINARY')) return plainType('mediumblob', undefined);
     if (this.acceptOneOf('CHAR', 'CHARACTER') !== undefined) this.expect('VARYING');
     else this.acceptOneOf('VARCHAR', 'VARCHARACTER');
@@ -226,7 +123,6 @@ export class TypeParser extends LiteralParser {
   }
 
   #parseEnumType(name: 'enum' | 'set'): DataType {
-    this.index++;
     const elements = this.listInParentheses(() => this.textOrBytes());
     return { ...plainType(name, undefined), elements, ...this.charsetAttributes() };
   }
@@ -273,14 +169,11 @@ export class TypeParser extends LiteralParser {
 
   /** Parses an optional (n). */
   protected optionalLength(): number | undefined {
-    if (!this.accept('(')) return undefined;
-    const length = this.integer();
-    this.expect(')');
-    return length;
+    return this.is('(') ? this.inParentheses(() => this.integer()) : undefined;
   }
 
   /** Parses an optional (n) or (n, m). */
-  #parseOptionalPrecision(): { readonly length: number | undefined; readonly scale: number | undefined } {
+  protected optionalPrecision(): { readonly length: number | undefined; readonly scale: number | undefined } {
     if (!this.accept('(')) return { length: undefined, scale: undefined };
     const length = this.integer();
     const scale = this.accept(',') ? this.integer() : undefined;
@@ -297,9 +190,8 @@ export class TypeParser extends LiteralParser {
     if (this.is('VECTOR')) return plainCast('vector', this.vectorDimension('vector-cast'));
     if (this.#acceptVectorFallbackType('BINARY')) return plainCast('vector', this.vectorDimension());
     const word = this.symbol;
-    const name = CAST_TYPES.get(word) ?? SPATIAL_TYPES.get(word);
+    const name = this.acceptKeyword(...SIMPLE_CAST_TYPES) ?? this.#acceptTypeName(...SPATIAL_TYPES);
     if (name !== undefined) {
-      this.index++;
       if (name === 'double') this.accept('PRECISION');
       return plainCast(name, this.optionalLength());
     }
@@ -320,34 +212,19 @@ export class TypeParser extends LiteralParser {
   }
 
   #parseDecimalCast(): CastType {
-    const { length, scale } = this.#parseOptionalPrecision();
+    const { length, scale } = this.optionalPrecision();
     return plainCast('decimal', length, scale);
   }
 
   /** Parses a string and joins adjacent ones, as for JSON paths and separators. */
   protected joinedText(): string {
     if (this.type !== TOKEN.string) throw this.unexpected();
-    let raw = '';
-    while (this.type === TOKEN.string) {
-      raw += unquoteString(this.source, this.start, this.tokens.ends[this.index]!, this.mode);
-      this.index++;
-    }
-    return decodeSource(raw);
+    return this.stringLiteral(undefined, this.start).value;
   }
 }
 
 function plainType(name: DataTypeName, length: number | undefined): DataType {
-  return {
-    name,
-    length,
-    scale: undefined,
-    unsigned: false,
-    zerofill: false,
-    charset: undefined,
-    collation: undefined,
-    binaryCollation: false,
-    elements: [],
-  };
+  return { name, length, scale: undefined, unsigned: false, zerofill: false, ...NO_CHARSET, elements: [] };
 }
 
 export function plainCast(name: CastTypeName, length?: number, scale?: number): CastType {

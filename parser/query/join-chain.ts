@@ -7,9 +7,11 @@
 import { assert } from '../../base/index.ts';
 import type { BaseTable, Expression, Identifier, Join, TableReference } from '../ast.ts';
 
-export interface JoinOperator {
-  readonly type: Join['type'];
-  readonly natural: boolean;
+export type JoinOperator = Pick<Join, 'type' | 'natural'>;
+
+/** Returns a join without ON or USING. */
+export function joinOf(operator: JoinOperator, left: TableReference, right: TableReference, end: number): Join {
+  return { kind: 'join', ...operator, left, right, on: undefined, using: [], start: left.start, end };
 }
 
 export class JoinChain {
@@ -29,7 +31,7 @@ export class JoinChain {
     this.joins++;
     if (operator.natural) {
       const left = this.#operands.pop()!;
-      this.#operands.push(this.#createJoin(operator, left, right, undefined, [], end));
+      this.#operands.push(this.#markRearrangeable(joinOf(operator, left, right, end)));
     } else {
       this.#operators.push(operator);
       this.#operands.push(right);
@@ -46,7 +48,8 @@ export class JoinChain {
     assert(operator !== undefined, 'a join condition needs an open join');
     const right = this.#operands.pop()!;
     const left = this.#operands.pop()!;
-    this.#operands.push(this.#createJoin(operator, left, right, on, using, end));
+    const join: Join = { kind: 'join', ...operator, left, right, on, using, start: left.start, end };
+    this.#operands.push(this.#markRearrangeable(join));
   }
 
   /** Turns the open join `table full JOIN …` into a full outer join of `table`, which loses that alias. */
@@ -76,33 +79,14 @@ export class JoinChain {
    */
   #joinToLeftmostOperand(left: TableReference, operator: JoinOperator, right: TableReference): TableReference {
     if (right.kind !== 'join' || !this.#rearrangeableJoins.has(right)) {
-      return this.#createJoin(
-        { ...operator, type: operator.type === 'inner' ? 'cross' : operator.type },
-        left,
-        right,
-        undefined,
-        [],
-        right.end,
-      );
+      const type = operator.type === 'inner' ? 'cross' : operator.type;
+      return this.#markRearrangeable(joinOf({ ...operator, type }, left, right, right.end));
     }
-    const grafted: Join = {
-      ...right,
-      left: this.#joinToLeftmostOperand(left, operator, right.left),
-      start: left.start,
-    };
-    this.#rearrangeableJoins.add(grafted);
-    return grafted;
+    const grafted = this.#joinToLeftmostOperand(left, operator, right.left);
+    return this.#markRearrangeable({ ...right, left: grafted, start: left.start });
   }
 
-  #createJoin(
-    operator: JoinOperator,
-    left: TableReference,
-    right: TableReference,
-    on: Expression | undefined,
-    using: readonly Identifier[],
-    end: number,
-  ): Join {
-    const join: Join = { kind: 'join', ...operator, left, right, on, using, start: left.start, end };
+  #markRearrangeable(join: Join): Join {
     this.#rearrangeableJoins.add(join);
     return join;
   }

@@ -58,7 +58,6 @@ function printTail(statement: Update | Delete): string {
 function printUpdate(update: Update): string {
   const parts = [`${printWith(update.with)}update`];
   if (update.hints.length > 0) parts.push(printHints(update.hints));
-  if (update.lowPriority) parts.push('low_priority');
   if (update.ignore) parts.push('ignore');
   parts.push(update.tables.map(printReference).join(', '), 'set', printAssignments(update.assignments));
   return `${parts.join(' ')}${printTail(update)}`;
@@ -67,8 +66,6 @@ function printUpdate(update: Update): string {
 function printDelete(statement: Delete): string {
   const parts = [`${printWith(statement.with)}delete`];
   if (statement.hints.length > 0) parts.push(printHints(statement.hints));
-  if (statement.lowPriority) parts.push('low_priority');
-  if (statement.quick) parts.push('quick');
   if (statement.ignore) parts.push('ignore');
   if (statement.targets !== undefined) parts.push(statement.targets.map(printTableName).join(', '));
   parts.push('from', statement.from.map(printReference).join(', '));

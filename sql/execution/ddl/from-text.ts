@@ -1,7 +1,7 @@
 /** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
 import type { Join, JsonTableColumn, TableReference } from '../../../parser/index.ts';
-import { plainQuery, plainSelect, printQuery, quoteIdentifier } from '../../../parser/index.ts';
+import { printReference, quoteIdentifier } from '../../../parser/index.ts';
 import { findNamed } from './ddl-context.ts';
 
 /** A column that a query may reference, with its qualified name. */
@@ -97,7 +97,7 @@ function referenceText(context: FromContext, reference: TableReference, left: Fr
       return relationText(context.derived(reference, left), reference.alias.name);
     case 'json-table': {
       const columns = reference.columns.flatMap(jsonColumns);
-      return relationText({ text: printReferenceUnchanged(reference), columns }, reference.alias.name);
+      return relationText({ text: printReference(reference), columns }, reference.alias.name);
     }
     case 'join':
       return joinText(context, reference, left);
@@ -106,14 +106,6 @@ function referenceText(context: FromContext, reference: TableReference, left: Fr
 
 function jsonColumns(column: JsonTableColumn): readonly string[] {
   return column.kind === 'nested' ? column.columns.flatMap(jsonColumns) : [column.name.name];
-}
-
-/** Prints a table reference with the parser's printer, by wrapping it in a query. */
-function printReferenceUnchanged(reference: TableReference): string {
-  const span = { start: 0, end: 0 };
-  const everything = { ...span, kind: 'wildcard', schema: undefined, table: undefined } as const;
-  const text = printQuery(plainQuery(plainSelect([everything], [reference], span)));
-  return text.slice('select * from '.length);
 }
 
 const JOIN_WORDS: Readonly<Record<Join['type'], string>> = {

@@ -8,6 +8,7 @@
  */
 
 import type { Expression, Identifier } from '../../../parser/ast.ts';
+import { INTERVAL_UNITS } from '../../../parser/ast.ts';
 import { isCharacterSetName } from '../../../parser/charset-names.ts';
 import { LiteralParser, type ParameterizedLiteralOffsets } from '../../../parser/literal-parser.ts';
 import type { ParserMode } from '../../../parser/sql-mode.ts';
@@ -104,7 +105,8 @@ export class CanonicalText extends LiteralParser {
     if (this.tokens.symbols[token - 1] === '.') return false;
     if (this.#isInsertTarget(token)) return false;
     if (this.peekIs(1, '(')) return true;
-    return GRAMMAR_WORDS.has(this.symbol) || (this.isIntervalUnit() && this.#followsInterval(token));
+    const isUnit = INTERVAL_UNITS.some((unit) => unit.toUpperCase() === this.symbol.replace('SQL_TSI_', ''));
+    return GRAMMAR_WORDS.has(this.symbol) || (isUnit && this.#followsInterval(token));
   }
 
   /** The table in INSERT INTO t (…), which looks like a call. */
