@@ -48,18 +48,14 @@ export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptio
   if (rest === undefined) return okOutcome({});
   const { statement: context } = run.definition;
   const [told, source] = statementToRecord(rest, statement, run);
-  const job = jobRecorderOf(told, source, run.catalog.gatewayId, usesTemporaryTables(statement, run));
+  const usesTemporary = usesTemporaryTables(statement, run);
+  const job = jobRecorderOf(told, { source, statement: context }, run.catalog.gatewayId, usesTemporary);
   const outcome = await withDdlLocks(rest, run.catalog, context, (withoutWriters) => {
     const current = { ...clusterContext(run), job, withoutWriters };
-    return executeDdl(rest, current, (table, columns, select) =>
-      copyIntoTable(
-        run.catalog,
-        { environment: current.environment, context, view: sessionViewForCopy(table, run) },
-        table,
-        columns,
-        select,
-      ),
-    );
+    return executeDdl(rest, current, (table, columns, select) => {
+      const session = { environment: current.environment, context, view: sessionViewForCopy(table, run) };
+      return copyIntoTable(run.catalog, session, table, columns, select);
+    });
   });
   // A statement that changed nothing because of IF [NOT] EXISTS is still logged, because it may have an effect on a
   // replica.
@@ -77,13 +73,10 @@ function statementToRecord(
   rest: SchemaChange,
   statement: SchemaChange,
   { definition: { source, statement: context, environment }, temporary, catalog }: DdlDispatchOptions,
-): [SchemaChange, Pick<DdlContext, 'source' | 'statement'>] {
-  const withText = (sql: string): ReturnType<typeof statementToRecord> => {
+): [SchemaChange, Uint8Array] {
+  const withText = (sql: string): [SchemaChange, Uint8Array] => {
     const text = Buffer.from(sql);
-    return [
-      { ...rest, start: 0, end: text.length },
-      { source: text, statement: context },
-    ];
+    return [{ ...rest, start: 0, end: text.length }, text];
   };
   if (rest.kind === 'create-table-like') {
     const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
@@ -110,7 +103,7 @@ function statementToRecord(
     return withText(loggedDefinition(rest, definer, written, routine));
   }
   if (rest.kind !== 'drop-table' || rest.tables.length === (statement as DropTable).tables.length)
-    return [rest, { source, statement: context }];
+    return [rest, source];
   const names = rest.tables.map(({ schema, name }) => quoteQualified(schema?.name, name.name));
   return withText(`DROP TABLE ${rest.ifExists ? 'IF EXISTS ' : ''}${names.join(', ')}`);
 }
@@ -192,14 +185,8 @@ async function executeTemporaryTableDdl(
     const { database, info } = table;
     const alias = `${info.name} `;
     const catalog = tables.overWithNewAs(stored, { database, name: info.name, alias });
-    return copyWithStatement(
-      tables.catalog,
-      { environment: { ...environment, catalog }, context: own },
-      table,
-      columns,
-      select,
-      alias,
-    );
+    const session = { environment: { ...environment, catalog }, context: own };
+    return copyWithStatement(tables.catalog, session, table, columns, select, alias);
   };
   try {
     const outcome = await executeDdl(statement, context(), copy);

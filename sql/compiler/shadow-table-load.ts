@@ -108,7 +108,12 @@ export async function fillHiddenTable(
   await isEmpty(catalog, table);
   const later = table.indexes.filter(canDeferIndex);
   const indexes = table.indexes.filter((index) => !later.includes(index));
-  await fillAndSettle(new ShadowTableWriter(load, database, { ...table, indexes }), fill);
+  const writer = new ShadowTableWriter(load, database, { ...table, indexes });
+  try {
+    await fill((batch) => writer.insert(batch));
+  } finally {
+    await writer.settle();
+  }
   await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
 }
 
@@ -118,14 +123,6 @@ export async function fillHiddenTable(
  */
 function canDeferIndex(index: IndexInfo): boolean {
   return !index.unique && hasEntryPerRow(index);
-}
-
-async function fillAndSettle(table: ShadowTableWriter, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {
-  try {
-    await fill((batch) => table.insert(batch));
-  } finally {
-    await table.settle();
-  }
 }
 
 /** Returns whether a shadow table can be used. Triggers rule it out, because they can access anything. */

@@ -77,8 +77,8 @@ import type { ReplayedRows } from '../statement/event-decoder.ts';
 import type { PrivilegeRequirement } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, PlanCheck, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
-import { isSchemaChange, traitsOf } from '../statement/traits.ts';
-import { dispatchDdl } from './ddl-dispatch.ts';
+import { isSchemaChange, type SchemaChange, traitsOf } from '../statement/traits.ts';
+import { type DdlDispatchOptions, dispatchDdl } from './ddl-dispatch.ts';
 import { ignoredHintsCheck } from './ignored-hints.ts';
 import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
@@ -271,7 +271,9 @@ export class SqlPlanner implements StatementPlanner {
     const values = this.statistics.valuesOf(request);
     try {
       const checks = new Map<string, PlanCheck>();
-      const plan = yield* this.#planWithValues(values, checks, statement, source, request, catalog);
+      const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
+      const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast, checks };
+      const plan = yield* this.#planWithValues(values, statement, source, request, environment);
       if (plan === undefined) return undefined;
       const hintsCheck = ignoredHintsCheck(statement);
       if (hintsCheck !== undefined) checks.set('hints', hintsCheck);
@@ -286,14 +288,12 @@ export class SqlPlanner implements StatementPlanner {
 
   *#planWithValues(
     values: StatementPlanValues,
-    checks: Map<string, PlanCheck>,
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
-    catalog: CatalogSnapshot,
+    environment: PlanEnvironment,
   ): Steps<ExecutablePlan | undefined> {
-    const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
-    const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast, checks };
+    const { catalog } = environment;
     if (statement.kind !== 'explain') {
       request.needs.push(...this.needsOf(statement, request.currentDatabase, catalog));
     }
@@ -309,12 +309,8 @@ export class SqlPlanner implements StatementPlanner {
       }
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
-        return this.#guardedWritePlan(
-          bound.context,
-          yield* InsertPlan.of(bound, this.#catalogOf(bound.table)),
-          [bound],
-          bound.source !== undefined,
-        );
+        const plan = yield* InsertPlan.of(bound, this.#catalogOf(bound.table));
+        return this.#guardedWritePlan(bound.context, plan, [bound], bound.source !== undefined);
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
@@ -348,16 +344,10 @@ export class SqlPlanner implements StatementPlanner {
           writesOwnOnly: !traitsOf(statement).commitsImplicitly,
           needs: request.needs,
           execute: (context: StatementContext): Promise<StatementOutcome> =>
-            dispatchDdl(statement, {
-              catalog: this.catalog,
-              temporary: this.#temporary,
-              openTemporary: () => request.temporaryTables(),
-              definition: {
-                environment: { ...environment, needs: [] },
-                statement: context,
-                source,
-                statistics: this.statistics,
-              },
+            this.#runDdl(statement, request, {
+              environment: { ...environment, needs: [] },
+              statement: context,
+              source,
             }),
         };
     }
@@ -403,7 +393,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan {
-    const environment = this.#planEnvironment(request, this.schema());
+    const environment = this.environmentOf(request);
     request.needs.push(...this.needsOf(statement, request.currentDatabase));
     const bound = bindLoad(statement, environment, { fieldType: batch.fieldType, ignore });
     const plan = new LoadPlan(bound, this.#catalogOf(bound.table));
@@ -418,7 +408,7 @@ export class SqlPlanner implements StatementPlanner {
     fill: (insert: InsertBatch) => Promise<void>,
   ): Promise<boolean> {
     const { catalog } = this;
-    const environment = this.#planEnvironment(request, this.schema());
+    const environment = this.environmentOf(request);
     return loadThroughShadowTable({ catalog, environment, context, statement, options }, fill);
   }
 
@@ -429,7 +419,7 @@ export class SqlPlanner implements StatementPlanner {
     context: StatementContext,
     load: (table: HiddenTable) => Promise<void>,
   ): Promise<void> {
-    const { catalog, statistics } = this;
+    const { catalog } = this;
     const environment = this.#planEnvironment(request, catalog.snapshot());
     const loadRows = (database: string, info: TableInfo): Promise<void> =>
       load({
@@ -437,17 +427,25 @@ export class SqlPlanner implements StatementPlanner {
         load: (statement, options, fill) =>
           fillHiddenTable({ catalog, environment, context, statement, options }, database, info, fill),
       });
-    await dispatchDdl(definition, {
-      catalog,
+    await this.#runDdl(definition, request, { environment, statement: context, source, loadRows });
+  }
+
+  #runDdl(
+    statement: SchemaChange,
+    request: PlanRequest,
+    context: Omit<DdlDispatchOptions['definition'], 'statistics'>,
+  ): Promise<StatementOutcome> {
+    return dispatchDdl(statement, {
+      catalog: this.catalog,
       temporary: this.#temporary,
       openTemporary: () => request.temporaryTables(),
-      definition: { environment, statement: context, source, statistics, loadRows },
+      definition: { ...context, statistics: this.statistics },
     });
   }
 
   /** Throws 1146 and 1347. */
   planReplay(request: PlanRequest, events: readonly ReplayedRows[], settings: ReplaySettings): ExecutablePlan {
-    const environment = this.#planEnvironment(request, this.schema());
+    const environment = this.environmentOf(request);
     const { catalog } = this;
     const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
     const targets = events.map((event): readonly [ReplayedRows, WrittenTable] => {
@@ -546,11 +544,9 @@ export class SqlPlanner implements StatementPlanner {
       const text = showCreateView(table.name, view, database === currentDatabase ? undefined : database);
       return { kind: 'view', text, characterSetClient, collationConnection };
     }
-    if (!table.columns.some(generatesIds)) {
-      return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), 1n, 'shoal') };
-    }
-    const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));
-    return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), await nextId, 'shoal') };
+    const { ids } = this.#catalogOf(table);
+    const nextId = table.columns.some(generatesIds) ? await ids.peek(autoIncrementKey(table.databaseId, table.id)) : 1n;
+    return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), nextId, 'shoal') };
   }
 
   /** Throws 1049. */
