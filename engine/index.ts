@@ -149,6 +149,7 @@ export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expr
 export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { limitValue } from './expression/functions/subquery-checks.ts';
+export { isNumeric, isTemporal } from './expression/functions/type-groups.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';

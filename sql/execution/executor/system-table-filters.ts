@@ -19,7 +19,7 @@ import {
   mayTakeLong,
   operandsOf,
 } from '../../../engine/index.ts';
-import { conditionImpliedByOr } from '../../planning/optimizer/rules/implied-conditions.ts';
+import { impliedByOr } from '../../planning/optimizer/rules/implied-conditions.ts';
 import { columnUids, conjuncts, isExecutionConstant, isVolatile, rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
@@ -40,8 +40,8 @@ export function conditionsOnColumn({ columns, conditions = [] }: PhysicalVirtual
   return conditions.flatMap(conjuncts).flatMap((condition) => {
     const others = columnUids(condition);
     if (!others.delete(position) || isVolatile(condition)) return [];
-    const own = others.size === 0 ? condition : conditionImpliedByOr(condition, new Set([position]), others);
-    return own !== undefined && isCheapCondition(own) ? [own] : [];
+    const own = others.size === 0 ? [condition] : impliedByOr(condition, new Set([position]), others);
+    return own.filter(isCheapCondition);
   });
 }
 

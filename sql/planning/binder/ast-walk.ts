@@ -1,44 +1,31 @@
 /** Looks for constructs in AST expressions without entering subqueries. */
 
 import type * as ast from '../../../parser/index.ts';
+import { nodesOfKind, treeNodes } from '../../../parser/index.ts';
 
 /** Returns the column references of an expression, excluding those in subqueries. */
 export function columnReferences(node: ast.Expression): readonly ast.ColumnReference[] {
-  return node.kind === 'column' ? [node] : childExpressions(node).flatMap(columnReferences);
+  return node.kind === 'column' ? [node] : nodesOfKind(node, 'column', isInSameBlock);
 }
 
 /** Returns whether the expression contains an aggregate or window function of its own query block. */
 export function hasAggregate(node: ast.Expression): boolean {
-  return node.kind === 'aggregate' || node.kind === 'window-function' || childExpressions(node).some(hasAggregate);
+  return aggregateCalls(node).length > 0;
 }
 
 export function hasWindowCall(node: ast.Expression): boolean {
-  if (node.kind === 'window-function' || (node.kind === 'aggregate' && node.over !== undefined)) return true;
-  return childExpressions(node).some(hasWindowCall);
+  return aggregateCalls(node).some(({ over }) => over !== undefined);
 }
 
-const SUBQUERY_NODE_KINDS: ReadonlySet<string> = new Set(['exists', 'subquery']);
-
-/** Returns the direct operands. Subqueries have none, because their expressions belong to another query block. */
-function childExpressions(node: ast.Expression): readonly ast.Expression[] {
-  if (SUBQUERY_NODE_KINDS.has(node.kind)) return [];
-  const found: ast.Expression[] = [];
-  for (const value of Object.values(node)) collectExpressions(value, found);
-  return found;
+/** Returns the aggregates and window functions outside subqueries. */
+export function aggregateCalls(tree: object): readonly (ast.AggregateFunction | ast.WindowFunction)[] {
+  const nodes = [...treeNodes(tree, isInSameBlock)] as ast.Expression[];
+  return nodes.filter((node) => node.kind === 'aggregate' || node.kind === 'window-function');
 }
 
-function collectExpressions(value: unknown, into: ast.Expression[]): void {
-  if (Array.isArray(value)) {
-    for (const item of value) collectExpressions(item, into);
-    return;
-  }
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
-  if ('kind' in value && value.kind === 'query') return;
-  if ('kind' in value && 'start' in value) {
-    into.push(value as ast.Expression);
-    return;
-  }
-  for (const item of Object.values(value)) collectExpressions(item, into);
+/** The expressions of a subquery belong to another query block. */
+function isInSameBlock({ kind }: { readonly kind?: unknown }): boolean {
+  return kind !== 'query';
 }
 
 /** Returns whether any node of the AST satisfies `test`, including nodes in subqueries. */

@@ -11,11 +11,11 @@ import {
   sqlErrors,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { columnUids, isVolatile } from '../plan/expressions.ts';
+import { isVolatile } from '../plan/expressions.ts';
 import type { AggregateCall, SortItem } from '../plan/logical-plan.ts';
 import { columnReferences, hasAggregate } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import type { QueryBlock } from './block.ts';
+import { type QueryBlock, resolveOutwards } from './block.ts';
 
 export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
   const { aggregates } = binder;
@@ -31,10 +31,10 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
     having: undefined,
   });
   const args = inner.bindAll(node.args);
-  const orderBy = node.orderBy.map((item) => argumentAt(binder, args, item) ?? bindSortItem(inner, item));
+  const orderBy = node.orderBy.map((item) => bindOrdinalOrSortItem(inner, args, item));
   const { distinct, separator } = node;
   const options = { distinct, orderBy, ...(separator === undefined ? {} : { separator }) };
-  const descriptor = resolveAggregate(node.name, args, options, binder.resolveOptions);
+  const descriptor = resolveAggregate(node.name, args, options, binder.context.resolveOptions);
   const isShared = descriptor.orderBy.length === 0;
   // Two items of the select list draw their own random values, but ORDER BY and HAVING may repeat one of them.
   const mayReuse = isShared && !(binder.clause === 'field list' && args.some(isVolatile));
@@ -57,60 +57,44 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
  * if no enclosing block allows it.
  */
 function bindInEnclosingQuery(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
-  const { block: own, takesAggregates: isTakenHere } = binder;
+  const { block: own, aggregates } = binder;
   if (node.args.some(hasAggregate)) return undefined;
   const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
   const home = Math.min(...references.map((reference) => nestingLevelOf(own, reference)));
-  if (home === Number.POSITIVE_INFINITY) return isTakenHere ? undefined : bindInAncestorQuery(own, node);
+  if (home === Number.POSITIVE_INFINITY) {
+    if (aggregates !== undefined) return undefined;
+    return resolveOutwards(own, ({ enclosing }) => enclosing?.aggregates && enclosing.bindAggregate(node));
+  }
   if (home === 0) return undefined;
   const way: QueryBlock[] = [];
   for (let block = own; way.length < home && block.outer !== undefined; block = block.outer) way.push(block);
-  while (way.length > 0) {
-    const clause = way.at(-1)?.enclosing;
+  for (const inner of way.reverse()) {
+    const clause = inner.enclosing;
     if (clause?.isInAggregate === true) throw sqlErrors.invalidGroupFuncUse();
-    if (clause?.takesAggregates === true) {
-      const result = clause.bindAggregate(node);
-      for (const block of way) columnUids(result, block.correlated);
-      return result;
-    }
-    way.pop();
+    if (clause?.aggregates !== undefined)
+      return resolveOutwards(own, (block) => (block === inner ? clause.bindAggregate(node) : undefined));
   }
   const { value: modes } = binder.context.environment.variable('session', 'sql_mode');
   if (String(modes).split(',').includes('ANSI')) throw sqlErrors.invalidGroupFuncUse();
   return undefined;
 }
 
-function bindInAncestorQuery(own: QueryBlock, node: ast.AggregateFunction): Expression | undefined {
-  const way: QueryBlock[] = [];
-  for (let block = own; block.outer !== undefined; block = block.outer) {
-    way.push(block);
-    if (block.enclosing?.takesAggregates !== true) continue;
-    const result = block.enclosing.bindAggregate(node);
-    for (const inner of way) columnUids(result, inner.correlated);
-    return result;
-  }
-  return undefined;
-}
-
 /** Returns how many query blocks outwards the column is found, or infinity if it is not found. */
 function nestingLevelOf(own: QueryBlock, reference: ast.ColumnReference): number {
-  let level = 0;
-  for (let block: QueryBlock | undefined = own; block !== undefined; block = block.outer, level++) {
-    if (block.scope.find(reference, 'field list') !== undefined) return level;
-  }
-  return Number.POSITIVE_INFINITY;
+  if (own.scope.find(reference, 'field list') !== undefined) return 0;
+  return own.outer === undefined ? Number.POSITIVE_INFINITY : 1 + nestingLevelOf(own.outer, reference);
 }
 
 export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): SortItem {
   return { expression: binder.bind(item.expression), descending: item.descending };
 }
 
-/** Resolves an ordinal to the argument at that position, as in GROUP_CONCAT(a, b ORDER BY 2). */
-function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item: ast.OrderItem): SortItem | undefined {
+/** An ordinal stands for the value at that position, as in GROUP_CONCAT(a, b ORDER BY 2). */
+export function bindOrdinalOrSortItem(binder: ExpressionBinder, values: Expression[], item: ast.OrderItem): SortItem {
   const { expression: ordinal, descending } = item;
-  if (ordinal.kind !== 'integer') return undefined;
+  if (ordinal.kind !== 'integer') return bindSortItem(binder, item);
   binder.context.fixLiteral(ordinal);
-  const expression = args[Number(ordinal.value) - 1];
+  const expression = values[Number(ordinal.value) - 1];
   if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
   return { expression, descending };
 }

@@ -37,11 +37,12 @@ import type { RuleSettings } from '../optimizer/optimizer-context.ts';
 import { ExpansionBudget } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { assignedVariables } from './ast-walk.ts';
-import type { BoundQuery, QueryBlock } from './block.ts';
+import type { BoundFrom, BoundQuery, QueryBlock } from './block.ts';
 import { requireEncodable } from './comparable-strings.ts';
 import type { MergedView } from './merged-view.ts';
-import type { FromScope, Relation, ScopeColumn } from './scope.ts';
+import type { Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
+import { MAX_VIEW_DEPTH } from './updatable-view.ts';
 
 /**
  * Everything that a plan depends on apart from the statement. A plan is not cached if it used a value from `variable`
@@ -127,18 +128,12 @@ export interface ViewSettings {
 export interface BinderCallbacks {
   query(context: BindContext, node: QueryExpression, block: QueryBlock): BoundQuery;
   view(context: BindContext, view: TableInfo, database: string): BoundQuery;
-  mergedView(
-    context: BindContext,
-    view: TableInfo,
-    relation: Relation,
-    merged: Map<Relation, MergedView>,
-  ): { readonly plan: LogicalPlan; readonly scope: FromScope } | undefined;
+  mergedView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom | undefined;
 }
 
 type ColumnPrivilege = 'SELECT' | 'INSERT' | 'UPDATE';
 
 const MAX_SUBQUERY_DEPTH = 63;
-const MAX_VIEW_DEPTH = 32;
 
 export class BindContext {
   #environment: PlanEnvironment;
@@ -313,14 +308,6 @@ export class BindContext {
     if (table !== undefined) requireColumnPrivilege(this.#environment.needs, privilege, table, column, isWildcard);
   }
 
-  /**
-   * Requires SELECT on an unknown column of the first table, so that a user who may not read the whole table cannot
-   * learn which columns exist.
-   */
-  needsUnknownColumn(scope: FromScope, name: string): void {
-    this.needsNamed(scope.relations[0]?.guarded, name, 'SELECT');
-  }
-
   /** False if some literal of the statement is neither a parameter of the plan nor recorded as fixed. */
   get cacheable(): boolean {
     const { length } = this.#environment.parameterTypes;
@@ -395,12 +382,9 @@ export class BindContext {
     return this.#insideView(view, database, () => this.#binderCallbacks.view(this, view, database));
   }
 
-  bindMergedView(view: TableInfo, relation: Relation): ReturnType<BinderCallbacks['mergedView']> {
-    const { mergedViews } = this;
-    if (mergedViews === undefined) return undefined;
-    return this.#insideView(view, relation.database, () =>
-      this.#binderCallbacks.mergedView(this, view, relation, mergedViews),
-    );
+  bindMergedView(view: TableInfo, relation: Relation): BoundFrom | undefined {
+    if (this.mergedViews === undefined) return undefined;
+    return this.#insideView(view, relation.database, () => this.#binderCallbacks.mergedView(this, view, relation));
   }
 
   #insideView<T>(view: TableInfo, database: string, bind: () => T): T {

@@ -12,19 +12,17 @@ import {
   defaultCollation,
   type Expression,
   fieldTypes,
-  type ResolveOptions,
   resolveConvertUsing,
   resolveFunction,
   sqlErrors,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
+import { isLiteral, quoteIdentifier } from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
-import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
+import { COMPARISON_OPERATORS, columnOf, columnUids, coveredBy, isVolatile, uidsOf } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import { memoized } from '../plan/memoize.ts';
-import type { PendingApply } from '../plan/plan-builders.ts';
-import { pendingApplyOfValue } from '../plan/plan-builders.ts';
+import { type PendingApply, pendingApplyOfValue } from '../plan/plan-builders.ts';
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindSpecialSyntaxFunction } from './bind-functions.ts';
@@ -33,7 +31,13 @@ import { bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
-import type { AggregateCollector, EnclosingClause, QueryBlock, WindowCollector } from './block.ts';
+import {
+  type AggregateCollector,
+  type EnclosingClause,
+  type QueryBlock,
+  resolveOutwards,
+  type WindowCollector,
+} from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { castTemporalPlaceholders, describeOperands } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
@@ -121,23 +125,15 @@ export class ExpressionBinder implements EnclosingClause {
   readonly context: BindContext;
   readonly block: QueryBlock;
   readonly clause: ClauseName;
-  readonly applies: PendingApply[];
   readonly aggregates: AggregateCollector | undefined;
-  readonly windows: WindowCollector | undefined;
-  readonly fixLiterals: boolean;
-  readonly callsOnce: boolean;
-  readonly #options: ExpressionBinderOptions;
+  readonly options: ExpressionBinderOptions;
 
   constructor(options: ExpressionBinderOptions) {
     this.context = options.context;
     this.block = options.block;
     this.clause = options.clause;
-    this.applies = options.applies;
     this.aggregates = options.aggregates;
-    this.windows = options.windows;
-    this.fixLiterals = options.fixLiterals ?? false;
-    this.callsOnce = options.callsOnce ?? false;
-    this.#options = options;
+    this.options = options;
   }
 
   /**
@@ -145,21 +141,17 @@ export class ExpressionBinder implements EnclosingClause {
    * functions.
    */
   with(changes: Partial<ExpressionBinderOptions>): ExpressionBinder {
-    return new ExpressionBinder({ ...this.#options, ...changes });
+    return new ExpressionBinder({ ...this.options, ...changes });
   }
 
   /** Whether the expression selects rows, so that an index may need its constant parts before any row is read. */
   get isCondition(): boolean {
-    return CONDITION_CLAUSES.has(this.clause) || this.#options.isConstant === true;
+    return CONDITION_CLAUSES.has(this.clause) || this.options.isConstant === true;
   }
 
   /** Whether the statement may finish without evaluating the expression, although it reads rows. */
   get mayBeSkipped(): boolean {
-    return this.#options.isConstant !== true && (!this.isCondition || this.context.branchDepth > 0);
-  }
-
-  get resolveOptions(): ResolveOptions {
-    return this.context.resolveOptions;
+    return this.options.isConstant !== true && (!this.isCondition || this.context.branchDepth > 0);
   }
 
   call(name: string, args: readonly Expression[]): Expression {
@@ -193,22 +185,14 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   #bindNode(node: ast.Expression): Expression {
+    if (isLiteral(node) || node.kind === 'parameter')
+      return bindLiteral(node, this.context, this.options.fixLiterals === true);
     switch (node.kind) {
-      case 'string':
-      case 'integer':
-      case 'decimal':
-      case 'float':
-      case 'bytes':
-      case 'null':
-      case 'boolean':
-      case 'temporal':
-      case 'parameter':
-        return bindLiteral(node, this.context, this.fixLiterals);
       case 'column':
         return this.#bindColumn(node);
       case 'default':
-        if (this.#options.special === undefined) return this.#defaultOf(node.column);
-        return this.#options.special.defaultOf(node.column);
+        if (this.options.special === undefined) return this.#defaultOf(node.column);
+        return this.options.special.defaultOf(node.column);
       case 'inserted-value':
         return this.insertedValue(node.column) ?? this.#bindOuterValuesReference(node.column);
       case 'logical':
@@ -224,7 +208,7 @@ export class ExpressionBinder implements EnclosingClause {
       case 'in-subquery':
         return this.negate(bindQuantified(this, node.operand, node.query, '=', 'any'), node.negated);
       case 'between':
-        return this.#bindBetween(node);
+        return this.negate(this.call('between', this.bindAll([node.operand, node.low, node.high])), node.negated);
       case 'row':
         throw sqlErrors.operandColumns(1);
       case 'exists':
@@ -259,53 +243,30 @@ export class ExpressionBinder implements EnclosingClause {
   #bindUnary(node: ast.UnaryExpression): Expression {
     const { operator, operand } = node;
     if (operator === '-' && (operand.kind === 'integer' || operand.kind === 'decimal' || operand.kind === 'float')) {
-      return bindLiteral(operand, this.context, this.fixLiterals, true);
+      return bindLiteral(operand, this.context, this.options.fixLiterals === true, true);
     }
     const bound = this.bind(operand);
     return this.call(operator === '-' ? 'unary -' : operator, [bound]);
   }
 
-  #bindBinary(node: ast.BinaryExpression): Expression {
-    switch (node.operator) {
-      case '=':
-      case '<=>':
-      case '<>':
-      case '<':
-      case '<=':
-      case '>':
-      case '>=':
-        return bindComparison(this, node.operator, node.left, node.right);
-      case '||':
-        return this.call('concat', [this.bind(node.left), this.bind(node.right)]);
-      case 'sounds like':
-        return this.call('=', [
-          this.call('soundex', [this.bind(node.left)]),
-          this.call('soundex', [this.bind(node.right)]),
-        ]);
-      default:
-        return this.call(node.operator, [this.bind(node.left), this.bind(node.right)]);
-    }
-  }
-
-  #bindBetween(node: ast.BetweenExpression): Expression {
-    if (node.operand.kind === 'row') throw sqlErrors.operandColumns(1);
-    const operand = this.bind(node.operand);
-    const bound = this.call('between', [operand, this.bind(node.low), this.bind(node.high)]);
-    return this.negate(bound, node.negated);
+  #bindBinary({ operator, left, right }: ast.BinaryExpression): Expression {
+    if (COMPARISON_OPERATORS.includes(operator)) return bindComparison(this, operator, left, right);
+    if (operator === 'sounds like')
+      return this.call('=', [this.call('soundex', [this.bind(left)]), this.call('soundex', [this.bind(right)])]);
+    return this.call(operator === '||' ? 'concat' : operator, [this.bind(left), this.bind(right)]);
   }
 
   #bindColumn(reference: ast.ColumnReference): Expression {
-    const { having } = this.#options;
+    const { having } = this.options;
     if (having !== undefined) return this.#bindHavingColumn(reference, having) ?? this.#bindOuterColumn(reference);
-    const aliases = this.#options.aliases ?? 'none';
+    const aliases = this.options.aliases ?? 'none';
     const aliased = aliases === 'first' ? this.#resolveSelectAlias(reference) : undefined;
     if (aliased !== undefined) return aliased;
     const found = this.block.scope.find(reference, this.clause);
     if (found !== undefined) return this.#columnOf(found);
+    if (aliases === 'of rows') return this.#aliasOfRows(reference) ?? this.#bindOuterColumn(reference);
     const fallback = aliases === 'fallback' ? this.#resolveSelectAlias(reference) : undefined;
-    return (
-      fallback ?? (aliases === 'of rows' ? this.#aliasOfRows(reference) : undefined) ?? this.#bindOuterColumn(reference)
-    );
+    return fallback ?? this.#bindOuterColumn(reference);
   }
 
   /**
@@ -314,8 +275,7 @@ export class ExpressionBinder implements EnclosingClause {
    */
   #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
     const aliased = this.#resolveSelectAlias(reference);
-    if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
-      return aliased;
+    if (aliased === undefined || coveredBy(aliased, uidsOf(this.block.scope.columns))) return aliased;
     throw sqlErrors.invalidGroupFuncUse();
   }
 
@@ -386,17 +346,15 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   #bindOuterColumn(reference: ast.ColumnReference): Expression {
-    const crossed: QueryBlock[] = [];
-    for (let block = this.block; block.outer !== undefined; block = block.outer) {
-      crossed.push(block);
-      const column = block.outer.scope.find(reference, this.clause);
-      const found = column === undefined ? block.enclosing?.findAlias(reference, this.clause) : this.#columnOf(column);
-      if (found === undefined) continue;
-      for (const inner of crossed) columnUids(found, inner.correlated);
-      return found;
-    }
-    if (crossed.length === 0 && reference.table === undefined) {
-      this.context.needsUnknownColumn(this.block.scope, reference.name.name);
+    const found = resolveOutwards(this.block, ({ outer, enclosing }) => {
+      const column = outer?.scope.find(reference, this.clause);
+      return column === undefined ? enclosing?.findAlias(reference, this.clause) : this.#columnOf(column);
+    });
+    if (found !== undefined) return found;
+    if (this.block.outer === undefined && reference.table === undefined) {
+      // SELECT is required on an unknown column of the first table, so that a user who may not read the whole table
+      // cannot learn which columns exist.
+      this.context.needsNamed(this.block.scope.relations[0]?.guarded, reference.name.name, 'SELECT');
     }
     const hasTables = this.block.outer !== undefined || this.block.scope.relations.length > 0;
     if (reference.table !== undefined && !hasTables) throw sqlErrors.unknownTable(reference.table.name, this.clause);
@@ -405,20 +363,16 @@ export class ExpressionBinder implements EnclosingClause {
 
   // ---- Used by the subqueries of this clause ----
 
-  get takesAggregates(): boolean {
-    return this.aggregates !== undefined;
-  }
-
-  insertedValue(reference: ast.ColumnReference): Expression | undefined {
-    return this.#options.special?.insertedValue(reference);
-  }
-
   get isInAggregate(): boolean {
-    return this.#options.isInAggregate === true;
+    return this.options.isInAggregate === true;
   }
 
   bindAggregate(node: ast.AggregateFunction): Expression {
     return bindAggregate(this, node);
+  }
+
+  insertedValue(reference: ast.ColumnReference): Expression | undefined {
+    return this.options.special?.insertedValue(reference);
   }
 
   /**
@@ -440,14 +394,14 @@ export class ExpressionBinder implements EnclosingClause {
     if (!isVolatile(value) || this.clause === 'group statement') return value;
     // The subquery compares all its rows with one value, even if it assigns the variable that the alias reads.
     const step = pendingApplyOfValue(value, () => this.context.nextUid());
-    this.applies.push(step);
+    this.options.applies.push(step);
     return { ...columnOf(step.output[0] as PlanColumn), coercibility: coercibilityOf(value) };
   }
 
   /** Throws 3594 if the alias refers to the result of a window function. */
   #rejectWindowAlias(aliased: Expression, reference: ast.ColumnReference): Expression {
     const uids = columnUids(aliased);
-    if (this.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
+    if (this.options.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
       throw sqlErrors.windowInvalidWindowFuncAliasUse(reference.name.name);
     }
     return aliased;

@@ -17,6 +17,7 @@ import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts } from '../plan/expressions.ts';
 import {
   type CteDefinition,
+  type DataSource,
   type IndexHints,
   type LogicalPlan,
   noIndexHints,
@@ -28,6 +29,7 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { equivalentExpressions } from './bind-indexed-expression.ts';
 import { bindJsonTable } from './bind-json-table.ts';
 import {
+  type BoundFrom,
   type BoundQuery,
   type CteBinding,
   findCte,
@@ -36,17 +38,11 @@ import {
   type QueryBlock,
   siblingBlock,
 } from './block.ts';
-import { isMaterializedQuery } from './materialized-derived-table.ts';
-import { roundMaterialized } from './materialized-digits.ts';
+import { isMaterializedQuery, roundMaterialized } from './materialization.ts';
 import { fullOuterJoin, lateralOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { computedColumn, FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
-
-export interface BoundFrom {
-  readonly plan: LogicalPlan;
-  readonly scope: FromScope;
-}
 
 const ROW_ID_NAME = '_tidb_rowid';
 
@@ -58,12 +54,12 @@ export function bindFrom(
   locking: readonly ast.LockingClause[] = [],
 ): BoundFrom {
   const block = locking.length === 0 ? outerBlock : { ...outerBlock, locking };
-  const first = references[0];
-  if (first === undefined) return { plan: oneRow, scope: FromScope.empty };
-  let bound = bindTableReference(context, block, first, undefined);
-  for (const reference of references.slice(1)) {
-    bound = crossJoin(bound, reference, bindTableReference(context, block, reference, bound));
+  let bound: BoundFrom | undefined;
+  for (const reference of references) {
+    const next = bindTableReference(context, block, reference, bound);
+    bound = bound === undefined ? next : crossJoin(bound, reference, next);
   }
+  if (bound === undefined) return { plan: oneRow, scope: FromScope.empty };
   checkUniqueAliases(bound.scope.relations);
   checkLockedNames(bound.scope.relations, locking);
   return bound;
@@ -133,10 +129,8 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
     return { plan: { kind: 'virtual-source', columns, offsets, database, alias, table: virtual }, scope };
   }
   const table = catalog.table(database, name);
-  if (table === undefined) {
-    if (!catalog.hasDatabase(database)) throw sqlErrors.badDb(database);
-    throw missingTable(database, name);
-  }
+  if (table === undefined)
+    throw catalog.hasDatabase(database) ? missingTable(database, name) : sqlErrors.badDb(database);
   rejectMergeTable(table);
   if (table.view === undefined) context.mention(table, alias);
   const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
@@ -183,7 +177,7 @@ function bindStoredTable(
   context: BindContext,
   table: TableInfo,
   relation: Relation,
-  reference: Pick<ast.BaseTable, 'indexHints' | 'partitions'>,
+  reference: ast.BaseTable,
 ): BoundFrom {
   const { columns, offsets, scope } = tableColumns(context, table, relation, true);
   const figures = context.environment.figures(table);
@@ -206,11 +200,7 @@ function bindStoredTable(
   return { plan, scope };
 }
 
-interface TableColumns {
-  readonly columns: readonly PlanColumn[];
-  readonly offsets: readonly number[];
-  readonly scope: FromScope;
-}
+type TableColumns = Pick<DataSource, 'columns' | 'offsets'> & Pick<BoundFrom, 'scope'>;
 
 function tableColumns(context: BindContext, table: TableInfo, relation: Relation, stored: boolean): TableColumns {
   const columns: PlanColumn[] = [];
@@ -288,7 +278,7 @@ function bindView(context: BindContext, view: TableInfo, relation: Relation): Bo
     const stored = item.origin.stored ?? item.origin;
     return { ...item, origin: { ...item.origin, table: view.name, column, stored } };
   });
-  return { plan: bound.plan, scope: derivedScope({ ...bound, output }, names, relation) };
+  return asRelation({ ...bound, output }, names, relation);
 }
 
 function bindDerived(
@@ -307,26 +297,24 @@ function bindDerived(
   const relation = { alias: reference.alias.name, database: '' };
   const names = reference.columns.map((column) => column.name);
   if (names.length > 0 && names.length !== bound.output.length) throw sqlErrors.viewWrongList();
-  return { plan: bound.plan, scope: derivedScope(bound, names, relation) };
+  return asRelation(bound, names, relation);
 }
 
 function materializedRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
   if (!isMaterializedQuery(query, bound)) return bound;
   const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
-  const output = withFreshColumnIds(context, bound.output);
+  return readCte(context, { definition, output: bound.output }, alias.name);
+}
+
+/** Returns a reference with its own column uids. */
+function readCte(context: BindContext, cte: CteBinding, alias: string): BoundQuery {
+  const output = cte.output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
   const columns = output.map((item) => item.column);
-  return { plan: { kind: 'cte-reference', definition, alias: alias.name, columns }, output };
+  return { plan: { kind: 'cte-reference', definition: cte.definition, alias, columns }, output };
 }
 
-function withFreshColumnIds(context: BindContext, output: readonly OutputColumn[]): readonly OutputColumn[] {
-  return output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
-}
-
-function derivedScope(
-  { output, passed }: Omit<BoundQuery, 'plan'>,
-  names: readonly string[],
-  relation: Relation,
-): FromScope {
+/** Makes the result of a query a table of the FROM clause. */
+function asRelation({ plan, output, passed }: BoundQuery, names: readonly string[], relation: Relation): BoundFrom {
   const seen = new Set<string>();
   const columns = output.map(({ column, name, origin }, i): ScopeColumn => {
     const shown = names[i] ?? name;
@@ -340,20 +328,14 @@ function derivedScope(
     const column = columns[passed.columns.indexOf(expression.column)];
     return column === undefined ? [] : [{ ...expression, column }];
   });
-  return FromScope.of(columns, relation, indexed);
+  return { plan, scope: FromScope.of(columns, relation, indexed) };
 }
 
 function bindCteReference(context: BindContext, named: CteBinding, alias: string): BoundFrom {
   context.expansion.name(named.queries ?? 1, { isRepeated: named.definition.references > 0 });
   const cte = named.definition.references === 0 ? named : (named.another?.() ?? named);
   cte.definition.references++;
-  const relation = { alias, database: '' };
-  const output = withFreshColumnIds(context, cte.output);
-  const columns = output.map((item) => item.column);
-  return {
-    plan: { kind: 'cte-reference', definition: cte.definition, alias, columns },
-    scope: derivedScope({ output }, [], relation),
-  };
+  return asRelation(readCte(context, cte, alias), [], { alias, database: '' });
 }
 
 /* ------------------------------------------------------------------ joins */
@@ -370,16 +352,23 @@ function bindJoin(
   const isFirst = reference.type === 'right' || reference.type === 'full';
   warnOfFullAsAlias(context, reference);
   const right = bindTableReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
-  const scopes = joinScopes(reference, left.scope, right.scope);
+  const leftScope = reference.type === 'right' ? nullableScope(left.scope) : left.scope;
+  const rightScope = reference.type === 'left' ? nullableScope(right.scope) : right.scope;
+  // ON may reference the columns of both sides.
+  const both = leftScope.join(rightScope);
+  const names = commonColumnNames(reference, left.scope, right.scope);
+  const pairs = names.map((name) => [left, right].map((side) => columnOf(columnNamed(side.scope, name))));
+  const isCoalesced = names.length > 0 || (reference.natural && reference.type === 'right');
+  const scope = isCoalesced ? coalescedScope(reference, leftScope, rightScope, names) : both;
   const applies: PendingApply[] = [];
-  const conditions = [...scopes.equalities(context)];
+  const conditions = pairs.map((pair) => context.call('=', pair));
   if (reference.on !== undefined) {
-    const onBlock: QueryBlock = { ...block, scope: scopes.all };
+    const onBlock: QueryBlock = { ...block, scope: both };
     const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
     conditions.push(...conjuncts(binder.bind(reference.on)));
   }
   const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
-  if (reference.type !== 'full') return { plan, scope: scopes.result };
+  if (reference.type !== 'full') return { plan, scope };
   return withFullJoinScope(context, reference, plan, left, right);
 }
 
@@ -430,31 +419,14 @@ function joinPlans(
   conditions: readonly Expression[],
   applies: readonly PendingApply[],
 ): LogicalPlan {
-  switch (reference.type) {
-    case 'inner':
-    case 'cross':
-    case 'straight': {
-      if (isLateral(reference.right)) return select(applyPending(lateralJoin(left, right, false), applies), conditions);
-      if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
-      return join('inner', left, right, conditions, reference.type === 'straight');
-    }
-    case 'left':
-      if (isLateral(reference.right)) return lateralOuterJoin(left, right, conditions, applies);
-      return outerJoin(context, left, right, conditions, applies);
-    case 'right':
-      return outerJoin(context, right, left, conditions, applies);
-    case 'full':
-      return fullOuterJoin(context, left, right, conditions, applies);
-    default:
-      return assertNever(reference.type);
-  }
-}
-
-interface JoinScopes {
-  /** The columns of both sides, which ON may reference. */
-  readonly all: FromScope;
-  readonly result: FromScope;
-  equalities(context: BindContext): readonly Expression[];
+  const { type } = reference;
+  if (type === 'full') return fullOuterJoin(context, left, right, conditions, applies);
+  if (type === 'right') return outerJoin(context, right, left, conditions, applies);
+  if (type === 'left' && isLateral(reference.right)) return lateralOuterJoin(left, right, conditions, applies);
+  if (type === 'left') return outerJoin(context, left, right, conditions, applies);
+  if (isLateral(reference.right)) return select(applyPending(lateralJoin(left, right, false), applies), conditions);
+  if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
+  return join('inner', left, right, conditions, type === 'straight');
 }
 
 function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): FromScope {
@@ -463,23 +435,6 @@ function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): 
     byColumn.set(column, { ...column, uid: uidOf(column.uid), type: { ...column.type, nullable: true } });
   const mapped = (column: ScopeColumn): ScopeColumn => byColumn.get(column) ?? column;
   return new FromScope(scope.columns.map(mapped), scope.visible.map(mapped), scope.relations);
-}
-
-function joinScopes(reference: ast.Join, left: FromScope, right: FromScope): JoinScopes {
-  const leftAfter = reference.type === 'right' ? nullableScope(left) : left;
-  const rightAfter = reference.type === 'left' ? nullableScope(right) : right;
-  const names = commonColumnNames(reference, left, right);
-  const all = leftAfter.join(rightAfter);
-  if (names.length === 0) {
-    const isTurned = reference.natural && reference.type === 'right';
-    return { all, result: isTurned ? coalescedScope(reference, leftAfter, rightAfter, []) : all, equalities: () => [] };
-  }
-  const pairs = names.map((name) => ({ left: columnNamed(left, name), right: columnNamed(right, name) }));
-  return {
-    all,
-    result: coalescedScope(reference, leftAfter, rightAfter, names),
-    equalities: (context) => pairs.map((pair) => context.call('=', [columnOf(pair.left), columnOf(pair.right)])),
-  };
 }
 
 function commonColumnNames(reference: ast.Join, left: FromScope, right: FromScope): readonly string[] {
@@ -507,9 +462,6 @@ function coalescedScope(reference: ast.Join, left: FromScope, right: FromScope, 
   const common = kept.visible.filter(isCommon).map((column) => columnNamed(kept, column.name));
   const second = reference.type === 'right' ? left : right;
   const rest = [...kept.visible, ...second.visible].filter((column) => !isCommon(column));
-  return new FromScope(
-    [...left.columns, ...right.columns],
-    [...common, ...rest],
-    [...left.relations, ...right.relations],
-  );
+  const { columns, relations } = left.join(right);
+  return new FromScope(columns, [...common, ...rest], relations);
 }

@@ -26,12 +26,17 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
+import { containsNode } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindMatch, columnNamed } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
-import { checkedCollation, collationForCharset } from './column-type.ts';
+import {
+  checkedCollation,
+  checkedDecimalType,
+  collationForCharset,
+  fractionalSecondsPrecision,
+} from './column-type.ts';
 import { tableOfOrigin } from './result-columns.ts';
-import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 type SpecialSyntaxFunction =
@@ -85,18 +90,10 @@ export function bindSpecialSyntaxFunction(binder: ExpressionBinder, node: Specia
     case 'extract':
       return binder.call('extract', [stringConstant(binder, node.unit), binder.bind(node.operand)]);
     case 'timestamp-function':
-      return binder.call(node.name, [
-        stringConstant(binder, node.unit),
-        binder.bind(node.left),
-        binder.bind(node.right),
-      ]);
+      return binder.call(node.name, [stringConstant(binder, node.unit), ...binder.bindAll([node.left, node.right])]);
     case 'date-arithmetic': {
       const name = node.operator === '+' ? 'date_add' : 'date_sub';
-      return binder.call(name, [
-        binder.bind(node.operand),
-        binder.bind(node.amount),
-        stringConstant(binder, node.unit),
-      ]);
+      return binder.call(name, [...binder.bindAll([node.operand, node.amount]), stringConstant(binder, node.unit)]);
     }
     case 'char': {
       const bytes = binder.call('char', binder.bindAll(node.args));
@@ -120,7 +117,7 @@ export function bindSpecialSyntaxFunction(binder: ExpressionBinder, node: Specia
     case 'system-variable':
       return bindSystemVariable(binder, node);
     case 'variable-assignment':
-      return resolveAssignment(node.name, binder.bind(node.value), binder.resolveOptions);
+      return resolveAssignment(node.name, binder.bind(node.value), binder.context.resolveOptions);
     default:
       return assertNever(node);
   }
@@ -134,23 +131,11 @@ function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFuncti
   const bound = binder.bind(node.operand);
   if (as === undefined) return binder.call('weight_string', [bound]);
   const characters: Expression = { kind: 'constant', value: length, type: binder.context.rowIdType };
-  if (as === 'char' && bound.type.class === 'bytes') {
-    return binder.call('weight_string', [binder.call('left', [bound, characters])]);
-  }
-  return binder.call('weight_string', [
-    castToLength(binder, bound, as, length),
-    ...(as === 'char' ? [characters] : []),
-  ]);
-}
-
-function castToLength(binder: ExpressionBinder, bound: Expression, as: 'char' | 'binary', length: number): Expression {
-  const { collation } = bound.type;
-  const isText = as === 'char' && bound.type.class === 'string';
-  const connection = binder.context.environment.collationConnection;
-  return resolveCast(
-    bound,
-    as === 'binary' ? fieldTypes.binary(length) : fieldTypes.char(length, isText ? collation : connection),
-  );
+  if (as === 'binary') return binder.call('weight_string', [resolveCast(bound, fieldTypes.binary(length))]);
+  const { class: kind, collation } = bound.type;
+  if (kind === 'bytes') return binder.call('weight_string', [binder.call('left', [bound, characters])]);
+  const type = fieldTypes.char(length, kind === 'string' ? collation : binder.context.environment.collationConnection);
+  return binder.call('weight_string', [resolveCast(bound, type), characters]);
 }
 
 /**
@@ -208,24 +193,19 @@ function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression 
   if (isStoredCall(node)) return bindStoredCall(binder, node);
   if (node.name === 'load_file') return bindLoadFile(binder, node);
   if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
-  const inner = constantLiteralBinder(binder);
   if (node.name === 'grouping' && binder.aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
-  if (node.name === 'any_value' || node.name === 'grouping') {
-    const args = inner.bindAll(node.args);
-    if (node.name === 'any_value' && binder.aggregates === undefined && args[0] !== undefined) return args[0];
-    const type = node.name === 'grouping' ? fieldTypes.bigint() : (args[0] as Expression).type;
-    return { kind: 'call', name: node.name, args, type };
-  }
-  return binder.call(node.name, inner.bindAll(node.args));
+  const args = constantLiteralBinder(binder).bindAll(node.args);
+  if (node.name !== 'any_value' && node.name !== 'grouping') return binder.call(node.name, args);
+  if (binder.aggregates === undefined && args[0] !== undefined) return args[0];
+  const type = node.name === 'grouping' ? fieldTypes.bigint() : (args[0] as Expression).type;
+  return { kind: 'call', name: node.name, args, type };
 }
 
 function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression {
   const name = node.side === 'both' ? 'trim' : node.side === 'leading' ? 'ltrim' : 'rtrim';
   const operand = binder.bind(node.operand);
-  return binder.call(
-    name,
-    node.remove === undefined ? [operand] : [operand, constantLiteralBinder(binder).bind(node.remove)],
-  );
+  if (node.remove === undefined) return binder.call(name, [operand]);
+  return binder.call(name, [operand, constantLiteralBinder(binder).bind(node.remove)]);
 }
 
 function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
@@ -236,12 +216,8 @@ function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Exp
 function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
   if (node.returning?.name === 'vector') throw sqlErrors.notSupportedYet('JSON_VALUE with RETURNING VECTOR');
   const returning = node.returning === undefined ? undefined : castType(binder, node.returning);
-  const responseOf = (response: ast.JsonOnEmptyOrError | undefined): OnEmptyOrErrorAction => {
-    if (response === undefined) return { kind: 'null' };
-    return response.kind === 'default'
-      ? { kind: 'default', value: jsonValueDefault(response.value, returning) }
-      : response;
-  };
+  const responseOf = (clause: ast.JsonOnEmptyOrError = { kind: 'null' }): OnEmptyOrErrorAction =>
+    clause.kind === 'default' ? { kind: 'default', value: jsonValueDefault(clause.value, returning) } : clause;
   return resolveJsonValue(binder.bind(node.document), constantLiteralBinder(binder).bind(node.path), {
     returning,
     onEmpty: responseOf(node.onEmpty),
@@ -301,7 +277,7 @@ function isBuiltinDistanceCall({ context }: ExpressionBinder, { name, args }: as
 
 function bindUserVariable(binder: ExpressionBinder, node: ast.UserVariable): Expression {
   const { type, value } = binder.context.environment.userVariable(node.name.toLowerCase());
-  const read = resolveUserVariable(node.name, type, binder.resolveOptions);
+  const read = resolveUserVariable(node.name, type, binder.context.resolveOptions);
   const { context, clause } = binder;
   const mayChange = context.setsVariables || (clause === 'field list' && context.callsStoredFunctions);
   return mayChange && !isConstantVariable(binder, node.name)
@@ -322,25 +298,20 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
   checkCastLength(type);
   switch (type.name) {
     case 'signed':
-      return nullable({ ...fieldTypes.bigint(), length: 21 });
     case 'unsigned':
-      return nullable({ ...fieldTypes.bigint({ unsigned: true }), length: 21 });
+      return nullable({ ...fieldTypes.bigint({ unsigned: type.name === 'unsigned' }), length: 21 });
     case 'decimal':
-      return nullable(castDecimal(type));
+      return nullable(checkedDecimalType('', type.length ?? 10, type.scale ?? 0));
     case 'float':
       return nullable((type.length ?? 0) > 24 ? fieldTypes.double() : fieldTypes.float());
     case 'double':
-      return nullable(fieldTypes.double());
     case 'date':
-      return nullable(fieldTypes.date());
-    case 'datetime':
-      return nullable(fieldTypes.datetime(fractionalSecondsPrecision(type)));
-    case 'time':
-      return nullable(fieldTypes.time(fractionalSecondsPrecision(type)));
     case 'year':
-      return nullable(fieldTypes.year());
     case 'json':
-      return nullable(fieldTypes.json());
+      return nullable(fieldTypes[type.name]());
+    case 'datetime':
+    case 'time':
+      return nullable(fieldTypes[type.name](fractionalSecondsPrecision('CAST', type.length)));
     case 'vector':
       return nullable(vectorType(type.length));
     case 'binary':
@@ -374,17 +345,24 @@ function castCollation(binder: ExpressionBinder, type: ast.CastType): Collation 
   return type.charset === undefined ? collationConnection : collationForCharset(type.charset);
 }
 
-function castDecimal(type: ast.CastType): FieldType {
-  const precision = type.length ?? 10;
-  const scale = type.scale ?? 0;
-  if (scale > 30) throw sqlErrors.tooBigScale(scale, '', 30);
-  if (precision > 65) throw sqlErrors.tooBigPrecision(precision, '', 65);
-  if (scale > precision) throw sqlErrors.mBiggerThanD('');
-  return fieldTypes.decimal(precision, scale);
+/* ------------------------------------------------------------------ session constants */
+
+// Finds the session values that are constant in a statement's conditions, because the statement does not assign them.
+// Such a value can be the bound of an index range.
+
+function isConstantVariable(binder: ExpressionBinder, name: string): boolean {
+  return isUnassigned(
+    binder,
+    (node) => node.kind === 'variable-assignment' && node.name.toLowerCase() === name.toLowerCase(),
+  );
 }
 
-function fractionalSecondsPrecision(type: ast.CastType): number {
-  const digits = type.length ?? 0;
-  if (digits > 6) throw sqlErrors.tooBigPrecision(digits, 'CAST', 6);
-  return digits;
+function isConstantInsertId(binder: ExpressionBinder): boolean {
+  return isUnassigned(binder, (node) => node.kind === 'call' && node.name === 'last_insert_id' && node.args.length > 0);
+}
+
+function isUnassigned({ context, clause }: ExpressionBinder, assigns: (node: ast.Expression) => boolean): boolean {
+  const statement = context.statement ?? context.write;
+  if (statement === undefined || (clause !== 'where clause' && clause !== 'on clause')) return false;
+  return !containsNode(statement, (node) => assigns(node as ast.Expression));
 }

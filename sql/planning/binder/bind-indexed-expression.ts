@@ -13,16 +13,9 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { isLeafKind, quoteIdentifier, treeNodes } from '../../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
-import type { BindContext } from './bind-context.ts';
-import type { QueryBlock } from './block.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
 import { ExpressionText } from './expression-text.ts';
 import type { ClauseName, IndexedExpression, ScopeColumn } from './scope.ts';
-
-interface Binder {
-  readonly context: BindContext;
-  readonly block: QueryBlock;
-  readonly clause: ClauseName;
-}
 
 const INDEXABLE_CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
 
@@ -49,7 +42,7 @@ export function equivalentExpressions(table: TableInfo, info: ColumnInfo, column
 
 /** Returns the column that replaces the expression, or undefined. `bindPlain` binds the expression as it is written. */
 export function bindIndexedExpression(
-  binder: Binder,
+  binder: ExpressionBinder,
   indexed: readonly IndexedExpression[],
   node: ast.Expression,
   bindPlain: () => Expression,
@@ -96,7 +89,11 @@ function storesLosslessly(column: FieldType, value: FieldType): boolean {
 }
 
 /** Annotates a MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS call with the multi-valued indexes on its array argument. */
-export function withMultiValuedIndexColumns(binder: Binder, node: ast.Expression, bound: Expression): Expression {
+export function withMultiValuedIndexColumns(
+  binder: ExpressionBinder,
+  node: ast.Expression,
+  bound: Expression,
+): Expression {
   if (bound.kind !== 'call' || !INDEXABLE_CLAUSES.has(binder.clause)) return bound;
   const args = node.kind === 'member-of' ? [node.operand, node.array] : node.kind === 'call' ? node.args : [];
   const arrays = binder.block.scope.indexed.filter(({ arrayOffset }) => arrayOffset !== undefined);
@@ -111,7 +108,7 @@ export function withMultiValuedIndexColumns(binder: Binder, node: ast.Expression
 }
 
 function matchIndexedExpression(
-  { context, block, clause }: Binder,
+  { context, block, clause }: ExpressionBinder,
   indexed: readonly IndexedExpression[],
   node: ast.Expression,
 ): readonly IndexedExpression[] {

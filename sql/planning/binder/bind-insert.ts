@@ -22,7 +22,6 @@ import { bareLiteralTypes } from './bind-literal.ts';
 import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
-import type { ViewCheck } from './merged-view.ts';
 import { inferTypeFromColumn } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
 import { asRowSubquery } from './row-subquery.ts';
@@ -53,9 +52,7 @@ export interface BoundLiteralRows {
   row(at: number, warn: (warning: SqlWarning) => void): readonly InsertItem[];
 }
 
-export interface BoundInsert {
-  readonly database: string;
-  readonly table: TableInfo;
+export interface BoundInsert extends WriteTarget, Pick<InsertTarget, 'viewChecks' | 'partitions'> {
   readonly replace: boolean;
   readonly ignore: boolean;
   /** The column offset for each item of a row. */
@@ -75,10 +72,6 @@ export interface BoundInsert {
   readonly onDuplicate: readonly BoundAssignment[];
   /** The slots of the uncorrelated subqueries in `onDuplicate` that run once, when they are first needed. */
   readonly atFirstDuplicate?: readonly number[];
-  /** The WITH CHECK OPTION conditions of the views that are written through. */
-  readonly viewChecks: readonly ViewCheck[];
-  /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
-  readonly partitions: readonly number[] | undefined;
   /** The plan that holds the initial subqueries of the row expressions. */
   readonly initial: PreparedPlan;
   readonly context: BindContext;
@@ -98,7 +91,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     source.kind === 'rows' && !hasColumnList(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
   const offsets = isEmpty ? [] : targetOffsets(node, target);
   requireWritePrivileges(context, named, hasColumnList(node) ? offsets : []);
-  if (target.isView && !node.ignore) checkViewDefaults(environment, target, offsets);
+  if (target.below !== undefined && !node.ignore) checkViewDefaults(environment, target, offsets);
   let logical: LogicalPlan | undefined;
   let sourceItems: readonly Expression[] = [];
   let read = FromScope.empty;
@@ -178,11 +171,8 @@ function isTargetOrAliasColumn(
   { table: qualifier, name }: ast.ColumnReference,
 ): boolean {
   if (qualifier !== undefined) return qualifier.name === table.name || qualifier.name === rowAlias?.name.name;
-  const isNamed = (other: string): boolean => other.toLowerCase() === name.name.toLowerCase();
-  return (
-    table.columns.some((column) => isNamed(column.name)) ||
-    rowAlias?.columns.some((alias) => isNamed(alias.name)) === true
-  );
+  const columns = [...table.columns, ...(rowAlias?.columns ?? [])];
+  return columns.some((column) => column.name.toLowerCase() === name.name.toLowerCase());
 }
 
 /** Throws 1423 if a column that the view omits has no default value. */
@@ -363,10 +353,7 @@ function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, o
 }
 
 /** Binds values over one row. */
-interface ValueBinder {
-  readonly context: BindContext;
-  bindValue(item: ast.Expression): Expression;
-}
+type ValueBinder = Pick<ExpressionBinder, 'context' | 'bindValue'>;
 
 /** Returns a binder for row values. A value with calls or subqueries that depend on the row is a query of its own. */
 function rowBinder(context: BindContext, scope: FromScope, special: DefaultAndValuesResolver): ValueBinder {
@@ -457,11 +444,7 @@ function rowAliasColumnNames(
   if (columns.length === 0) return undefined;
   const twice = columns.find(({ name }, i) => columns.findIndex((other) => other.name === name) < i);
   if (twice !== undefined) throw sqlErrors.dupFieldName(twice.name);
-  if (columns.length !== targetOffsets(node, target).length) throw sqlErrors.viewWrongList();
-  const names = target.named.table.columns.map((column) => column.name);
-  targetOffsets(node, target).forEach((offset, i) => {
-    const alias = columns[i];
-    if (alias !== undefined) names[offset] = alias.name;
-  });
-  return names;
+  const offsets = targetOffsets(node, target);
+  if (columns.length !== offsets.length) throw sqlErrors.viewWrongList();
+  return target.named.table.columns.map(({ name }, offset) => columns[offsets.indexOf(offset)]?.name ?? name);
 }

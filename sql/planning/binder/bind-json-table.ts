@@ -6,7 +6,6 @@ import {
   defaultCollation,
   fieldTypes,
   type JsonMember,
-  type JsonNode,
   type JsonTablePathClause,
   type OnEmptyOrErrorAction,
   parseJsonPath,
@@ -15,23 +14,22 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { columnOf } from '../plan/expressions.ts';
-import type { JsonTablePlan, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import type { JsonTablePlan, PlanColumn } from '../plan/logical-plan.ts';
 import { applyPending, keep, lateralJoin, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
-import type { QueryBlock } from './block.ts';
+import type { BoundFrom, QueryBlock } from './block.ts';
 import { columnType } from './column-type.ts';
 import { FromScope } from './scope.ts';
 
 const MAX_NESTED_PATHS = 256;
-const NULL_RESPONSE: OnEmptyOrErrorAction = { kind: 'null' };
 
 export function bindJsonTable(
   context: BindContext,
   block: QueryBlock,
   reference: ast.JsonTable,
   left: FromScope | undefined,
-): { readonly plan: LogicalPlan; readonly scope: FromScope } {
+): BoundFrom {
   const alias = reference.alias.name;
   const applies: PendingApply[] = [];
   const scoped = { ...block, scope: left ?? FromScope.empty };
@@ -40,20 +38,13 @@ export function bindJsonTable(
   const shape = new JsonTableColumnBinder(context, alias);
   const part = shape.part(reference.path, reference.columns);
   const table: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
-  const plan = applies.length === 0 ? table : withDocumentSubqueries(context, table, applies);
-  return { plan, scope: FromScope.ofComputed(shape.columns, alias) };
-}
-
-/** Computes a document that has subqueries or stored function calls before the table reads it. */
-function withDocumentSubqueries(
-  context: BindContext,
-  table: JsonTablePlan,
-  applies: readonly PendingApply[],
-): LogicalPlan {
+  const scope = FromScope.ofComputed(shape.columns, alias);
+  if (applies.length === 0) return { plan: table, scope };
+  // A document that has subqueries or stored function calls is computed before the table reads it.
   const column: PlanColumn = { uid: context.nextUid(), type: table.document.type, name: 'document' };
   const source = project(applyPending(oneRow, applies), [column], [table.document]);
   const rows = { ...table, document: columnOf(column) };
-  return keep(lateralJoin(source, rows, false), table.columns);
+  return { plan: keep(lateralJoin(source, rows, false), table.columns), scope };
 }
 
 class JsonTableColumnBinder {
@@ -101,12 +92,9 @@ class JsonTableColumnBinder {
 }
 
 /** A DEFAULT value is parsed as JSON. */
-function bindOnEmptyOrError(response: ast.JsonOnEmptyOrError | undefined): OnEmptyOrErrorAction {
-  if (response === undefined) return NULL_RESPONSE;
-  return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value) } : response;
-}
-
-function defaultOf(value: ast.Expression): JsonNode {
+function bindOnEmptyOrError(response: ast.JsonOnEmptyOrError = { kind: 'null' }): OnEmptyOrErrorAction {
+  if (response.kind !== 'default') return response;
+  const { value } = response;
   if (value.kind !== 'string') throw sqlErrors.notSupportedYet('a JSON_TABLE default that is not a string');
-  return parseJsonText(value.value, 1, 'JSON_TABLE');
+  return { kind: 'default', value: parseJsonText(value.value, 1, 'JSON_TABLE') };
 }

@@ -15,11 +15,8 @@ export function bindLimit(context: BindContext, plan: LogicalPlan, clause: ast.L
   // The count of a subquery decides which joins can replace it, so a cached plan is tied to that literal.
   const { statement } = context;
   const isNested = statement !== undefined && !('limit' in statement && statement.limit === clause);
-  return limit(
-    plan,
-    rowCount(context, clause.count, isNested),
-    clause.offset && rowCount(context, clause.offset, false),
-  );
+  const { count, offset } = clause;
+  return limit(plan, rowCount(context, count, isNested), offset && rowCount(context, offset, false));
 }
 
 function rowCount(context: BindContext, node: ast.Expression, isFixed: boolean): Expression {

@@ -17,6 +17,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  notNull,
   padToCodeUnits,
   parseDateTime,
   parseTime,
@@ -38,8 +39,7 @@ type LiteralNode = ast.Literal | ast.ParameterMarker;
 export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
-    const given = context.environment.parameterTypes[node.index];
-    const type = given === undefined ? unknownParameterType(context) : placeholderType(given, context);
+    const type = placeholderType(context.environment.parameterTypes[node.index], context);
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
   if ('slot' in node && node.slot >= 0) {
@@ -59,8 +59,7 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
  * A TIMESTAMP literal with an offset ('… +02:00') is converted at run time, in the time zone of the executing session.
  */
 function inSessionZone(value: string, type: FieldType, context: BindContext): Expression {
-  const text = { ...fieldTypes.varchar(value.length, context.environment.collationConnection), nullable: false };
-  return resolveCast({ kind: 'constant', value, type: text }, type);
+  return resolveCast(textConstant(value, context.environment.collationConnection), type);
 }
 
 function isParameterisable(node: LiteralNode): boolean {
@@ -69,14 +68,11 @@ function isParameterisable(node: LiteralNode): boolean {
 }
 
 /** A string parameter has the connection's character set, even if it came from a variable with another one. */
-function placeholderType(type: FieldType, { environment }: BindContext): FieldType {
+function placeholderType(type: FieldType | undefined, { environment }: BindContext): FieldType {
   const { collationConnection } = environment;
+  if (type === undefined) return fieldTypes.varchar(65_535, collationConnection);
   const isOther = type.class === 'string' && type.collation.name !== collationConnection.name;
   return isOther ? fieldTypes.varchar(type.length, collationConnection) : type;
-}
-
-function unknownParameterType(context: BindContext): FieldType {
-  return fieldTypes.varchar(65_535, context.environment.collationConnection);
 }
 
 /**
@@ -274,11 +270,7 @@ function temporalConstant(node: ast.TemporalLiteral, context: BindContext): Cons
   if (node.type === 'time') {
     const parsed = parseTime(node.value);
     if (parsed === undefined || parsed.truncated || parsed.outOfRange) throw wrong();
-    return {
-      kind: 'constant',
-      value: parsed.value,
-      type: { ...fieldTypes.time(fractionDigits(node.value)), nullable: false },
-    };
+    return { kind: 'constant', value: parsed.value, type: notNull(fieldTypes.time(fractionDigits(node.value))) };
   }
   const rules = {
     zeroDate: !sqlMode.noZeroDate,

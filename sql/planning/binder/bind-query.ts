@@ -12,17 +12,17 @@ import {
   sqlErrors,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { isSameUnion } from '../../../parser/index.ts';
+import { isSameUnion, plainSelect } from '../../../parser/index.ts';
+import { freshColumns } from '../optimizer/optimizer-context.ts';
 import { columnOf, isVolatile } from '../plan/expressions.ts';
-import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from '../plan/logical-plan.ts';
+import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation } from '../plan/logical-plan.ts';
 import { applyPending, keep, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
-import { bindSortItem } from './bind-aggregate.ts';
+import { bindOrdinalOrSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
-import { bindStoredTableQuery } from './bind-table-query.ts';
 import {
   type BoundQuery,
   type CteBinding,
@@ -31,8 +31,7 @@ import {
   type QueryBlock,
   siblingBlock,
 } from './block.ts';
-import { isMaterializedQuery } from './materialized-derived-table.ts';
-import { roundMaterialized } from './materialized-digits.ts';
+import { isMaterializedQuery, roundMaterialized } from './materialization.ts';
 import { checkRecursiveStep, countCteReferences } from './recursive-step.ts';
 import { FromScope } from './scope.ts';
 
@@ -56,13 +55,21 @@ function bindBody(context: BindContext, body: ast.QueryBody, block: QueryBlock, 
     case 'values':
       return applyTrailingClauses(context, block, bindValues(context, body, block), tail);
     case 'table-query':
-      return bindStoredTableQuery(context, block, body, tail);
+      return bindSelect(context, block, selectAllFrom(body), tail);
     case 'query':
       checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderNonAggQuery);
       return applyTrailingClauses(context, block, bindQuery(context, body, setOperandBlock(block)), tail);
     default:
       return assertNever(body);
   }
+}
+
+/** Rewrites `TABLE t` to `SELECT * FROM t`. */
+function selectAllFrom(node: ast.TableQuery): ast.Select {
+  const { table, start, end } = node;
+  const noClauses = { alias: undefined, partitions: [], indexHints: [], asOf: undefined, sample: undefined };
+  const everything: ast.SelectWildcard = { kind: 'wildcard', schema: undefined, table: undefined, start, end };
+  return plainSelect([everything], [{ kind: 'table', table, ...noClauses, start, end }], node);
 }
 
 /** Returns a block for one branch of a set operation. Its outer references are recorded on the whole operation. */
@@ -87,38 +94,15 @@ function applyTrailingClauses(context: BindContext, block: QueryBlock, bound: Bo
   let plan = bound.plan;
   const applies: PendingApply[] = [];
   if (tail.orderBy.length > 0) {
-    const order = outputOrder(context, block, bound.output, tail.orderBy, applies);
+    const scope = FromScope.ofComputed(bound.output.map(({ column, name }) => ({ ...column, name })));
+    const scoped: QueryBlock = { ...block, scope };
+    const binder = new ExpressionBinder({ context, block: scoped, clause: 'order clause', applies, fixLiterals: true });
+    const values = bound.output.map(({ column }) => columnOf(column));
+    const order = tail.orderBy.map((item) => bindOrdinalOrSortItem(binder, values, item));
     plan = sort(applyPending(plan, applies), order);
   }
   plan = bindLimit(context, plan, tail.limit);
   return { plan: applies.length > 0 ? keep(plan, bound.plan.columns) : plan, output: bound.output };
-}
-
-function outputOrder(
-  context: BindContext,
-  block: QueryBlock,
-  output: readonly OutputColumn[],
-  orderBy: readonly ast.OrderItem[],
-  applies: PendingApply[],
-): readonly SortItem[] {
-  const scoped: QueryBlock = {
-    ...block,
-    scope: FromScope.ofComputed(output.map(({ column, name }) => ({ ...column, name }))),
-  };
-  const binder = new ExpressionBinder({
-    context,
-    block: scoped,
-    clause: 'order clause',
-    applies,
-    fixLiterals: true,
-  });
-  return orderBy.map((node) => {
-    if (node.expression.kind !== 'integer') return bindSortItem(binder, node);
-    context.fixLiteral(node.expression);
-    const item = output[Number(node.expression.value) - 1];
-    if (item === undefined) throw sqlErrors.badField(String(node.expression.value), 'order clause');
-    return { expression: columnOf(item.column), descending: node.descending };
-  });
 }
 
 /* ------------------------------------------------------------------ VALUES and set operations */
@@ -137,25 +121,37 @@ function bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBloc
     if (row.length !== width) throw sqlErrors.wrongValueCountOnRow(i + 1);
   });
   if (width === 0) throw sqlErrors.tableValueConstructorMustHaveColumns();
-  const columns = Array.from({ length: width }, (_, i): PlanColumn => {
-    const type = aggregateTypes(
-      rows.map((row) => row[i] as Expression),
-      'VALUES',
-      context.resolveOptions,
-    ).type;
-    return { uid: context.nextUid(), type, name: `column_${i}` };
-  });
-  const converted = rows.map((row) =>
-    row.map((value, i) => castToResultColumn(value, (columns[i] as PlanColumn).type)),
-  );
-  const rowQuery = (row: readonly Expression[], i: number): LogicalPlan => {
-    const own = columns.map((column) => ({ ...column, uid: context.nextUid() }));
-    return project(applyPending(oneRow, subqueries[i] ?? []), own, row);
-  };
+  const columns = commonColumns(context, rows, 'VALUES', (i) => `column_${i}`);
+  const converted = rows.map((row) => castRow(row, columns));
+  const rowQuery = (row: readonly Expression[], i: number): LogicalPlan =>
+    project(applyPending(oneRow, subqueries[i] ?? []), freshColumns(columns, context), row);
   const plan: LogicalPlan = subqueries.every(({ length }) => length === 0)
     ? { kind: 'values', columns, rows: converted }
     : { kind: 'set-operation', operator: 'union', all: true, children: converted.map(rowQuery), columns };
-  return { plan, output: columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
+  return computedQuery(plan);
+}
+
+/** Returns columns whose types hold the values of all rows. `operation` is for error messages. */
+function commonColumns(
+  context: BindContext,
+  rows: readonly (readonly Expression[])[],
+  operation: string,
+  nameAt: (position: number) => string,
+): PlanColumn[] {
+  return (rows[0] ?? []).map((_, i) => {
+    const values = rows.map((row) => row[i] as Expression);
+    const { type } = aggregateTypes(values, operation, context.resolveOptions);
+    return { uid: context.nextUid(), type, name: nameAt(i) };
+  });
+}
+
+function castRow(row: readonly Expression[], columns: readonly PlanColumn[]): Expression[] {
+  return row.map((value, i) => castToResultColumn(value, (columns[i] as PlanColumn).type));
+}
+
+/** Returns a query whose result columns come from no table. */
+function computedQuery(plan: LogicalPlan): BoundQuery {
+  return { plan, output: plan.columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
 }
 
 /** Flattens a chain of the same set operator into one operand list, so that long UNIONs stay shallow. */
@@ -196,26 +192,15 @@ function buildSetOperation(
   const first = branches[0] as BoundQuery;
   const width = first.output.length;
   if (branches.some((branch) => branch.output.length !== width)) throw sqlErrors.wrongNumberOfColumnsInSelect();
-  const output = first.output.map(({ name }, i): OutputColumn => {
-    const type = aggregateTypes(
-      branches.map((branch) => columnOf((branch.output[i] as OutputColumn).column)),
-      operator.toUpperCase(),
-      context.resolveOptions,
-    ).type;
-    return { column: { uid: context.nextUid(), type, name }, name, table: '', origin: undefined };
-  });
-  const columns = output.map((item) => item.column);
+  const rows = branches.map(({ output }) => output.map(({ column }) => columnOf(column)));
+  const columns = commonColumns(context, rows, operator.toUpperCase(), (i) => (first.output[i] as OutputColumn).name);
   const children = branches.map((branch) => castSetOperand(context, branch, columns));
-  return { plan: { kind: 'set-operation', operator, all, children, columns }, output };
+  return computedQuery({ kind: 'set-operation', operator, all, children, columns });
 }
 
 function castSetOperand(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
-  const expressions = branch.output.map(({ column }, i) => {
-    const target = (columns[i] as PlanColumn).type;
-    return castToResultColumn(columnOf(column), target);
-  });
-  const outputs = columns.map((column): PlanColumn => ({ ...column, uid: context.nextUid() }));
-  return project(branch.plan, outputs, expressions);
+  const row = branch.output.map(({ column }) => columnOf(column));
+  return project(branch.plan, freshColumns(columns, context), castRow(row, columns));
 }
 
 /* ------------------------------------------------------------------ WITH */
@@ -227,18 +212,14 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Qu
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
     const recursive = clause.recursive && countCteReferences(table.query, key) > 0;
     const before = context.expansion.namedQueries;
-    const bound = recursive
-      ? bindRecursiveCte(context, table, block, level)
-      : roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, level)));
+    const bindIn = (ctes: CteScope | undefined): BoundQuery =>
+      roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, ctes)));
+    const bound = recursive ? bindRecursiveCte(context, table, block, level) : bindIn(level);
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
     // Rebinding excludes this WITH clause from the scope, because a later CTE may have the same name as the table that
     // is read.
-    const another = (): CteBinding =>
-      cteBinding(
-        table,
-        roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, block.ctes))),
-      );
+    const another = (): CteBinding => cteBinding(table, bindIn(block.ctes));
     level.tables.set(key, isCheap ? { ...binding, another } : binding);
   }
   return level;
@@ -247,7 +228,7 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Qu
 function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBinding {
   const isKept = isMaterializedQuery(table.query, bound);
   const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
-  return { definition, output: withCteColumnNames(bound.output, table) };
+  return { definition, output: withCteColumnNames(bound, table) };
 }
 
 /** Returns whether the plan is a deterministic filter or projection of a single table. */
@@ -261,10 +242,7 @@ function cteBlock(block: QueryBlock, ctes: CteScope | undefined): QueryBlock {
   return { ...siblingBlock(block, ctes), correlated: block.correlated };
 }
 
-function withCteColumnNames(
-  output: readonly OutputColumn[],
-  table: ast.CommonTableExpression,
-): readonly OutputColumn[] {
+function withCteColumnNames({ output }: BoundQuery, table: ast.CommonTableExpression): readonly OutputColumn[] {
   if (table.columns.length === 0) return output;
   if (table.columns.length !== output.length) throw sqlErrors.viewWrongList();
   return output.map((item, i) => ({ ...item, name: (table.columns[i] as ast.Identifier).name }));
@@ -289,7 +267,7 @@ function bindRecursiveCte(
     return bound.length === 1 ? (bound[0] as BoundQuery) : buildSetOperation(context, 'union', true, bound);
   };
   const seed = bindAll(operands.slice(0, stepAt), scope);
-  const output = withCteColumnNames(seed.output, table).map((item): OutputColumn => {
+  const output = withCteColumnNames(seed, table).map((item): OutputColumn => {
     const type = { ...item.column.type, nullable: true };
     return { ...item, column: { uid: context.nextUid(), type, name: item.name } };
   });

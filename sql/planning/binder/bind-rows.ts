@@ -11,7 +11,7 @@ import { compareItems } from './compare-rows.ts';
 
 export function bindComparison(
   binder: ExpressionBinder,
-  operator: ast.ComparisonOperator,
+  operator: string,
   left: ast.Expression,
   right: ast.Expression,
 ): Expression {

@@ -7,9 +7,17 @@
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
-import { columnOf, columnUids, conjuncts, type ExpressionMap, readsAnyColumn, rewrite } from '../plan/expressions.ts';
-import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
-import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
+import {
+  bareColumnUids,
+  columnOf,
+  columnUids,
+  conjuncts,
+  type ExpressionMap,
+  readsAnyColumn,
+  rewrite,
+} from '../plan/expressions.ts';
+import type { LogicalPlan, SortItem, WindowPlan } from '../plan/logical-plan.ts';
+import { applyPending, callColumn, keep, type PendingApply, select } from '../plan/plan-builders.ts';
 import { expressionsOf, mapWindow } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -40,27 +48,22 @@ const MAX_RESULT_COLUMNS = 65_536;
 /** ORDER BY, LIMIT and locking of the query expression around the block. */
 export type QueryTail = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'locking'>;
 
-/** The subqueries, aggregates and windows found in a block's expressions, grouped by the stage that computes them. */
-interface StageCollectors {
-  readonly where: PendingApply[];
-  readonly group: PendingApply[];
-  readonly select: PendingApply[];
-  readonly having: PendingApply[];
-  readonly aggregates: AggregateCollector;
-  readonly windows: WindowCollector;
-}
+/** The subqueries found in a block's expressions, grouped by the stage that computes them. */
+type SubqueriesByStage = Record<'where' | 'group' | 'select' | 'having', PendingApply[]>;
 
 export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Select, tail: QueryTail): BoundQuery {
   const bound = bindFrom(context, block, node.from, tail.locking);
-  const from = { ...bound, plan: applyHints(bound.plan, node, context) };
-  block.scope = from.scope;
+  const { scope } = bound;
+  let plan = applyHints(bound.plan, node, context);
+  block.scope = scope;
   const { leadingSelect } = context;
   if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {
     throw sqlErrors.cantUseOptionHere('SQL_CALC_FOUND_ROWS');
   }
-  const stages = newStageCollectors(node);
+  const stages: SubqueriesByStage = { where: [], group: [], select: [], having: [] };
+  const aggregates: AggregateCollector = { calls: [], shared: new ExpressionIndex(), applies: [] };
+  const windows = newWindowCollector(node);
   const base: ExpressionBinderOptions = { context, block, clause: 'field list', applies: stages.select };
-  let plan = from.plan;
 
   if (node.where !== undefined) {
     const binder = new ExpressionBinder({ ...base, clause: 'where clause', applies: stages.where });
@@ -68,7 +71,6 @@ export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Se
     plan = select(applyPending(plan, stages.where), conditions);
   }
 
-  const { aggregates, windows } = stages;
   const clauses = { ...base, aggregates, windows };
   const items = bindSelectList(block, node, new ExpressionBinder({ ...clauses, fixLiterals: true }));
   const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
@@ -94,15 +96,7 @@ export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Se
     const [before, after] = splitApplies(stage.applies, columnIdsUsedBy(groupBy, inGroups));
     stage = { ...stage, applies: after };
     const child = applyPending(plan, [...before, ...inGroups]);
-    const grouping = planGroupBy({
-      context,
-      node,
-      child,
-      groupBy,
-      aggregates: aggregates.calls,
-      scope: from.scope,
-      stage,
-    });
+    const grouping = planGroupBy({ context, node, child, groupBy, aggregates: aggregates.calls, scope, stage });
     plan = grouping.plan;
     stage = { ...rewriteBlockExpressions(stage, grouping.rewrite), applies: grouping.applies };
   } else {
@@ -112,33 +106,23 @@ export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Se
   const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
   const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
   const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
-  const query = finishSelect(
-    { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
-    addFilter(context, windowed, stage.qualify),
-    stage,
-  );
-  const { indexed } = from.scope;
+  const end = { context, scope, stage, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls };
+  const query = finishSelect(end, addFilter(context, windowed, stage.qualify));
+  const { indexed } = scope;
   if (indexed.length === 0 || isAggregated || node.distinct) return query;
   const columns = items.map(({ expression }) =>
-    from.scope.columns.find(({ uid }) => expression.kind === 'column' && uid === expression.index),
+    scope.columns.find(({ uid }) => expression.kind === 'column' && uid === expression.index),
   );
   return { ...query, passed: { indexed, columns } };
 }
 
-function newStageCollectors(node: ast.Select): StageCollectors {
+function newWindowCollector(node: ast.Select): WindowCollector {
   const named = new Map<string, ast.WindowSpecification>();
   for (const { name, specification } of node.windows) {
     if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
     named.set(name.name.toLowerCase(), specification);
   }
-  return {
-    where: [],
-    group: [],
-    select: [],
-    having: [],
-    aggregates: { calls: [], shared: new ExpressionIndex(), applies: [] },
-    windows: { windows: [], named },
-  };
+  return { windows: [], named };
 }
 
 /** Returns whether DISTINCT is redundant because every GROUP BY expression is selected. */
@@ -154,10 +138,7 @@ function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionB
   const items: SelectItem[] = [];
   for (const [i, item] of node.items.entries()) {
     block.aliases.comes(node.items, i);
-    const bound =
-      item.kind === 'wildcard'
-        ? expandWildcard(binder.context, block, node, item)
-        : [bindSelectItem(block, item, binder)];
+    const bound = item.kind === 'wildcard' ? expandWildcard(binder, node, item) : [bindSelectItem(block, item, binder)];
     const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
     for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
     items.push(...bound);
@@ -170,12 +151,8 @@ function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionB
   return items;
 }
 
-function expandWildcard(
-  context: BindContext,
-  block: QueryBlock,
-  node: ast.Select,
-  item: ast.SelectWildcard,
-): SelectItem[] {
+function expandWildcard(binder: ExpressionBinder, node: ast.Select, item: ast.SelectWildcard): SelectItem[] {
+  const { context, block } = binder;
   if (node.from.length === 0) throw sqlErrors.noTablesUsed();
   const columns = block.scope.expand(item.schema?.name, item.table?.name);
   if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
@@ -242,7 +219,7 @@ function bindGroupBy(
   context: BindContext,
   node: ast.Select,
   items: readonly SelectItem[],
-  options: ExpressionBinderOptions & Pick<StageCollectors, 'aggregates' | 'windows'>,
+  options: ExpressionBinderOptions & { readonly aggregates: AggregateCollector; readonly windows: WindowCollector },
 ): readonly Expression[] {
   const clause = 'group statement';
   const collectors = { aggregates: undefined, windows: undefined };
@@ -286,9 +263,7 @@ function bindHaving(
   options: ExpressionBinderOptions,
 ): readonly Expression[] {
   if (node.having === undefined) return [];
-  const columns = (expressions: readonly Expression[]): Set<number> =>
-    new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
-  const having = { grouped: columns(groupBy), selected: columns(items.map((item) => item.expression)) };
+  const having = { grouped: bareColumnUids(groupBy), selected: bareColumnUids(items.map((item) => item.expression)) };
   return conjuncts(new ExpressionBinder({ ...options, having }).bind(node.having));
 }
 
@@ -383,13 +358,10 @@ function addWindows(
   let plan = applyPending(child, early);
   let pending = others;
   for (const window of windows) {
-    const output = window.calls.map(
-      ({ uid, descriptor }): PlanColumn => ({ uid, type: descriptor.type, name: descriptor.name }),
-    );
     const node: WindowPlan = { kind: 'window', child: plan, columns: [], ...window };
     const [used, rest] = splitApplies(pending, columnIdsUsedBy(expressionsOf(node), []));
     const input = applyPending(plan, used);
-    plan = { ...node, child: input, columns: [...input.columns, ...output] };
+    plan = { ...node, child: input, columns: [...input.columns, ...window.calls.map(callColumn)] };
     pending = rest;
   }
   return { plan, applies: pending };

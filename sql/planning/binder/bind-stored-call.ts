@@ -6,6 +6,7 @@
  */
 
 import {
+  type CallExpression,
   defaultCollation,
   type Expression,
   type FieldType,
@@ -19,13 +20,13 @@ import { KEYWORD_FUNCTIONS } from '../../../parser/index.ts';
 import { routinePrivilege } from '../../schema/privilege/program-privileges.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
-import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
+import { columnOf, columnUids, sameExpressions } from '../plan/expressions.ts';
 import type { AsyncSqlFunction, PlanColumn, StoredFunctionCall } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
-import { type FunctionEffects, functionEffects } from './function-effects.ts';
 import { parsedProgram } from './parsed-program.ts';
+import { type FunctionEffects, functionEffects } from './stored-calls.ts';
 import { variableOf } from './subquery-effects.ts';
 
 /**
@@ -103,14 +104,11 @@ export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): 
   if (call.kind !== 'call') return call;
   const { name, args, type } = call;
   const isSteady = args.every((arg) => isPure(arg) && columnUids(arg).size === 0);
-  if (binder.callsOnce && !isSteady) return call;
+  if (binder.options.callsOnce && !isSteady) return call;
   return bindCallResult(binder, 'load_file', { name, args, type, isForEachRow: false, hasEffects: false });
 }
 
-interface BoundCall {
-  readonly name: string;
-  readonly args: readonly Expression[];
-  readonly type: FieldType;
+interface BoundCall extends Pick<CallExpression, 'name' | 'args' | 'type'> {
   /** The function is called for each row even if its arguments are constant. */
   readonly isForEachRow: boolean;
   readonly hasEffects: boolean;
@@ -119,8 +117,10 @@ interface BoundCall {
 function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, call: BoundCall): Expression {
   const { context } = binder;
   const { name, args, type, isForEachRow, hasEffects } = call;
-  const selected = reuseSelectListCall(binder, program, args);
-  if (selected !== undefined) return selected;
+  // GROUP BY and ORDER BY reuse a call that they repeat from the select list.
+  const reusable = binder.clause === 'group statement' || binder.clause === 'order clause' ? binder.block.calls : [];
+  const selected = reusable.find((other) => other.call.program === program && sameExpressions(other.call.args, args));
+  if (selected !== undefined) return columnOf(selected.column);
   const answer: PlanColumn = { uid: context.nextUid(), type, name };
   const plan: StoredFunctionCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
   if (!isForEachRow && args.every((arg) => isStatementConstant(context, arg))) {
@@ -130,20 +130,7 @@ function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, cal
     return { kind: 'parameter', index: slot, type, origin: 'subquery', mayFail: defersErrors };
   }
   const output: PlanColumn = { ...answer, uid: context.nextUid() };
-  binder.applies.push({ mode: { kind: 'scalar' }, plan, output: [output] });
+  binder.options.applies.push({ mode: { kind: 'scalar' }, plan, output: [output] });
   if (binder.clause === 'field list') binder.block.calls.push({ call: plan, column: output });
   return columnOf(output);
-}
-
-/** Reuses a call from the select list if GROUP BY or ORDER BY repeats it. */
-function reuseSelectListCall(
-  { block, clause }: ExpressionBinder,
-  program: AsyncSqlFunction,
-  args: readonly Expression[],
-): Expression | undefined {
-  if (clause !== 'group statement' && clause !== 'order clause') return undefined;
-  const found = block.calls.find(
-    ({ call }) => call.program === program && call.args.every((arg, i) => sameExpression(arg, args[i] as Expression)),
-  );
-  return found && columnOf(found.column);
 }

@@ -4,12 +4,20 @@
  * row. The expression then reads that operator's output column.
  */
 
-import type { FieldType, ParameterExpression } from '../../../engine/index.ts';
-import { booleanType, type Expression, sqlErrors } from '../../../engine/index.ts';
+import {
+  asNullable,
+  booleanType,
+  type Expression,
+  type FieldType,
+  type ParameterExpression,
+  sqlErrors,
+} from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { plainSelectItem } from '../../../parser/index.ts';
+import { freshColumns } from '../optimizer/optimizer-context.ts';
 import { columnOf, NEGATED_OPERATORS } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { project } from '../plan/plan-builders.ts';
+import { nullableColumns, project } from '../plan/plan-builders.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { type BoundQuery, newBlock, type QueryBlock } from './block.ts';
@@ -49,10 +57,6 @@ function planUncorrelatedSubquery(
   return { kind: 'parameter', index: slot, type, mayFail: defersErrors };
 }
 
-function asNullableColumn(column: PlanColumn, uid: number): PlanColumn {
-  return { ...column, uid, type: { ...column.type, nullable: true } };
-}
-
 function valueColumn(column: PlanColumn): Expression {
   return { ...columnOf(column), coercibility: column.coercibility };
 }
@@ -79,18 +83,15 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
     const value = planUncorrelatedSubquery(binder, 'scalar', query.plan, { ...only.type, nullable: true });
     return [{ ...value, origin: 'subquery', coercibility: only.coercibility }];
   }
-  const output = query.output.map(({ column }) => asNullableColumn(column, context.nextUid()));
+  const columns = query.output.map(({ column }) => column);
+  const output = freshColumns(nullableColumns(columns), context);
   if (output.length === 1) {
-    binder.applies.push({ mode: { kind: 'scalar' }, plan: query.plan, output });
+    binder.options.applies.push({ mode: { kind: 'scalar' }, plan: query.plan, output });
     return output.map(valueColumn);
   }
-  const row = project(
-    query.plan,
-    output,
-    query.output.map(({ column }) => columnOf(column)),
-  );
+  const row = project(query.plan, output, columns.map(columnOf));
   const plan: LogicalPlan = { kind: 'max-one-row', child: row, columns: row.columns };
-  binder.applies.push({ mode: { kind: 'join', outer: true }, plan, output });
+  binder.options.applies.push({ mode: { kind: 'join', outer: true }, plan, output });
   return output.map(valueColumn);
 }
 
@@ -105,7 +106,7 @@ export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression):
   if (!query.isCorrelated)
     return { ...planUncorrelatedSubquery(binder, 'exists', query.plan, type), isPredicate: true };
   const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
-  binder.applies.push({ mode: { kind: 'exists' }, plan: query.plan, output: [output] });
+  binder.options.applies.push({ mode: { kind: 'exists' }, plan: query.plan, output: [output] });
   return predicateColumnOf(output);
 }
 
@@ -123,12 +124,7 @@ function replaceTablelessWildcard(node: ast.QueryExpression): ast.QueryExpressio
   const { body } = node;
   if (body.kind !== 'select' || body.from.length > 0) return node;
   const { start, end } = body;
-  const anything: ast.SelectItem = {
-    kind: 'expression',
-    expression: { kind: 'null', start, end },
-    alias: undefined,
-    name: '',
-  };
+  const anything = plainSelectItem({ kind: 'null', start, end }, '');
   const items = body.items.map((item) => (item.kind === 'wildcard' && item.table === undefined ? anything : item));
   return { ...node, body: { ...body, items } };
 }
@@ -149,12 +145,8 @@ export function bindQuantified(
   // x < ALL (q) is NOT (x >= ANY (q)).
   const isAll = quantifier === 'all';
   const comparison = compareItems(binder, isAll ? (NEGATED_OPERATORS[operator] ?? '<>') : operator, left, right);
-  const output: PlanColumn = {
-    uid: binder.context.nextUid(),
-    type: { ...booleanType(), nullable: true },
-    name: quantifier,
-  };
-  binder.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
+  const output: PlanColumn = { uid: binder.context.nextUid(), type: asNullable(booleanType()), name: quantifier };
+  binder.options.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
   return isAll ? binder.call('not', [columnOf(output)]) : predicateColumnOf(output);
 }
 

@@ -2,13 +2,21 @@
  * Binds views. A view's SELECT is parsed and bound at each reference, with the view's database as the current database.
  */
 
-import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import { parse } from '../../../parser/index.ts';
+import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
 import { literalCollation } from '../../statement/literal-collation.ts';
+import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { applyPending, type PendingApply, select, withColumns } from '../plan/plan-builders.ts';
 import type { BindContext, ViewSettings } from './bind-context.ts';
-import { type BoundQuery, newBlock } from './block.ts';
-import { roundMaterialized } from './materialized-digits.ts';
+import { ExpressionBinder } from './bind-expression.ts';
+import { bindFrom } from './bind-from.ts';
+import { type BoundFrom, type BoundQuery, newBlock } from './block.ts';
+import { roundMaterialized } from './materialization.ts';
+import { type MergedView, tablesOf } from './merged-view.ts';
+import { FromScope, type Relation, type ScopeColumn } from './scope.ts';
+import { mergeableSelect } from './updatable-view.ts';
+import { whereConditions } from './where-conditions.ts';
 
 /** The `TableInfo` option that holds the default database for unqualified names in a view's definition. */
 export const VIEW_DATABASE_OPTION = 'view_database';
@@ -26,20 +34,24 @@ export function settingsOf(view: TableInfo, database: string): ViewSettings {
   };
 }
 
-/** Returns the account whose privileges the view uses, or undefined for SQL SECURITY INVOKER. */
-export function definerOf({ view }: TableInfo): string | undefined {
-  return view?.security === 'INVOKER' ? undefined : view?.definer;
+/** Runs `bind` with the settings of a view, and with its definer's privileges unless it has SQL SECURITY INVOKER. */
+function inView<T>(context: BindContext, table: TableInfo, database: string, query: object, bind: () => T): T {
+  const { security, definer } = table.view ?? {};
+  const settings = settingsOf(table, database);
+  const requirement = { database, view: table.name, definer: security === 'INVOKER' ? undefined : definer };
+  return context.inView(requirement, settings, () => {
+    context.environment.needs.push(...readPrivileges(query, settings.currentDatabase));
+    return bind();
+  });
 }
 
 export function bindView(context: BindContext, view: TableInfo, database: string): BoundQuery {
   const statement = parse(view.view?.select ?? '', {});
   if (statement.kind !== 'query') throw sqlErrors.viewInvalid(database, view.name);
-  const settings = settingsOf(view, database);
   try {
-    return context.inView({ database, view: view.name, definer: definerOf(view) }, settings, () => {
-      context.environment.needs.push(...readPrivileges(statement, settings.currentDatabase));
-      return roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined)));
-    });
+    return inView(context, view, database, statement, () =>
+      roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined))),
+    );
   } catch (error) {
     if (isUnknownNameError(error)) throw sqlErrors.viewInvalid(database, view.name);
     throw error;
@@ -50,4 +62,73 @@ const UNKNOWN_NAME_ERRNOS: ReadonlySet<number> = new Set([1049, 1054, 1146, 1305
 
 function isUnknownNameError(error: unknown): boolean {
   return error instanceof Error && 'errno' in error && UNKNOWN_NAME_ERRNOS.has(error.errno as number);
+}
+
+/* ------------------------------------------------------------------ merged views */
+
+// Binds an updatable view with the MERGE algorithm: the view's FROM and WHERE replace the view, and its columns keep
+// the view's names.
+
+/**
+ * Returns undefined if the view is not updatable. Otherwise adds it to the statement's merged views.
+ */
+export function bindMergedView(context: BindContext, view: TableInfo, relation: Relation): BoundFrom | undefined {
+  const node = view.view && mergeableSelect(view.view);
+  if (node === undefined) return undefined;
+  const { database } = relation;
+  return inView(context, view, database, node, () => {
+    const bound = bindSelect(context, node);
+    context.mergedViews?.set(relation, mergedView(context, view, database, bound));
+    const names = view.view?.columns ?? [];
+    const columns = bound.columns.map((column, i) => ({ ...column, name: names[i] ?? column.name, relation }));
+    return { plan: bound.plan, scope: FromScope.of(columns, relation) };
+  });
+}
+
+interface BoundSelect {
+  readonly from: BoundFrom;
+  readonly conditions: readonly Expression[];
+  /** Outputs all columns of the base tables, followed by the view's computed columns. */
+  readonly plan: LogicalPlan;
+  readonly columns: readonly Omit<ScopeColumn, 'relation'>[];
+}
+
+function bindSelect(context: BindContext, node: Select): BoundSelect {
+  const block = newBlock(undefined, undefined);
+  const from = bindFrom(context, block, node.from);
+  block.scope = from.scope;
+  const applies: PendingApply[] = [];
+  const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
+  const conditions = node.where === undefined ? [] : whereConditions(binder.bind(node.where));
+  const items = binder.with({ clause: 'field list' });
+  const computed = new Map<PlanColumn, Expression>();
+  const columns = node.items.flatMap((item): readonly Omit<ScopeColumn, 'relation'>[] => {
+    if (item.kind === 'wildcard') return from.scope.expand(item.schema?.name, item.table?.name) ?? [];
+    const bound = items.bind(item.expression);
+    const plain = bound.kind === 'column' ? from.scope.columns.find(({ uid }) => uid === bound.index) : undefined;
+    if (plain !== undefined) return [plain];
+    const column = { uid: context.nextUid(), type: bound.type, name: item.name };
+    computed.set(column, bound);
+    return [{ ...column, origin: undefined, hidden: false }];
+  });
+  const filtered = select(applyPending(from.plan, applies), conditions);
+  return { from, conditions, plan: withColumns(filtered, computed), columns };
+}
+
+function mergedView(context: BindContext, view: TableInfo, database: string, bound: BoundSelect): MergedView {
+  const { from, conditions } = bound;
+  const { relations } = from.scope;
+  const below = relations.flatMap((relation) => context.mergedViews?.get(relation) ?? []);
+  const all = [...conditions, ...below.flatMap((inner) => inner.conditions)];
+  const checkedBelow = below.flatMap((inner) => inner.checked);
+  const checked = { CASCADED: all, LOCAL: [...conditions, ...checkedBelow], NONE: checkedBelow };
+  return {
+    database,
+    view,
+    tables: [...tablesOf(from.plan, from.scope).values(), ...below.flatMap((inner) => inner.tables)],
+    isJoin: relations.length > 1,
+    conditions: all,
+    checked: checked[view.view?.checkOption ?? 'NONE'],
+    needs: context.environment.needs,
+  };
 }

@@ -1,19 +1,24 @@
 /** Binds window functions. Calls with the same window are evaluated by one WindowPlan. */
 
 import {
+  asLocalTime,
+  Decimal,
   type Expression,
+  isNumeric,
+  isTemporal,
+  resolveRangeBound,
   resolveWindowFunction,
   roundedToDeclaredScale,
   sqlErrors,
   withAllDigits,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { sameExpression } from '../plan/expressions.ts';
-import type { SortItem } from '../plan/logical-plan.ts';
+import { isExecutionConstant, mapSortItems, sameExpressions } from '../plan/expressions.ts';
+import type { FrameBound, SortItem, WindowFrame } from '../plan/logical-plan.ts';
+import { sortKeys } from '../plan/plan-walk.ts';
 import { hasWindowCall } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import { bindFrame, frameKey } from './bind-frame.ts';
 import type { PendingWindow, WindowCollector } from './block.ts';
 
 /** For each function, the position of the argument that counts rows. A literal there must be an integer. */
@@ -27,7 +32,7 @@ export function checkNamedWindows(windows: WindowCollector): void {
 }
 
 export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunction | ast.AggregateFunction): Expression {
-  const { windows } = binder;
+  const { windows } = binder.options;
   const isInPlace = windows !== undefined && binder.clause !== 'having clause';
   if (!isInPlace || node.over === undefined) throw sqlErrors.windowInvalidWindowFuncUse(node.name);
   if (node.kind === 'window-function') refuseUnsupported(node);
@@ -36,7 +41,7 @@ export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunctio
   const position = args[COUNT_ARGUMENT_INDEXES[node.name] ?? -1];
   if (position !== undefined && !isValidCountArgument(position)) throw sqlErrors.wrongArguments(node.name);
   const distinct = node.kind === 'aggregate' && node.distinct;
-  const descriptor = resolveWindowFunction(node.name, args, { distinct }, binder.resolveOptions);
+  const descriptor = resolveWindowFunction(node.name, args, { distinct }, binder.context.resolveOptions);
   const specification = resolveWindow(windows, node.over);
   const name = node.over.kind === 'window-name' ? node.over.name.name : UNNAMED_WINDOW;
   const window = findWindow(inner, windows, specification, name);
@@ -86,12 +91,7 @@ function inheritWindowSpec(
   if (parent.orderBy.length > 0 && specification.orderBy.length > 0) {
     throw sqlErrors.windowNoRedefineOrderBy(name, base);
   }
-  return {
-    name: undefined,
-    partitionBy: parent.partitionBy,
-    orderBy: parent.orderBy.length > 0 ? parent.orderBy : specification.orderBy,
-    frame: specification.frame,
-  };
+  return { ...parent, orderBy: [...parent.orderBy, ...specification.orderBy], frame: specification.frame };
 }
 
 function findWindow(
@@ -104,38 +104,101 @@ function findWindow(
   if (keys.some(({ kind }) => kind === 'integer')) throw sqlErrors.windowLegacyPosition();
   if (keys.some(hasWindowCall)) throw sqlErrors.windowNestedWindowFuncUse(name);
   const partitionBy = specification.partitionBy.map((item) => roundedToDeclaredScale(binder.bind(item)));
-  const orderBy = specification.orderBy
-    .map((item) => bindSortItem(binder, item))
-    .map((item) => ({
-      ...item,
-      expression: frameKey(binder, specification.frame, roundedToDeclaredScale(item.expression)),
-    }));
+  const items = specification.orderBy.map((item) => bindSortItem(binder, item));
+  const orderBy = mapSortItems(items, (key) => frameKey(binder, specification.frame, roundedToDeclaredScale(key)));
   const frame = specification.frame === undefined ? undefined : bindFrame(binder, name, specification.frame, orderBy);
-  for (const window of windows.windows) {
-    if (
-      frame === undefined &&
-      window.frame === undefined &&
-      sameList(window.partitionBy, partitionBy) &&
-      sameOrder(window.orderBy, orderBy)
-    ) {
-      return window;
-    }
-  }
   const window: PendingWindow = { name, partitionBy, orderBy, frame, calls: [] };
-  windows.windows.push(window);
-  return window;
+  const known = windows.windows.find((other) => sameWindow(other, window));
+  if (known === undefined) windows.windows.push(window);
+  return known ?? window;
 }
 
-function sameList(left: readonly Expression[], right: readonly Expression[]): boolean {
-  return left.length === right.length && left.every((item, i) => sameExpression(item, right[i] as Expression));
-}
-
-function sameOrder(left: readonly SortItem[], right: readonly SortItem[]): boolean {
+/** Windows with a frame are never shared. */
+function sameWindow(left: PendingWindow, right: PendingWindow): boolean {
   return (
-    left.length === right.length &&
-    left.every((item, i) => {
-      const other = right[i] as SortItem;
-      return item.descending === other.descending && sameExpression(item.expression, other.expression);
-    })
+    (left.frame ?? right.frame) === undefined &&
+    sameExpressions(left.partitionBy, right.partitionBy) &&
+    sameExpressions(sortKeys(left.orderBy), sortKeys(right.orderBy)) &&
+    left.orderBy.every(({ descending }, i) => descending === right.orderBy[i]?.descending)
   );
+}
+
+/* ------------------------------------------------------------------ frames */
+
+// Binds ROWS and RANGE window frames. As in MySQL, a frame is rejected if the type of its end bound comes before that
+// of its start bound, as in BETWEEN CURRENT ROW AND 1 PRECEDING.
+
+/** `name` is the window's name, for error messages. */
+function bindFrame(
+  binder: ExpressionBinder,
+  name: string,
+  frame: ast.WindowFrame,
+  orderBy: readonly SortItem[],
+): WindowFrame {
+  const { unit, start, end = { kind: 'current-row' } } = frame;
+  if (unit === 'groups') throw sqlErrors.notSupportedYet('GROUPS');
+  if (frame.exclusion !== undefined) throw sqlErrors.notSupportedYet('EXCLUDE');
+  checkFrameBounds(name, start, end);
+  const bound = (node: ast.FrameBound): FrameBound => {
+    if (node.kind !== 'preceding' && node.kind !== 'following') return { kind: node.kind };
+    if (unit === 'rows' && node.unit !== undefined) throw sqlErrors.windowRowsIntervalUse(name);
+    const amount = binder.with({ fixLiterals: true }).bind(node.value);
+    checkFrameOffset(name, amount, unit === 'rows');
+    if (unit === 'rows') return { kind: 'rows', sign: node.kind === 'preceding' ? -1 : 1, count: amount };
+    const key = rangeFrameSortKey(name, orderBy, node.unit);
+    const direction = { direction: node.kind, amount, ...(node.unit === undefined ? {} : { unit: node.unit }) };
+    return {
+      kind: 'range',
+      target: resolveRangeBound(key.expression, direction, key.descending, binder.context.resolveOptions),
+    };
+  };
+  return { unit, start: bound(start), end: bound(end) };
+}
+
+/** Returns the window's sort key. Intervals are added to local times, so a frame with one must be sorted by those. */
+function frameKey(binder: ExpressionBinder, frame: ast.WindowFrame | undefined, key: Expression): Expression {
+  if (frame?.unit !== 'range' || binder.context.resolveOptions.hasFixedTimeZone === true) return key;
+  const hasOffset = [frame.start, frame.end].some((end) => end?.kind === 'preceding' || end?.kind === 'following');
+  return hasOffset ? asLocalTime(key) : key;
+}
+
+const BOUND_ORDER = ['unbounded-preceding', 'preceding', 'current-row', 'following', 'unbounded-following'];
+
+function checkFrameBounds(name: string, start: ast.FrameBound, end: ast.FrameBound): void {
+  if (start.kind === 'unbounded-following') throw sqlErrors.windowFrameStartIllegal(name);
+  if (end.kind === 'unbounded-preceding') throw sqlErrors.windowFrameEndIllegal(name);
+  if (BOUND_ORDER.indexOf(start.kind) > BOUND_ORDER.indexOf(end.kind)) throw sqlErrors.windowFrameIllegal(name);
+}
+
+/** Validates a frame offset: a row count for ROWS, or a distance from the ORDER BY value for RANGE. */
+function checkFrameOffset(name: string, amount: Expression, isCount: boolean): void {
+  if (!isExecutionConstant(amount) || (amount.kind === 'parameter' && amount.origin === 'subquery')) {
+    throw sqlErrors.windowRangeBoundNotConstant(name);
+  }
+  if (isNegative(amount)) throw sqlErrors.windowFrameIllegal(name);
+  const { class: kind } = amount.type;
+  if (!isCount || kind === 'int') return;
+  if (amount.kind === 'constant') throw sqlErrors.windowFrameIllegal(name);
+  // Client libraries send numbers as DOUBLE or as strings, so those types are accepted.
+  if (kind === 'decimal') throw sqlErrors.wrongArguments('EXECUTE');
+}
+
+/** NULL is treated as negative. */
+function isNegative(amount: Expression): boolean {
+  if (amount.kind === 'call') return amount.name === 'unary -' && !isNegative(amount.args[0] as Expression);
+  if (amount.kind !== 'constant') return false;
+  const { value } = amount;
+  if (typeof value === 'string') return value.trimStart().startsWith('-');
+  return value === null || (value instanceof Decimal ? value.sign < 0 : Number(value) < 0);
+}
+
+/** Returns the ORDER BY item to which the offsets of a RANGE frame apply. */
+function rangeFrameSortKey(name: string, orderBy: readonly SortItem[], unit: string | undefined): SortItem {
+  const [key] = orderBy;
+  if (key === undefined || orderBy.length > 1) throw sqlErrors.windowRangeFrameOrderType(name);
+  const { type } = key.expression;
+  if (!isTemporal(type.class) && !isNumeric(type.class)) throw sqlErrors.windowRangeFrameOrderType(name);
+  if (isTemporal(type.class) && unit === undefined) throw sqlErrors.windowRangeFrameTemporalType(name);
+  if (isNumeric(type.class) && unit !== undefined) throw sqlErrors.windowRangeFrameNumericType(name);
+  return key;
 }

@@ -5,18 +5,18 @@
  */
 
 import type { Steps } from '../../../base/index.ts';
-import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { ColumnResolver } from '../optimizer/resolve.ts';
-import { isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { argumentsOf, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, fixedSelect, keep, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext, PlanEnvironment } from './bind-context.ts';
-import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
+import { ExpressionBinder } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { defaultsOf } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
@@ -83,13 +83,9 @@ interface WriteRowSource {
   /** The updatable views in FROM. */
   readonly views: ReadonlyMap<Relation, MergedView>;
   readonly binder: ExpressionBinder;
-  readonly applies: PendingApply[];
 }
 
-interface WriteNode extends Pick<ast.Update, 'hints' | 'with' | 'where' | 'orderBy' | 'limit'> {
-  /** The targets of a multi-table DELETE. */
-  readonly targets?: readonly ast.TableName[] | undefined;
-}
+type WriteNode = ast.Update | ast.Delete;
 
 function hasFullJoin(reference: ast.TableReference): boolean {
   return (
@@ -97,11 +93,8 @@ function hasFullJoin(reference: ast.TableReference): boolean {
   );
 }
 
-function bindSource(
-  environment: PlanEnvironment,
-  node: WriteNode,
-  tables: readonly ast.TableReference[],
-): WriteRowSource {
+function bindSource(environment: PlanEnvironment, node: WriteNode): WriteRowSource {
+  const [tables, deleted] = node.kind === 'update' ? [node.tables, []] : [node.from, node.targets ?? []];
   if (tables.some(hasFullJoin)) throw sqlErrors.notSupportedYet('FULL OUTER JOIN in UPDATE and DELETE');
   const context = newBindContext(environment);
   context.isWrite = true;
@@ -117,18 +110,16 @@ function bindSource(
   const from = { ...bound, plan: applyHints(bound.plan, { hints }, context) };
   context.mergedViews = undefined;
   block.scope = from.scope;
-  for (const target of node.targets ?? []) context.needsDelete(targetRelation(from.scope, target).guarded);
+  for (const target of deleted) context.needsDelete(targetRelation(from.scope, target).guarded);
   const written = tablesOf(from.plan, from.scope);
   const applies: PendingApply[] = [];
-  const options: ExpressionBinderOptions = { context, block, clause: 'where clause', applies };
+  const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
   let { plan } = from;
   if (node.where !== undefined) {
-    const conditions = whereConditions(new ExpressionBinder(options).bind(node.where));
+    const conditions = whereConditions(binder.bind(node.where));
     plan = applyWhereConditions(applyPending(plan, applies), conditions, [...written.values()]);
   }
-  const later: PendingApply[] = [];
-  const binder = new ExpressionBinder({ ...options, clause: 'field list', applies: later });
-  return { context, block, plan, tables: written, views, binder, applies: later };
+  return { context, block, plan, tables: written, views, binder };
 }
 
 /**
@@ -152,17 +143,14 @@ function applyWhereConditions(
 }
 
 function isKeyComparison(condition: Expression): boolean {
-  if (condition.kind !== 'call' || condition.name !== '=') return false;
-  const [left, right] = condition.args;
-  return (left?.kind === 'column' && right?.kind !== 'column') || (right?.kind === 'column' && left?.kind !== 'column');
+  return argumentsOf(condition, '=').filter(({ kind }) => kind === 'column').length === 1;
 }
 
 function readsTextAsNumber(expression: Expression): boolean {
   if (expression.kind !== 'call' || isExecutionConstant(expression)) return false;
   const { type, args } = expression;
-  const isNumber = type.class === 'real' || type.class === 'decimal' || type.class === 'int';
   const isText = args[0]?.type.class === 'string' || args[0]?.type.class === 'bytes';
-  if (isNumber && isText && (expression.name === 'cast' || expression.name === 'to decimal')) return true;
+  if (isNumeric(type.class) && isText && (expression.name === 'cast' || expression.name === 'to decimal')) return true;
   return args.some(readsTextAsNumber);
 }
 
@@ -192,20 +180,15 @@ function* finishWritePlan(
   isWanted: (target: DataSource, offset: number) => boolean,
   reads: readonly number[],
   lock: RowLock,
-): Steps<{ readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] }> {
+): Steps<PreparedPlan> {
   const available = new Map(plan.columns.map((column) => [column.uid, column]));
-  const wanted = new Map<number, PlanColumn>();
-  const want = (uid: number): void => {
-    const column = available.get(uid);
-    if (column !== undefined) wanted.set(uid, column);
-  };
-  for (const target of targets) {
-    for (const [i, column] of target.columns.entries()) if (isWanted(target, target.offsets[i] ?? -1)) want(column.uid);
-  }
-  for (const uid of reads) want(uid);
+  const wanted = uidsOf(
+    targets.flatMap((target) => target.columns.filter((_, i) => isWanted(target, target.offsets[i] ?? -1))),
+  );
+  for (const uid of reads) wanted.add(uid);
+  const columns = [...wanted].flatMap((uid) => available.get(uid) ?? []);
   const locked = lockTargets(plan, new Set<LogicalPlan>(targets), lock);
-  const prepared = yield* planLogical(keep(locked, [...wanted.values()]), source.context);
-  return { prepared, columns: prepared.plan.columns };
+  return yield* planLogical(keep(locked, columns), source.context);
 }
 
 function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarget {
@@ -227,11 +210,12 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
-  const source = bindSource(environment, node, node.tables);
+  const source = bindSource(environment, node);
   const targets: DataSource[] = [];
   const tableIds = sourceTables(source).map(({ table }) => table.id);
   const assigned = new Set<number>();
   const reads: number[] = [];
+  const subqueries: PendingApply[] = [];
   const assignments = node.assignments.map((assignment) => {
     const column = source.block.scope.find(assignment.column, 'field list');
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
@@ -246,12 +230,12 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
       throw sqlErrors.nonDefaultValueForGeneratedColumn(info.name, target.table.name);
     }
     const applies: PendingApply[] = [];
-    const binder = source.binder.with({ special: defaultsOf(source.context, target), applies });
+    const binder = source.binder.with({ clause: 'field list', special: defaultsOf(source.context, target), applies });
     const given = isDefault
       ? undefined
       : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));
     const bound = given && bindUpdateValue(source.context, given, applies, assigned, tableIds);
-    source.applies.push(...(bound?.applies ?? []));
+    subqueries.push(...(bound?.applies ?? []));
     reads.push(...(bound?.reads ?? []));
     if (isSingle) assigned.add(column.uid);
     return { target, offset, value: bound?.value };
@@ -263,12 +247,12 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const read = [node.where, node.assignments, node.orderBy];
   checkTargetNotRead(read, { operation: 'UPDATE', named: findTableReference(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
-  const plan = withOrder(source, node, applyPending(source.plan, source.applies));
-  const { prepared, columns } = yield* finishWritePlan(source, plan, targets, () => true, reads, UPDATE_LOCK);
-  const resolver = new ColumnResolver(columns, new Map());
+  const plan = withOrder(source, node, applyPending(source.plan, subqueries));
+  const prepared = yield* finishWritePlan(source, plan, targets, () => true, reads, UPDATE_LOCK);
+  const resolver = new ColumnResolver(prepared.plan.columns, new Map());
   return {
     targets: targets.map((target) => ({
-      ...targetOf(target, columns),
+      ...targetOf(target, prepared.plan.columns),
       viewChecks: viewChecksOf(source, target, assignments),
     })),
     plan: prepared,
@@ -321,9 +305,7 @@ function viewChecksOf(
 ): readonly ViewCheck[] {
   return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
-    const checks = viewChecks(view, target, dependentColumnIds(source.plan, changedColumnIds(source, written)));
-    if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
-    return checks;
+    return viewChecks(view, target, dependentColumnIds(source.plan, changedColumnIds(source, written)));
   });
 }
 
@@ -344,10 +326,7 @@ function changedColumnIds({ context }: WriteRowSource, written: readonly Written
 }
 
 /** Throws 1706 if a table is updated under two aliases and its primary key or partition key is assigned. */
-function checkSelfJoinKeyUpdate(
-  targets: readonly DataSource[],
-  assignments: readonly { readonly target: DataSource; readonly offset: number }[],
-): void {
+function checkSelfJoinKeyUpdate(targets: readonly DataSource[], assignments: readonly WrittenColumn[]): void {
   for (const [i, target] of targets.entries()) {
     const twin = targets.slice(i + 1).find((other) => other.table.id === target.table.id);
     const key = target.table.indexes.find((index) => index.primary)?.columns.map((part) => part.columnOffset);
@@ -363,7 +342,7 @@ function checkSelfJoinKeyUpdate(
 /* ------------------------------------------------------------------ DELETE */
 
 export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
-  const source = bindSource(environment, node, node.from);
+  const source = bindSource(environment, node);
   const targets = node.targets === undefined ? [singleDeleteTarget(source, node)] : namedTargets(source, node.targets);
   const named = findTableReference(node.from, node.targets?.[0]?.name.name);
   checkTargetNotRead([node.where, node.orderBy], { operation: 'DELETE', named, targets }, environment);
@@ -373,9 +352,9 @@ export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Ste
   const isNeeded: typeof isKeyColumn = (target, offset) =>
     isKeyColumn(target, offset) ||
     environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
-  const { prepared, columns } = yield* finishWritePlan(source, plan, targets, isNeeded, [], DELETE_LOCK);
+  const prepared = yield* finishWritePlan(source, plan, targets, isNeeded, [], DELETE_LOCK);
   return {
-    targets: targets.map((target) => targetOf(target, columns)),
+    targets: targets.map((target) => targetOf(target, prepared.plan.columns)),
     plan: prepared,
     ignore: node.ignore,
     context: source.context,

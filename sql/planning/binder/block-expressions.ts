@@ -4,20 +4,14 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import { columnUids } from '../plan/expressions.ts';
+import { columnUids, columnUidsOfAll } from '../plan/expressions.ts';
 import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { freeColumnUids } from '../plan/plan-walk.ts';
-import type { WindowCollector } from './block.ts';
-import type { ColumnOrigin } from './scope.ts';
+import type { OutputColumn, WindowCollector } from './block.ts';
 
-export interface SelectItem {
+export interface SelectItem extends Omit<OutputColumn, 'column' | 'meantAs'> {
   readonly expression: Expression;
-  readonly name: string;
-  readonly table: string;
-  readonly origin: ColumnOrigin | undefined;
-  /** True for MIN and MAX, whose result has the type of their argument. */
-  readonly isExtreme?: boolean | undefined;
 }
 
 export interface SortRequest {
@@ -38,8 +32,7 @@ export interface BlockExpressions {
 
 /** Returns the columns that the expressions and subqueries reference. */
 export function columnIdsUsedBy(expressions: readonly Expression[], applies: readonly PendingApply[]): Set<number> {
-  const uids = new Set<number>();
-  for (const expression of expressions) columnUids(expression, uids);
+  const uids = columnUidsOfAll(expressions);
   for (const apply of applies) for (const uid of columnsOfApply(apply)) uids.add(uid);
   return uids;
 }

@@ -6,15 +6,15 @@
 import type { Expression, FieldType } from '../../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../../parser/index.ts';
 import type { ExpressionIndex } from '../plan/expression-index.ts';
+import { columnUids } from '../plan/expressions.ts';
 import type {
   AggregateCall,
   CteDefinition,
   LogicalPlan,
   PlanColumn,
-  SortItem,
   StoredFunctionCall,
   WindowCall,
-  WindowFrame,
+  WindowPlan,
 } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { type ClauseName, type ColumnOrigin, FromScope, type IndexedExpression, type ScopeColumn } from './scope.ts';
@@ -22,8 +22,8 @@ import { SelectAliases } from './select-aliases.ts';
 
 /** The services that a clause provides to its subqueries. */
 export interface EnclosingClause {
-  /** Whether the clause allows aggregates of its own block. */
-  readonly takesAggregates: boolean;
+  /** Present if the clause allows aggregates of its own block. */
+  readonly aggregates: AggregateCollector | undefined;
   /** The subquery is inside the arguments of an aggregate of the clause's block. */
   readonly isInAggregate: boolean;
   /** Binds an aggregate that appears in the subquery but belongs to the clause's block. */
@@ -85,11 +85,20 @@ export function siblingBlock(block: QueryBlock, ctes: CteScope | undefined): Que
 }
 
 export function findCte(scope: CteScope | undefined, name: string): CteBinding | undefined {
-  for (let level = scope; level !== undefined; level = level.parent) {
-    const found = level.tables.get(name);
-    if (found !== undefined) return found;
-  }
-  return undefined;
+  return scope && (scope.tables.get(name) ?? findCte(scope.parent, name));
+}
+
+/**
+ * Calls `resolve` for a block that has an outer one, and then for those around it, until it returns a value. The blocks
+ * on the way become correlated with the value's columns.
+ */
+export function resolveOutwards(
+  block: QueryBlock,
+  resolve: (inner: QueryBlock) => Expression | undefined,
+): Expression | undefined {
+  const found = block.outer && (resolve(block) ?? resolveOutwards(block.outer, resolve));
+  if (found !== undefined) columnUids(found, block.correlated);
+  return found;
 }
 
 export interface OutputColumn {
@@ -101,6 +110,11 @@ export interface OutputColumn {
   readonly isExtreme?: boolean | undefined;
   /** For a literal with invalid bytes, the string type that it was meant to have. */
   readonly meantAs?: FieldType | undefined;
+}
+
+export interface BoundFrom {
+  readonly plan: LogicalPlan;
+  readonly scope: FromScope;
 }
 
 export interface BoundQuery {
@@ -121,12 +135,9 @@ export interface AggregateCollector {
   readonly applies: PendingApply[];
 }
 
-export interface PendingWindow {
+export interface PendingWindow extends Pick<WindowPlan, 'partitionBy' | 'orderBy' | 'frame'> {
   /** The window's name, for error messages. */
   readonly name: string;
-  readonly partitionBy: readonly Expression[];
-  readonly orderBy: readonly SortItem[];
-  readonly frame: WindowFrame | undefined;
   readonly calls: WindowCall[];
 }
 

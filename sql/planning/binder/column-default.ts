@@ -7,11 +7,8 @@ import { type PlanEnvironment, sessionTimeZone } from './bind-context.ts';
 export function columnDefault(column: ColumnInfo | undefined, name: string, environment: PlanEnvironment): Expression {
   if (column?.default.kind === 'value') {
     const { value, utc } = column.default;
-    return {
-      kind: 'constant',
-      value: utc ? timestampFromUtc(utc, sessionTimeZone(environment)) : value,
-      type: column.type,
-    };
+    const local = utc ? timestampFromUtc(utc, sessionTimeZone(environment)) : value;
+    return { kind: 'constant', value: local, type: column.type };
   }
   if (column?.default.kind === 'expression') throw sqlErrors.defaultOfExpression();
   if (column?.type.nullable === true && column.default.dropped !== true)

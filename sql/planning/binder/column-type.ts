@@ -14,6 +14,7 @@ import {
   vectorType,
 } from '../../../engine/index.ts';
 import type { DataType } from '../../../parser/index.ts';
+import { SPATIAL_TYPES } from '../../../parser/index.ts';
 
 /** The defaults for a column that declares no character set. */
 export interface CharsetDefaults {
@@ -21,6 +22,8 @@ export interface CharsetDefaults {
   /** Whether language-specific collation rules apply. Otherwise the base rules of the collation family are used. */
   readonly byLanguage?: boolean | undefined;
 }
+
+type ProblemHandler = (error: SqlError) => void;
 
 const MAX_CHAR_LENGTH = 255;
 const MAX_LENGTH = 2 ** 32 - 1;
@@ -37,7 +40,7 @@ export function columnType(
   column: string,
   type: DataType,
   defaults: CharsetDefaults,
-  tolerate?: (error: SqlError) => void,
+  tolerate?: ProblemHandler,
 ): FieldType {
   const isLong = type.name === 'blob' || type.name === 'text';
   if (isLong && (type.length ?? 0) > MAX_LENGTH) throw sqlErrors.tooBigDisplayWidth(column, MAX_LENGTH);
@@ -66,17 +69,10 @@ export function columnType(
     case 'year':
       if (type.length !== undefined && type.length !== 4) throw sqlErrors.invalidYearLength();
       return fieldTypes.year();
-    case 'date':
-      return fieldTypes.date();
-    case 'json':
-      return fieldTypes.json();
     case 'datetime':
     case 'timestamp':
-    case 'time': {
-      const digits = type.length ?? 0;
-      if (digits > 6) throw sqlErrors.tooBigPrecision(digits, column, 6);
-      return fieldTypes[type.name](digits);
-    }
+    case 'time':
+      return fieldTypes[type.name](fractionalSecondsPrecision(column, type.length));
     case 'char':
     case 'varchar':
     case 'tinytext':
@@ -94,6 +90,8 @@ export function columnType(
       if (tolerate === undefined) throw sqlErrors.tooBigFieldLength(column, MAX_VARCHAR_BYTES);
       tolerate(sqlErrors.autoConvert(column, 'VARBINARY', 'BLOB'));
       return blobTypeForLength(type.length ?? 1);
+    case 'date':
+    case 'json':
     case 'tinyblob':
     case 'mediumblob':
     case 'longblob':
@@ -112,20 +110,8 @@ function geometryTypeName(name: string): string {
   return name === 'geometrycollection' ? 'geomcollection' : name;
 }
 
-const TYPES_STORED_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
-  'geometry',
-  'point',
-  'linestring',
-  'polygon',
-  'multipoint',
-  'multilinestring',
-  'multipolygon',
-  'geometrycollection',
-  'vector',
-]);
-
 export function isStoredAsBytes({ name }: DataType): boolean {
-  return TYPES_STORED_AS_BYTES.has(name);
+  return name === 'vector' || SPATIAL_TYPES.some((keyword) => keyword.toLowerCase() === name);
 }
 
 /** Returns the smallest BLOB type that holds `bytes` bytes, for BLOB(n). */
@@ -145,10 +131,19 @@ function textTypeForLength(characters: number, collation: Collation): FieldType 
 function decimalType(column: string, type: DataType): FieldType {
   const scale = type.scale ?? 0;
   const precision = type.length === 0 && scale === 0 ? 10 : (type.length ?? 10);
+  return checkedDecimalType(column, precision, scale, { unsigned: type.unsigned, zerofill: type.zerofill });
+}
+
+export function checkedDecimalType(column: string, precision: number, scale: number, options = {}): FieldType {
   if (scale > 30) throw sqlErrors.tooBigScale(scale, column, 30);
   if (precision > 65) throw sqlErrors.tooBigPrecision(precision, column, 65);
   if (scale > precision) throw sqlErrors.mBiggerThanD(column);
-  return fieldTypes.decimal(precision, scale, { unsigned: type.unsigned, zerofill: type.zerofill });
+  return fieldTypes.decimal(precision, scale, options);
+}
+
+export function fractionalSecondsPrecision(column: string, digits = 0): number {
+  if (digits > 6) throw sqlErrors.tooBigPrecision(digits, column, 6);
+  return digits;
 }
 
 function realType(column: string, type: DataType): FieldType {
@@ -166,12 +161,7 @@ function realType(column: string, type: DataType): FieldType {
   return isDouble ? fieldTypes.double(numbers) : fieldTypes.float(numbers);
 }
 
-function textType(
-  column: string,
-  type: DataType,
-  collation: Collation,
-  tolerate: ((error: SqlError) => void) | undefined,
-): FieldType {
+function textType(column: string, type: DataType, collation: Collation, tolerate?: ProblemHandler): FieldType {
   switch (type.name) {
     case 'char':
       if ((type.length ?? 1) > MAX_CHAR_LENGTH) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR_LENGTH);
@@ -195,12 +185,7 @@ function textType(
   }
 }
 
-function enumOrSetType(
-  column: string,
-  type: DataType,
-  collation: Collation,
-  tolerate: ((error: SqlError) => void) | undefined,
-): FieldType {
+function enumOrSetType(column: string, type: DataType, collation: Collation, tolerate?: ProblemHandler): FieldType {
   const elements = type.elements.map(trimEndSpaces);
   if (
     elements.some((element) => element.length > MAX_ENUM_MEMBER_LENGTH && [...element].length > MAX_ENUM_MEMBER_LENGTH)
@@ -233,14 +218,10 @@ function resolveCollation(type: DataType, defaults: CharsetDefaults): Collation 
 export function checkedCollation(name: string, charset: string | undefined): Collation {
   const collation = findCollation(name);
   if (collation === undefined) throw sqlErrors.unknownCollation(name);
-  if (charset !== undefined && collation.charset !== normalizeCharsetName(charset)) {
+  if (charset !== undefined && collation.charset !== (findCharset(charset)?.name ?? charset)) {
     throw sqlErrors.collationCharsetMismatch(name, charset);
   }
   return collation;
-}
-
-function normalizeCharsetName(name: string): string {
-  return findCharset(name)?.name ?? name;
 }
 
 export function collationForCharset(name: string, binary = false): Collation {

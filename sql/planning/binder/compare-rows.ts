@@ -1,13 +1,12 @@
 /** Expands row comparisons into item comparisons, following MySQL's rules. */
 
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
-import type * as ast from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 
 /** Compares two rows item by item under MySQL's rules for rows. */
 export function compareItems(
   binder: Pick<ExpressionBinder, 'call'>,
-  operator: ast.ComparisonOperator,
+  operator: string,
   left: readonly Expression[],
   right: readonly Expression[],
 ): Expression {
@@ -16,19 +15,12 @@ export function compareItems(
   if (left.length === 1) return pair(0, operator);
   const every = (op: string): Expression =>
     left.map((_, i) => pair(i, op)).reduce((all, part) => binder.call('and', [all, part]));
-  switch (operator) {
-    case '=':
-    case '<=>':
-      return every(operator);
-    case '<>':
-      return binder.call('not', [every('=')]);
-    default: {
-      const strict = operator.startsWith('<') ? '<' : '>';
-      let result = pair(left.length - 1, operator);
-      for (let i = left.length - 2; i >= 0; i--) {
-        result = binder.call('or', [pair(i, strict), binder.call('and', [pair(i, '='), result])]);
-      }
-      return result;
-    }
+  if (operator === '=' || operator === '<=>') return every(operator);
+  if (operator === '<>') return binder.call('not', [every('=')]);
+  const strict = operator.startsWith('<') ? '<' : '>';
+  let result = pair(left.length - 1, operator);
+  for (let i = left.length - 2; i >= 0; i--) {
+    result = binder.call('or', [pair(i, strict), binder.call('and', [pair(i, '='), result])]);
   }
+  return result;
 }

@@ -11,6 +11,8 @@ import {
   type Expression,
   type FrameBound,
   printExpression,
+  printQuery,
+  printTypeLength,
   type QueryExpression,
   quoteIdentifier,
   quoteQualified,
@@ -37,7 +39,7 @@ export function expressionText(expression: Expression, columns: readonly { reado
       const column = columns.find((candidate) => candidate.name.toLowerCase() === name.toLowerCase());
       return quoteIdentifier(column?.name ?? name);
     },
-    query: (query) => printExpression({ kind: 'subquery', query, start: 0, end: 0 }).slice(1, -1),
+    query: printQuery,
     introducers: true,
   };
   return new ExpressionText(context).print(expression);
@@ -105,6 +107,13 @@ function notKeyword(negated: boolean): string {
   return negated ? ' not' : '';
 }
 
+function printBytes(node: Extract<Expression, { kind: 'bytes' }>): string {
+  const charset = node.charset === undefined ? '' : `_${node.charset} `;
+  const digits = Buffer.from(node.bytes).toString('hex');
+  if (digits === '') return `${charset}X''`;
+  return `${charset}0x${charset === '' ? digits : digits.toUpperCase()}`;
+}
+
 export class ExpressionText {
   readonly #context: ExpressionContext;
 
@@ -117,11 +126,15 @@ export class ExpressionText {
       case 'column':
         return this.#context.column(node);
       case 'string':
+        return this.#printString(node);
       case 'bytes':
+        return printBytes(node);
       case 'integer':
+        return String(node.value);
       case 'null':
+        return 'NULL';
       case 'temporal':
-        return this.#printLiteral(node);
+        return `${node.type.toUpperCase()}${quoteString(node.value)}`;
       case 'logical':
         return `(${node.operands.map((operand) => this.condition(operand)).join(` ${node.operator} `)})`;
       case 'unary':
@@ -170,25 +183,6 @@ export class ExpressionText {
     return nodes.map((node) => this.print(node)).join(',');
   }
 
-  #printLiteral(node: Extract<Expression, { kind: 'string' | 'bytes' | 'integer' | 'null' | 'temporal' }>): string {
-    switch (node.kind) {
-      case 'string':
-        return this.#printString(node);
-      case 'bytes': {
-        const charset = node.charset === undefined ? '' : `_${node.charset} `;
-        const digits = Buffer.from(node.bytes).toString('hex');
-        if (digits === '') return `${charset}X''`;
-        return `${charset}0x${charset === '' ? digits : digits.toUpperCase()}`;
-      }
-      case 'integer':
-        return String(node.value);
-      case 'null':
-        return 'NULL';
-      case 'temporal':
-        return `${node.type.toUpperCase()}${quoteString(node.value)}`;
-    }
-  }
-
   #printString(node: Extract<Expression, { kind: 'string' }>): string {
     const isPlain = node.charset === undefined && node.bytes === undefined;
     if (isPlain && !this.#context.introducers) return quoteString(node.value);
@@ -205,33 +199,16 @@ export class ExpressionText {
 
   #printBinary(node: BinaryExpression): string {
     const { operator, left, right } = node;
-    switch (operator) {
-      case '||':
-        return `concat(${this.list([left, right])})`;
-      case 'xor':
-        return `(${this.condition(left)} xor ${this.condition(right)})`;
-      case 'sounds like':
-        return `(soundex(${this.print(left)}) = soundex(${this.print(right)}))`;
-      case 'div':
-        return `(${this.#printOperand(left)} DIV ${this.#printOperand(right)})`;
-      case '=':
-        if (left.kind === 'row' && right.kind === 'row') {
-          const pairs = left.items.map(
-            (item, i) => `(${this.#printRow(item)} = ${this.#printRow(right.items[i] ?? item)})`,
-          );
-          return `(${pairs.join(' and ')})`;
-        }
-        break;
-      default:
-        break;
+    if (operator === '||') return `concat(${this.list([left, right])})`;
+    if (operator === 'xor') return `(${this.condition(left)} xor ${this.condition(right)})`;
+    if (operator === 'sounds like') return `(soundex(${this.print(left)}) = soundex(${this.print(right)}))`;
+    if (operator === '=' && left.kind === 'row' && right.kind === 'row') {
+      const pairs = left.items.map((item, i) => `(${this.print(item)} = ${this.print(right.items[i] ?? item)})`);
+      return `(${pairs.join(' and ')})`;
     }
     if (!COMPARISON_OPERATORS.includes(operator))
-      return `(${this.#printOperand(left)} ${operator} ${this.#printOperand(right)})`;
-    return `(${this.#printRow(left)} ${operator} ${this.#printRow(right)})`;
-  }
-
-  #printRow(node: Expression): string {
-    return node.kind === 'row' ? `(${node.items.map((item) => this.#printRow(item)).join(',')})` : this.print(node);
+      return `(${this.#printOperand(left)} ${operator.toUpperCase()} ${this.#printOperand(right)})`;
+    return `(${this.print(left)} ${operator} ${this.print(right)})`;
   }
 
   #printInList(node: Extract<Expression, { kind: 'in-list' }>, negated: boolean): string {
@@ -239,7 +216,7 @@ export class ExpressionText {
     if (node.list.length === 1 && only !== undefined && only.kind !== 'row') {
       return `(${this.print(node.operand)} ${negated ? '<>' : '='} ${this.print(only)})`;
     }
-    return `(${this.#printRow(node.operand)}${notKeyword(negated)} in (${node.list.map((item) => this.#printRow(item)).join(',')}))`;
+    return `(${this.print(node.operand)}${notKeyword(negated)} in (${this.list(node.list)}))`;
   }
 
   #inQuery(operand: Expression, query: QueryExpression, negated: boolean): string {
@@ -262,36 +239,26 @@ export class ExpressionText {
 
   /** Prints NOT `node`, pushing the negation into the operand where possible. */
   #printNegated(node: Expression): string {
-    switch (node.kind) {
-      case 'logical': {
-        const operator = node.operator === 'and' ? ' or ' : ' and ';
-        return `(${node.operands.map((operand) => this.#printNegated(operand)).join(operator)})`;
-      }
-      case 'unary':
-        if (node.operator === 'not') return this.condition(node.operand);
-        break;
-      case 'binary': {
-        const operator = NEGATED_OPERATORS[node.operator];
-        if (operator !== undefined) return this.#printBinary({ ...node, operator });
-        break;
-      }
-      case 'in-list':
-      case 'between':
-      case 'in-subquery':
-      case 'is':
-        return this.print({ ...node, negated: !node.negated });
-      default:
-        break;
+    if (node.kind === 'logical') {
+      const operator = node.operator === 'and' ? ' or ' : ' and ';
+      return `(${node.operands.map((operand) => this.#printNegated(operand)).join(operator)})`;
     }
+    if (node.kind === 'unary' && node.operator === 'not') return this.condition(node.operand);
+    if (node.kind === 'binary') {
+      const operator = NEGATED_OPERATORS[node.operator];
+      if (operator !== undefined) return this.#printBinary({ ...node, operator });
+    }
+    if (node.kind === 'in-list' || node.kind === 'between' || node.kind === 'in-subquery' || node.kind === 'is')
+      return this.print({ ...node, negated: !node.negated });
     return isCondition(node) ? `(not(${this.print(node)}))` : `(0 = ${this.print(node)})`;
   }
 
   #printCall(node: Expression): string {
     switch (node.kind) {
       case 'call':
-        return isStoredCall(node) ? this.#printStoredFunction(node) : this.#printFunction(node.name, node.args);
+        return this.#printFunction(node);
       case 'row':
-        return this.#printRow(node);
+        return `(${this.list(node.items)})`;
       case 'case': {
         const operand = node.operand === undefined ? '' : ` ${this.print(node.operand)}`;
         const branches = node.branches.map(
@@ -312,12 +279,8 @@ export class ExpressionText {
         return `trim(${node.side} ${remove}from ${this.print(node.operand)})`;
       }
       case 'match': {
-        const mode =
-          node.mode === 'boolean'
-            ? ' in boolean mode'
-            : node.mode?.endsWith('expansion')
-              ? ' with query expansion'
-              : '';
+        const expansion = node.mode?.endsWith('expansion') ? ' with query expansion' : '';
+        const mode = node.mode === 'boolean' ? ' in boolean mode' : expansion;
         return `(match ${this.list(node.columns)} against (${this.print(node.against)}${mode}))`;
       }
       case 'extract':
@@ -352,42 +315,25 @@ export class ExpressionText {
     }
   }
 
-  #printStoredFunction({ schema, name, args }: Extract<Expression, { kind: 'call' }>): string {
-    return `${quoteQualified(schema?.name ?? this.#context.database, name)}(${this.list(args)})`;
-  }
-
-  #printFunction(name: string, args: readonly Expression[]): string {
+  #printFunction(node: Extract<Expression, { kind: 'call' }>): string {
+    const { schema, name, args } = node;
     const [first, second] = args;
-    switch (name) {
-      case 'instr':
-        return `locate(${this.list(args.toReversed())})`;
-      case 'datediff':
-        if (first === undefined || second === undefined) break;
-        return `(to_days(${this.print(first)}) - to_days(${this.print(second)}))`;
-      case 'date':
-      case 'time':
-        return `cast(${this.list(args)} as ${name})`;
-      case 'timestamp':
-        if (args.length === 1) return `cast(${this.list(args)} as datetime)`;
-        break;
-      case 'isnull':
-        return `(${this.list(args)} is null)`;
-      case 'round':
-      case 'week':
-        if (args.length === 1) return `${name}(${this.list(args)},0)`;
-        break;
-      case 'get_format':
-        return printExpression({ kind: 'call', schema: undefined, name, args, start: 0, end: 0 });
-      default:
-        break;
-    }
+    if (isStoredCall(node))
+      return `${quoteQualified(schema?.name ?? this.#context.database, name)}(${this.list(args)})`;
+    if (name === 'instr') return `locate(${this.list(args.toReversed())})`;
+    if (name === 'datediff' && first !== undefined && second !== undefined)
+      return `(to_days(${this.print(first)}) - to_days(${this.print(second)}))`;
+    if (name === 'date' || name === 'time') return `cast(${this.list(args)} as ${name})`;
+    if (name === 'timestamp' && args.length === 1) return `cast(${this.list(args)} as datetime)`;
+    if (name === 'isnull') return `(${this.list(args)} is null)`;
+    if ((name === 'round' || name === 'week') && args.length === 1) return `${name}(${this.list(args)},0)`;
+    if (name === 'get_format') return printExpression(node);
     return `${FUNCTION_NAMES[name] ?? name}(${this.list(args)})`;
   }
 
   #printCast(node: Extract<Expression, { kind: 'cast' }>): string {
     const { type, timeZone } = node;
-    const length =
-      type.length === undefined ? '' : `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
+    const length = printTypeLength(type);
     const zone = timeZone === undefined ? '' : ` AT TIME ZONE ${quoteString(timeZone)}`;
     const head = `cast(${this.print(node.operand)}${zone} as `;
     const array = type.array ? ' array' : '';
@@ -407,10 +353,8 @@ export class ExpressionText {
 
   #printJsonValue(node: Extract<Expression, { kind: 'json-value' }>): string {
     const type = node.returning;
-    const length =
-      type?.length === undefined ? '' : `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
     const charset = type?.charset === undefined ? '' : ` charset ${type.charset}`;
-    const returning = type === undefined ? 'char(512)' : `${type.name}${length}${charset}`;
+    const returning = type === undefined ? 'char(512)' : `${type.name}${printTypeLength(type)}${charset}`;
     const response = (given: typeof node.onEmpty, when: string): string => {
       if (given === undefined) return '';
       return ` ${given.kind === 'default' ? `default ${this.print(given.value)}` : given.kind} on ${when}`;

@@ -12,9 +12,18 @@ import {
   withAllDigits,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { columnOf, columnUids, isVolatile, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
+import {
+  columnOf,
+  columnUids,
+  isVolatile,
+  readsAnyColumn,
+  rewrite,
+  sameExpression,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { aggregation, applyPending, keep, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { sortKeys } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLimit } from './bind-limit.ts';
 import type { BoundQuery, OutputColumn } from './block.ts';
@@ -35,6 +44,7 @@ import { needsSequentialEvaluation } from './subquery-effects.ts';
 export interface SelectEnd {
   readonly context: BindContext;
   readonly scope: FromScope;
+  readonly stage: BlockExpressions;
   readonly distinct: boolean;
   /** Whether MySQL would materialize the rows in a temporary table before returning them. */
   readonly isKept: boolean;
@@ -44,13 +54,13 @@ export interface SelectEnd {
   readonly aggregates: readonly AggregateCall[];
 }
 
-export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpressions): BoundQuery {
+export function finishSelect(end: SelectEnd, rows: PendingRows): BoundQuery {
   const child = applyPending(rows.plan, rows.applies);
   const own = uidsOf(child.columns);
-  const visible = stage.items.map(({ expression, name }) =>
-    outputColumn(end.context, own, withMaterializedRounding(end, stage, expression), name),
+  const visible = end.stage.items.map(({ expression, name }) =>
+    outputColumn(end, own, withMaterializedRounding(end, expression), name),
   );
-  const output = stage.items.map(
+  const output = end.stage.items.map(
     ({ expression, name, table, origin, isExtreme }, i): OutputColumn => ({
       column: visible[i] as PlanColumn,
       name,
@@ -60,39 +70,28 @@ export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpr
       meantAs: expression.kind === 'constant' ? expression.meantAs : undefined,
     }),
   );
-  if (end.distinct) return { plan: distinctRows(end, child, stage, visible), output };
-  return {
-    plan: projectAfterSortAndLimit(end, rows, stage, visible) ?? projectBeforeSortAndLimit(end, child, stage, visible),
-    output,
-  };
+  if (end.distinct) return { plan: distinctRows(end, child, visible), output };
+  const plan = projectAfterSortAndLimit(end, rows, visible) ?? projectBeforeSortAndLimit(end, child, visible);
+  return { plan, output };
 }
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
-function outputColumn(
-  context: BindContext,
-  own: ReadonlySet<number>,
-  expression: Expression,
-  name: string,
-): PlanColumn {
+function outputColumn(end: SelectEnd, own: ReadonlySet<number>, expression: Expression, name: string): PlanColumn {
   const { type } = expression;
   const coercibility = coercibilityOf(expression);
   if (expression.kind === 'column' && own.has(expression.index))
     return { uid: expression.index, type, name: expression.name, coercibility };
-  return { uid: context.nextUid(), type, name, coercibility };
+  return { uid: end.context.nextUid(), type, name, coercibility };
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
-function withMaterializedRounding(
-  { distinct }: SelectEnd,
-  { windows }: BlockExpressions,
-  expression: Expression,
-): Expression {
+function withMaterializedRounding({ distinct, stage: { windows } }: SelectEnd, expression: Expression): Expression {
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
-function selectListExpressions(end: SelectEnd, stage: BlockExpressions): Expression[] {
-  return stage.items.map(({ expression }) =>
-    withMaterializedRounding(end, stage, end.isKept ? withAllDigits(expression) : expression),
+function selectListExpressions(end: SelectEnd): Expression[] {
+  return end.stage.items.map(({ expression }) =>
+    withMaterializedRounding(end, end.isKept ? withAllDigits(expression) : expression),
   );
 }
 
@@ -104,11 +103,11 @@ function applyLimit(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
 function projectAfterSortAndLimit(
   end: SelectEnd,
   rows: PendingRows,
-  stage: BlockExpressions,
   visible: readonly PlanColumn[],
 ): LogicalPlan | undefined {
-  const { items, sorts, windows } = stage;
-  const keys = sorts.map(({ item }) => item.expression);
+  const { items, sorts, windows } = end.stage;
+  const order = sorts.map(({ item }) => item);
+  const keys = sortKeys(order);
   const values = items.map(({ expression }) => expression);
   if (keys.some(isVolatile)) return undefined;
   const isVolatileList = windows.windows.length === 0 && values.some(isVolatile);
@@ -126,29 +125,19 @@ function projectAfterSortAndLimit(
   // Subqueries without effects run before the sort, where they may become joins, unless LIMIT leaves only a few rows.
   const isFew = (pending: PendingApply): boolean => end.limit !== undefined && pending.mode.kind !== 'quantified';
   const [early, late] = partitionApplies(others, (pending) => placed.has(pending) || isFew(pending));
-  const sorted = sort(
-    applyPending(
-      rows.plan,
-      rows.applies.filter((pending) => forKeys.includes(pending) || early.includes(pending)),
-    ),
-    sorts.map(({ item }) => item),
-  );
-  return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end, stage));
+  const beforeSort = rows.applies.filter((pending) => forKeys.includes(pending) || early.includes(pending));
+  const sorted = sort(applyPending(rows.plan, beforeSort), order);
+  return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end));
 }
 
-function projectBeforeSortAndLimit(
-  end: SelectEnd,
-  child: LogicalPlan,
-  stage: BlockExpressions,
-  visible: readonly PlanColumn[],
-): LogicalPlan {
+function projectBeforeSortAndLimit(end: SelectEnd, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
   const own = uidsOf(child.columns);
   const hidden: PlanColumn[] = [];
-  const expressions = selectListExpressions(end, stage);
-  const sortItems = stage.sorts.map(({ item, position }): SortItem => {
+  const expressions = selectListExpressions(end);
+  const sortItems = end.stage.sorts.map(({ item, position }): SortItem => {
     const known = position === undefined ? undefined : visible[position];
     if (known !== undefined) return { expression: columnOf(known), descending: item.descending };
-    const column = outputColumn(end.context, own, item.expression, 'order');
+    const column = outputColumn(end, own, item.expression, 'order');
     hidden.push(column);
     expressions.push(item.expression);
     return { expression: columnOf(column), descending: item.descending };
@@ -163,37 +152,32 @@ function projectBeforeSortAndLimit(
  * Builds DISTINCT with ORDER BY. Without ONLY_FULL_GROUP_BY, an unselected sort column takes its value from the first
  * of the duplicate rows.
  */
-function distinctRows(
-  end: SelectEnd,
-  child: LogicalPlan,
-  stage: BlockExpressions,
-  visible: readonly PlanColumn[],
-): LogicalPlan {
-  const selected = stage.items.map((item) => item.expression);
+function distinctRows(end: SelectEnd, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
+  const selected = end.stage.items.map((item) => item.expression);
   const own = uidsOf(child.columns);
   const known = uidsOf(visible);
   const others = new Map<number, PlanColumn>();
-  const sortItems = stage.sorts.map(({ item, position }, i): SortItem => {
+  const sortItems = end.stage.sorts.map(({ item, position }, i): SortItem => {
     const found = position === undefined ? undefined : visible[position];
     if (found !== undefined) return { expression: columnOf(found), descending: item.descending };
     const expression = rewrite(item.expression, (node) => {
       const at = selected.findIndex((candidate) => isSelected(end, candidate, node));
       if (at >= 0) return columnOf(visible[at] as PlanColumn);
-      if (node.kind === 'column' && known.has(node.index)) checkDistinctOrderBy(end, stage, known, node.index, i + 1);
+      if (node.kind === 'column' && known.has(node.index)) checkDistinctOrderBy(end, known, node.index, i + 1);
       return undefined;
     });
     for (const uid of columnUids(expression)) {
       if (known.has(uid) || !own.has(uid)) continue;
-      checkDistinctOrderBy(end, stage, known, uid, i + 1);
+      checkDistinctOrderBy(end, known, uid, i + 1);
       others.set(uid, child.columns.find((column) => column.uid === uid) as PlanColumn);
     }
     return { expression, descending: item.descending };
   });
   const hidden = [...others.values()];
-  const rows = project(child, [...visible, ...hidden], [...selectListExpressions(end, stage), ...hidden.map(columnOf)]);
-  const distinct = hidden.length === 0 ? distinctOf(rows) : firstRowPerDistinctValue(end, rows, visible, hidden);
-  const plan = applyLimit(end, sort(distinct, sortItems));
-  return hidden.length > 0 ? keep(plan, visible) : plan;
+  const rows = project(child, [...visible, ...hidden], [...selectListExpressions(end), ...hidden.map(columnOf)]);
+  if (hidden.length === 0) return applyLimit(end, sort({ kind: 'distinct', child: rows, columns: visible }, sortItems));
+  const firstRows = aggregation(rows, visible.map(columnOf), visible, anyValueCalls(end.context, hidden));
+  return keep(applyLimit(end, sort({ ...firstRows, columns: rows.columns }, sortItems)), visible);
 }
 
 /**
@@ -206,39 +190,18 @@ function isSelected({ context, aggregates }: SelectEnd, selected: Expression, no
   return (isColumn || !context.environment.sqlMode.onlyFullGroupBy) && sameExpression(selected, node);
 }
 
-function distinctOf(child: LogicalPlan): LogicalPlan {
-  return { kind: 'distinct', child, columns: child.columns };
-}
-
-function firstRowPerDistinctValue(
-  { context }: SelectEnd,
-  child: LogicalPlan,
-  visible: readonly PlanColumn[],
-  hidden: readonly PlanColumn[],
-): LogicalPlan {
-  const aggregates = anyValueCalls(context, hidden);
-  return { kind: 'aggregation', child, columns: [...visible, ...hidden], groupBy: visible.map(columnOf), aggregates };
-}
-
 /** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
-function checkDistinctOrderBy(
-  { context, scope, aggregates, anyValues }: SelectEnd,
-  stage: BlockExpressions,
-  selected: ReadonlySet<number>,
-  uid: number,
-  position: number,
-): void {
+function checkDistinctOrderBy(end: SelectEnd, selected: ReadonlySet<number>, uid: number, position: number): void {
+  const { context, scope, aggregates, anyValues } = end;
   if (!context.environment.sqlMode.onlyFullGroupBy || anyValues.has(uid)) return;
   const args = aggregates.find((call) => call.uid === uid)?.descriptor.args;
-  const isOfOuter =
-    args !== undefined &&
-    args.length > 0 &&
-    !scope.columns.some((column) => args.some((arg) => columnUids(arg).has(column.uid)));
+  const own = uidsOf(scope.columns);
+  const isOfOuter = args !== undefined && args.length > 0 && !args.some((arg) => readsAnyColumn(arg, own));
   if (isOfOuter) return;
   if (args !== undefined) throw sqlErrors.aggregateInOrderNotSelect(position, 'DISTINCT');
-  const apply = stage.applies.find((candidate) => candidate.output.some((column) => column.uid === uid));
+  const apply = end.stage.applies.find((candidate) => candidate.output.some((column) => column.uid === uid));
   for (const used of apply === undefined ? [uid] : columnsOfApply(apply)) {
-    if (selected.has(used) || !scope.columns.some((column) => column.uid === used)) continue;
+    if (selected.has(used) || !own.has(used)) continue;
     throw sqlErrors.fieldInOrderNotSelect(position, qualifiedName(scope, used), 'DISTINCT');
   }
 }

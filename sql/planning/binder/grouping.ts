@@ -15,23 +15,25 @@ import {
   withoutComputedScale,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
+import { freshColumns } from '../optimizer/optimizer-context.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
 import {
   columnOf,
   type ExpressionMap,
   forEachColumn,
   integerConstant,
+  NULL_CONSTANT,
   rewrite,
   sameExpression,
   uidsOf,
 } from '../plan/expressions.ts';
 import { determinedColumns } from '../plan/functional-dependency.ts';
 import type { AggregateCall, Aggregation, GroupingSetExpand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { join, type PendingApply, project, sort } from '../plan/plan-builders.ts';
-import { mapApplyMode, mapExpressions, windowExpressions } from '../plan/plan-walk.ts';
+import { aggregation, join, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { mapApplyMode, mapExpressions, sortKeys, windowExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
-import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
-import { roundGroupedArguments } from './materialized-digits.ts';
+import { type BlockExpressions, columnIdsUsedBy, columnsOfApply } from './block-expressions.ts';
+import { roundGroupedArguments } from './materialization.ts';
 import type { FromScope } from './scope.ts';
 
 export interface Grouping {
@@ -78,22 +80,25 @@ function groupWithoutRollup(request: GroupByPlanInput): Grouping {
     groups.push(group);
     known.add([expression], group);
   }
-  const rewriteOver = groupedExpressionRewriter(context, groups, undefined);
+  const { anyValues, ...rewritten } = rewriteOverGroups(request, groups, undefined);
+  const aggregates = [...roundGroupedArguments(child, request.groupBy, request.aggregates), ...anyValues];
+  const keys = groups.map((group) => roundedToDeclaredScale(withAllDigits(group.expression)));
+  const outputs = groups.map((group) => group.output);
+  return { plan: aggregation(child, keys, outputs, aggregates), ...rewritten };
+}
+
+/** Prepares what is evaluated after grouping, and returns an ANY_VALUE call for each ungrouped column that it reads. */
+function rewriteOverGroups(
+  request: GroupByPlanInput,
+  groups: readonly GroupByKey[],
+  rolledUp: RolledUpTest | undefined,
+): Omit<Grouping, 'plan'> & { readonly anyValues: readonly AggregateCall[] } {
+  const rewriteOver = groupedExpressionRewriter(request.context, groups, rolledUp);
   const applies = appliesOver(request.stage.applies, groups);
-  const loose = ungroupedColumns(request, groups, applies, rewriteOver);
+  const used = columnIdsUsedBy(stageExpressions(request.stage).map(rewriteOver), applies);
+  const loose = ungroupedColumns(request, groups, used);
   checkFullGroupBy(request, loose, applies, rewriteOver);
-  const aggregates = [
-    ...roundGroupedArguments(child, request.groupBy, request.aggregates),
-    ...anyValueCalls(context, loose),
-  ];
-  const plan: LogicalPlan = {
-    kind: 'aggregation',
-    child,
-    columns: [...groups.map((group) => group.output), ...aggregates.map(outputOf)],
-    groupBy: groups.map((group) => roundedToDeclaredScale(withAllDigits(group.expression))),
-    aggregates,
-  };
-  return { plan, rewrite: rewriteOver, applies };
+  return { rewrite: rewriteOver, applies, anyValues: anyValueCalls(request.context, loose) };
 }
 
 /** A grouped column keeps its uid, so that facts about it hold both below and above the aggregation. */
@@ -102,10 +107,6 @@ function groupColumn(context: BindContext, own: ReadonlySet<number>, expression:
   if (expression.kind === 'column' && own.has(expression.index))
     return { uid: expression.index, type, name: expression.name };
   return { uid: context.nextUid(), type, name: 'group' };
-}
-
-function outputOf(call: AggregateCall): PlanColumn {
-  return { uid: call.uid, type: call.descriptor.type, name: call.descriptor.name };
 }
 
 function groupedExpressionRewriter(
@@ -174,12 +175,7 @@ function groupingCall(
 }
 
 /** Columns used after grouping that are neither grouped nor aggregate results. */
-function ungroupedColumns(
-  request: GroupByPlanInput,
-  groups: readonly GroupByKey[],
-  applies: readonly PendingApply[],
-  rewriteOver: ExpressionMap,
-): PlanColumn[] {
+function ungroupedColumns(request: GroupByPlanInput, groups: readonly GroupByKey[], used: Set<number>): PlanColumn[] {
   const known = new Set<number>([
     ...groups.map((group) => group.output.uid),
     ...groups.flatMap(({ expression }) => (expression.kind === 'column' ? [expression.index] : [])),
@@ -188,16 +184,7 @@ function ungroupedColumns(
     ...request.stage.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
   ]);
   const available = new Map(request.child.columns.map((column) => [column.uid, column]));
-  const loose = new Map<number, PlanColumn>();
-  const use = (uid: number): void => {
-    const column = available.get(uid);
-    if (!known.has(uid) && column !== undefined) loose.set(uid, column);
-  };
-  for (const expression of stageExpressions(request.stage)) {
-    forEachColumn(rewriteOver(expression), (column) => use(column.index));
-  }
-  for (const apply of applies) for (const uid of columnsOfApply(apply)) use(uid);
-  return [...loose.values()];
+  return [...used].filter((uid) => !known.has(uid)).flatMap((uid) => available.get(uid) ?? []);
 }
 
 function stageExpressions(stage: BlockExpressions): readonly Expression[] {
@@ -246,21 +233,18 @@ function checkFullGroupBy(
     for (const [i, expression] of expressions.entries()) check(expression, i + 1, where);
   };
   const { items, having, qualify, sorts, windows } = request.stage;
-  const expressionOf = (item: { readonly expression: Expression }): Expression => item.expression;
-  checkClause('SELECT list', items.map(expressionOf));
+  const selected = items.map((item) => item.expression);
+  checkClause('SELECT list', selected);
   checkClause('HAVING clause', having);
   checkClause('QUALIFY clause', qualify);
-  checkClause('ORDER BY clause', sorts.map(({ item }) => item).map(expressionOf));
+  checkClause('ORDER BY clause', sortKeys(sorts.map(({ item }) => item)));
   for (const { name, partitionBy, orderBy } of windows.windows)
-    checkClause(`PARTITION BY or ORDER BY clause of window '${name}'`, [...partitionBy, ...orderBy.map(expressionOf)]);
+    checkClause(`PARTITION BY or ORDER BY clause of window '${name}'`, [...partitionBy, ...sortKeys(orderBy)]);
 }
 
 function rewriteOutsideAnyValue(expression: Expression, rewriteOver: ExpressionMap): Expression {
-  const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
-  const stripped = rewrite(expression, (node) =>
-    node.kind === 'call' && node.name === 'any_value' ? nothing : undefined,
-  );
-  return rewriteOver(stripped);
+  const isAnyValue = (node: Expression): boolean => node.kind === 'call' && node.name === 'any_value';
+  return rewriteOver(rewrite(expression, (node) => (isAnyValue(node) ? NULL_CONSTANT : undefined)));
 }
 
 export function qualifiedName(scope: FromScope, uid: number): string {
@@ -302,19 +286,9 @@ function expandAndGroup(
     groups: keys.map(roundedToDeclaredScale),
     sets,
   };
-  const rewriteOver = groupedExpressionRewriter(context, groups, (group) => rolledUp(columnOf(level), group));
-  const applies = appliesOver(request.stage.applies, groups);
-  const loose = ungroupedColumns(request, groups, applies, rewriteOver);
-  checkFullGroupBy(request, loose, applies, rewriteOver);
-  const aggregates = [...request.aggregates, ...anyValueCalls(context, loose)];
-  const plan: Aggregation = {
-    kind: 'aggregation',
-    child: expand,
-    columns: [...outputs, ...aggregates.map(outputOf)],
-    groupBy: outputs.map(columnOf),
-    aggregates,
-  };
-  return { plan, rewrite: rewriteOver, applies, groups, level };
+  const { anyValues, ...rewritten } = rewriteOverGroups(request, groups, (group) => rolledUp(columnOf(level), group));
+  const plan = aggregation(expand, outputs.map(columnOf), outputs, [...request.aggregates, ...anyValues]);
+  return { plan, ...rewritten, groups, level };
 }
 
 /** Builds GROUP BY … WITH ROLLUP. As in MySQL, it is sorted so that each super-aggregate row follows its group. */
@@ -342,12 +316,9 @@ function groupBySets(request: GroupByPlanInput, written: readonly ast.GroupingSe
     return at >= 0 ? at : keys.push(expression) - 1;
   });
   const sets = written.map((set) => [...new Set(set.map((item) => positions[item] as number))]);
+  const setsWithout = (group: number): number[] => [...sets.keys()].filter((at) => !sets[at]?.includes(group));
   const rolledUp = (level: Expression, group: number): Expression =>
-    groupingLevelIn(
-      context,
-      level,
-      [...sets.keys()].filter((at) => !sets[at]?.includes(group)),
-    );
+    groupingLevelIn(context, level, setsWithout(group));
   // Only the keys of every set determine other columns.
   const groupBy = keys.filter((_, group) => sets.every((set) => set.includes(group)));
   const { plan, groups, level, ...rest } = expandAndGroup({ ...request, groupBy }, keys, sets, rolledUp);
@@ -373,7 +344,7 @@ function withGrandTotals(
   if (first === undefined) return plan;
   const own: PlanColumn = { ...level, uid: context.nextUid() };
   const totals: LogicalPlan = { kind: 'values', columns: [own], rows: emptySets.map((at) => [integerConstant(at)]) };
-  const copies = plan.columns.map((column) => ({ ...column, uid: context.nextUid() }));
+  const copies = freshColumns(plan.columns, context);
   const groups = project(plan, copies, plan.columns.map(columnOf));
   const copyLevel = columnOf(copies[plan.columns.indexOf(level)] as PlanColumn);
   const partner = context.call('if', [

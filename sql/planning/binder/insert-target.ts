@@ -21,10 +21,10 @@ export interface InsertTarget extends WriteTarget {
   readonly named: WriteTarget;
   /** The column offsets to use when the statement has no column list. */
   readonly order: readonly number[];
+  /** The WITH CHECK OPTION conditions of the views that are written through. */
   readonly viewChecks: readonly ViewCheck[];
   /** The leaf partitions named in a PARTITION clause, by position. Rows must belong to one of them. */
   readonly partitions: readonly number[] | undefined;
-  readonly isView: boolean;
   /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */
   readonly below?: PrivilegeRequirement[];
 }
@@ -69,7 +69,7 @@ export function insertTarget(
     .filter((column) => column.state === 'public' && !column.invisible)
     .map((column) => column.offset);
   const partitions = namedPartitions(table, names);
-  return { database, table, named: { database, table }, order, viewChecks: [], partitions, isView: false };
+  return { database, table, named: { database, table }, order, viewChecks: [], partitions };
 }
 
 function missingTableError({ catalog }: PlanEnvironment, database: string, name: string, verb: string): Error {
@@ -106,16 +106,13 @@ function viewTarget(
   const [first] = written;
   if (first === undefined) throw notInsertable();
   const { target } = first;
-  const checks = viewChecks(merged, target);
-  if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
   return {
     database: target.database,
     table: target.table,
     named: { database, table: withViewColumnNames(target.table, view.name, written) },
     order: written.map(({ offset }) => offset),
-    viewChecks: checks,
+    viewChecks: viewChecks(merged, target),
     partitions: target.partitions,
-    isView: true,
     below: merged.needs,
   };
 }

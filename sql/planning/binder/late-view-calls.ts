@@ -5,19 +5,21 @@
  * or sorted by.
  */
 
-import { type Expression, fieldTypes } from '../../../engine/index.ts';
+import type { Expression } from '../../../engine/index.ts';
 import {
   columnOf,
   columnUids,
   hasSameUids,
+  integerConstant,
   isVolatile,
+  nullUnless,
   readsAnyColumn,
   substituteColumns,
   uidsOf,
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan, PlanColumn, Projection } from '../plan/logical-plan.ts';
-import { applyPending, join, keep, type PendingApply, project } from '../plan/plan-builders.ts';
-import { expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
+import { applyPending, join, keep, type PendingApply, project, withColumns } from '../plan/plan-builders.ts';
+import { computedColumns, expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnIdsUsedBy, columnsOfApply, splitApplies } from './block-expressions.ts';
 import { detachSubqueries } from './evaluation-order.ts';
@@ -80,20 +82,10 @@ function nullForUnmatchedRows(
   context: BindContext,
   { rows, calls, values }: PlanWithDeferredColumns,
 ): PlanWithDeferredColumns {
-  const one: Expression = { kind: 'constant', value: 1, type: fieldTypes.bigint() };
-  const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
+  const one = integerConstant(1);
   const marker: PlanColumn = { uid: context.nextUid(), type: { ...one.type, nullable: true }, name: 'matched' };
-  const ifMatched = (value: Expression): Expression => ({
-    kind: 'call',
-    name: 'if',
-    args: [columnOf(marker), value, nothing],
-    type: { ...value.type, nullable: true },
-  });
-  return {
-    rows: project(rows, [...rows.columns, marker], [...rows.columns.map(columnOf), one]),
-    calls,
-    values: new Map([...values].map(([uid, value]) => [uid, ifMatched(value)])),
-  };
+  const ifMatched = new Map([...values].map(([uid, value]) => [uid, nullUnless([columnOf(marker)], value)]));
+  return { rows: withColumns(rows, new Map([[marker, one]])), calls, values: ifMatched };
 }
 
 type SingleInputPlan = Extract<LogicalPlan, { kind: 'projection' | 'selection' | 'sort' | 'limit' | 'aggregation' }>;
@@ -110,9 +102,8 @@ function deferInUnary(
     if (pending.plan.kind !== 'stored-call') for (const uid of columnsOfApply(pending)) below.add(uid);
   if (plan.kind === 'projection') {
     // A column that a condition needs is computed in its view, where the condition can reach it.
-    for (const [i, value] of plan.expressions.entries()) {
-      if (value.kind === 'column' && needed?.has(plan.columns[i]?.uid ?? -1) === true) below.add(value.index);
-    }
+    for (const [uid, value] of computedColumns(plan))
+      if (value.kind === 'column' && needed?.has(uid) === true) below.add(value.index);
   } else if (!isComputing) {
     for (const expression of expressionsOf(plan)) {
       for (const uid of columnUids(expression)) if (!readsInBranch(expression, new Set([uid]))) below.add(uid);
@@ -143,13 +134,9 @@ function deferInProjection(
 ): PlanWithDeferredColumns {
   const canWait = ({ plan: call }: PendingApply): boolean =>
     call.kind === 'stored-call' && !call.hasEffects && !call.args.some(isVolatile);
-  const isNeeded = plan.expressions.map((value, i) => needed.has(plan.columns[i]?.uid ?? -1) || isVolatile(value));
+  const fixed = plan.expressions.filter((value, i) => needed.has(plan.columns[i]?.uid ?? -1) || isVolatile(value));
   const staying = applies.filter((pending) => !canWait(pending));
-  const fixed = columnIdsUsedBy(
-    plan.expressions.filter((_, i) => isNeeded[i]),
-    staying,
-  );
-  const [, unused] = splitApplies(applies, fixed);
+  const [, unused] = splitApplies(applies, columnIdsUsedBy(fixed, staying));
   const calls = isMergeable(input) ? unused.filter(canWait) : [];
   const results = outputColumnIds(calls);
   const source = applyPending(
@@ -166,16 +153,8 @@ function deferInProjection(
   if (values.size === 0) return { rows: { ...plan, child: source }, calls: [], values };
   const inputs = columnIdsUsedBy([...values.values()], calls);
   for (const column of source.columns) if (inputs.has(column.uid)) columns.set(column.uid, [column, columnOf(column)]);
-  const outputs = [...columns.values()];
-  return {
-    rows: project(
-      source,
-      outputs.map(([column]) => column),
-      outputs.map(([, value]) => value),
-    ),
-    calls,
-    values,
-  };
+  const outputs = new Map(columns.values());
+  return { rows: project(source, [...outputs.keys()], [...outputs.values()]), calls, values };
 }
 
 /** Grouping usually leaves few rows, for which a call is cheaper before a join than after it. */

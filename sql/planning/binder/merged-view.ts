@@ -2,11 +2,12 @@
  * An updatable view in a DML statement. Its base tables appear in the plan as if the statement had named them directly.
  */
 
-import type { Expression, TableInfo } from '../../../engine/index.ts';
+import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
-import { readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
+import { offsetOf } from '../optimizer/access-path.ts';
+import { coveredBy, readsAnyColumn, renumberColumns, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
-import { expressionsOf, refersTo } from '../plan/plan-walk.ts';
+import { addedColumns, computedColumns, expressionsOf, refersTo } from '../plan/plan-walk.ts';
 import type { FromScope, Relation } from './scope.ts';
 
 export interface MergedView {
@@ -64,43 +65,29 @@ export function findBaseColumn(tables: readonly DataSource[], uid: number): Writ
 
 /** Adds to `changed` the columns that the plan computes from it, and returns it. */
 export function dependentColumnIds(plan: LogicalPlan, changed: Set<number>): Set<number> {
+  const readsChanged = (expression: Expression): boolean => readsAnyColumn(expression, changed);
   for (const child of childrenOf(plan)) dependentColumnIds(child, changed);
   if (plan.kind === 'projection') {
-    for (const [i, { uid }] of plan.columns.entries()) {
-      if (readsAnyColumn(plan.expressions[i] as Expression, changed)) changed.add(uid);
-    }
-  } else if (plan.kind === 'apply') {
-    if (
-      refersTo(plan.right, changed) ||
-      expressionsOf(plan).some((expression) => readsAnyColumn(expression, changed))
-    ) {
-      const passed = uidsOf(plan.left.columns);
-      for (const { uid } of plan.columns) if (!passed.has(uid)) changed.add(uid);
-    }
+    for (const [uid, expression] of computedColumns(plan)) if (readsChanged(expression)) changed.add(uid);
+  } else if (plan.kind === 'apply' && (refersTo(plan.right, changed) || expressionsOf(plan).some(readsChanged))) {
+    for (const { uid } of addedColumns(plan, plan.left)) changed.add(uid);
   }
   return changed;
 }
 
 /**
- * Returns a view's checks for `target`, or undefined if one needs columns of another table. `changing` holds the
+ * Returns a view's checks for `target`. Throws 1235 if one needs columns of another table. `changing` holds the
  * columns that an UPDATE may change. A condition over other columns held before the update and so needs no check.
  */
 export function viewChecks(
   { database, view, checked }: MergedView,
   target: DataSource,
   changing?: ReadonlySet<number>,
-): readonly ViewCheck[] | undefined {
-  const checks: ViewCheck[] = [];
-  for (const condition of checked) {
-    let isWhole = true;
-    const own = rewrite(condition, (node) => {
-      if (node.kind !== 'column') return undefined;
-      const found = findBaseColumn([target], node.index);
-      if (found === undefined) isWhole = false;
-      return { ...node, index: found?.offset ?? -1 };
-    });
-    if (isWhole) checks.push({ database, view: view.name, condition: own });
-    else if (changing === undefined || readsAnyColumn(condition, changing)) return undefined;
-  }
-  return checks;
+): readonly ViewCheck[] {
+  return checked.flatMap((check) => {
+    if (coveredBy(check, uidsOf(target.columns)))
+      return { database, view: view.name, condition: renumberColumns(check, (uid) => offsetOf(target, uid)) };
+    if (changing !== undefined && !readsAnyColumn(check, changing)) return [];
+    throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
+  });
 }

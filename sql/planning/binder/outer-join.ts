@@ -3,11 +3,14 @@
  * applied to that side. Otherwise the inner side is evaluated again for each outer row.
  */
 
-import { coercibilityOf, type Expression, fieldTypes, resolveWindowFunction } from '../../../engine/index.ts';
-import { columnOf, isVolatile, readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
+import { coercibilityOf, type Expression, resolveWindowFunction } from '../../../engine/index.ts';
+import { freshColumns } from '../optimizer/optimizer-context.ts';
+import { columnOf, isVolatile, nullUnless, readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import {
   applyPending,
+  callColumn,
+  cteReference,
   join,
   keep,
   lateralJoin,
@@ -16,6 +19,7 @@ import {
   project,
   select,
   unionAll,
+  windowOf,
 } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply, partitionApplies } from './block-expressions.ts';
@@ -46,13 +50,8 @@ export function outerJoin(
     return lateralOuterJoin(applyPending(outer, early), inner, conditions, late);
   }
   const left = precomputeJoinOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
-  const right = precomputeJoinOperands(
-    context,
-    applyPending(inner, others),
-    left.conditions,
-    results,
-    uidsOf(left.plan.columns),
-  );
+  const leftUids = uidsOf(left.plan.columns);
+  const right = precomputeJoinOperands(context, applyPending(inner, others), left.conditions, results, leftUids);
   return join('left', left.plan, right.plan, right.conditions);
 }
 
@@ -78,27 +77,23 @@ export function fullOuterJoin(
   conditions: readonly Expression[],
   applies: readonly PendingApply[],
 ): LogicalPlan {
-  const fresh = (columns: readonly PlanColumn[]): PlanColumn[] =>
-    columns.map((column) => ({ ...column, uid: context.nextUid() }));
-  const read = (definition: CteDefinition, columns: readonly PlanColumn[]): LogicalPlan => ({
-    kind: 'cte-reference',
-    definition,
-    alias: definition.name,
-    columns,
-  });
+  const fresh = (columns: readonly PlanColumn[]): PlanColumn[] => freshColumns(columns, context);
   const last = (plan: LogicalPlan): Expression => columnOf(plan.columns.at(-1) as PlanColumn);
 
-  const numbered = withRowNumbers(context, right);
+  const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
+  const rowNumber = { uid: context.nextUid(), descriptor };
+  const numbered = windowOf(right, rowNumber, callColumn(rowNumber));
   const copies = project(numbered, fresh(numbered.columns), numbered.columns.map(columnOf));
   const rightRows: CteDefinition = { name: 'right side', plan: copies, references: 2 };
   // The conditions refer to the right side by its own uids.
-  const joined = outerJoin(context, left, read(rightRows, numbered.columns), conditions, applies);
+  const joined = outerJoin(context, left, cteReference(rightRows, numbered.columns), conditions, applies);
   const pairs = keep(joined, [...left.columns, ...nullableColumns(numbered.columns)]);
   const leftJoin: CteDefinition = { name: 'left join', plan: pairs, references: 2 };
 
   const columns = fresh(nullableColumns([...left.columns, ...right.columns]));
-  const matched = read(leftJoin, fresh(pairs.columns));
-  const [all, used] = [read(rightRows, fresh(numbered.columns)), read(leftJoin, fresh(pairs.columns))];
+  const matched = cteReference(leftJoin, fresh(pairs.columns));
+  const all = cteReference(rightRows, fresh(numbered.columns));
+  const used = cteReference(leftJoin, fresh(pairs.columns));
   const unmatched = join('anti', all, used, [context.call('=', [last(all), last(used)])]);
   const nulls = nullableColumns(left.columns).map(({ type }): Expression => ({ kind: 'constant', value: null, type }));
   const branches = [
@@ -106,21 +101,6 @@ export function fullOuterJoin(
     project(unmatched, columns, [...nulls, ...all.columns.slice(0, -1).map(columnOf)]),
   ];
   return unionAll(branches, columns);
-}
-
-function withRowNumbers(context: BindContext, child: LogicalPlan): LogicalPlan {
-  const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
-  const uid = context.nextUid();
-  const columns = [...child.columns, { uid, type: descriptor.type, name: descriptor.name }];
-  return {
-    kind: 'window',
-    child,
-    columns,
-    partitionBy: [],
-    orderBy: [],
-    frame: undefined,
-    calls: [{ uid, descriptor }],
-  };
 }
 
 /**
@@ -143,16 +123,9 @@ function precomputeJoinOperands(
   const computed = (node: Expression): Expression | undefined => {
     if (!readsAnyColumn(node, own) || readsAnyColumn(node, otherSide)) return undefined;
     const type = { ...node.type, nullable: true };
-    const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
-    const guarded = (value: Expression, condition: Expression): Expression => ({
-      kind: 'call',
-      name: 'if',
-      args: [context.call('is true', [condition]), value, nothing],
-      type,
-    });
     const column: PlanColumn = { uid: context.nextUid(), type, name: 'value' };
     columns.push(column);
-    values.push(passed.reduceRight(guarded, node));
+    values.push(passed.reduceRight((value, test) => nullUnless([context.call('is true', [test])], value), node));
     return { ...columnOf(column), coercibility: coercibilityOf(node) };
   };
   const rewritten = conditions.map((condition) => {

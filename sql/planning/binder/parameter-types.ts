@@ -4,7 +4,14 @@
  * the first use decides. At execution, values keep the types that the client sends.
  */
 
-import { asNullable, type Expression, type FieldType, fieldTypes, resolveCast } from '../../../engine/index.ts';
+import {
+  asNullable,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  isNumeric,
+  resolveCast,
+} from '../../../engine/index.ts';
 import type { BindContext } from './bind-context.ts';
 
 const COMPARISONS: ReadonlySet<string> = new Set(
@@ -42,10 +49,6 @@ function widestTypeOf(type: FieldType): FieldType | undefined {
   }
 }
 
-export function isNumber({ class: kind }: FieldType): boolean {
-  return kind === 'int' || kind === 'decimal' || kind === 'real';
-}
-
 function isPlaceholder(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
@@ -60,7 +63,7 @@ export function describeOperands(context: BindContext, name: string, args: reado
   const isArithmetic = ARITHMETIC.has(name);
   if (!isArithmetic && !COMPARISONS.has(name)) return;
   const known = args.find((arg) => !isPlaceholder(arg))?.type;
-  const isReal = isArithmetic && (known === undefined || !isNumber(known));
+  const isReal = isArithmetic && (known === undefined || !isNumeric(known.class));
   const type = isReal ? DOUBLE : known && widestTypeOf(known);
   for (const arg of args) inferPlaceholderType(context, arg, type);
 }

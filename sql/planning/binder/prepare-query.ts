@@ -14,9 +14,8 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { BindContext, type BinderCallbacks, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
-import { bindMergedView } from './bind-merged-view.ts';
 import { bindQuery } from './bind-query.ts';
-import { bindView } from './bind-view.ts';
+import { bindMergedView, bindView } from './bind-view.ts';
 import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
 import { fixEvaluationOrder } from './evaluation-order.ts';
 import { delayViewCalls } from './late-view-calls.ts';
@@ -62,13 +61,8 @@ export function* prepareQueryYielding(query: QueryExpression, environment: PlanE
   const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
   const maxExecutionTimeMs = timeLimit(context);
-  return {
-    ...(yield* planLogical(plan, context)),
-    output: bound.output,
-    context,
-    maxExecutionTimeMs,
-    hasLimit: hasLimit(query),
-  };
+  const prepared = yield* planLogical(plan, context);
+  return { ...prepared, output: bound.output, context, maxExecutionTimeMs, hasLimit: hasLimit(query) };
 }
 
 /** Returns the first SELECT of a statement, the only one that may have SQL_CALC_FOUND_ROWS. */
@@ -101,8 +95,7 @@ const identityRewrite = (plan: PhysicalPlan): PhysicalPlan => plan;
 /** Optimises a bound plan and its initial subqueries. */
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
-  const { locksRows } = context;
-  const build = { optimizer: context, ctes, outer: new Map<number, number>(), locksRows };
+  const build = { optimizer: context, ctes, outer: new Map<number, number>(), build: buildPhysical };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const stores = environment.pushDown;

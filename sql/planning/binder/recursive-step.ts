@@ -6,7 +6,7 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { nodesOfKind } from '../../../parser/index.ts';
-import { hasAggregate } from './ast-walk.ts';
+import { aggregateCalls } from './ast-walk.ts';
 
 /** Counts the references to the table in an AST. */
 export function countCteReferences(node: unknown, name: string): number {
@@ -25,7 +25,7 @@ export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
   if (mentions === 0) return;
   const places = step.from.flatMap((reference) => cteJoinPositions(reference, name, false));
   if (mentions > 1 || places.length === 0) throw sqlErrors.cteRecursiveRequiresSingleReference(name);
-  const aggregates = step.items.some((item) => item.kind === 'expression' && hasAggregate(item.expression));
+  const aggregates = aggregateCalls(step.items).length > 0;
   if (aggregates || step.groupBy !== undefined || step.qualify !== undefined)
     throw sqlErrors.cteRecursiveForbidsAggregation(name);
   if (places.includes('optional')) throw sqlErrors.cteRecursiveForbiddenJoinOrder(name);

@@ -27,14 +27,8 @@ export function originOf(database: string, table: TableInfo, column: ColumnInfo)
     table.indexes.some(
       (index) => index.unique && index.columns.some(({ columnOffset }) => columnOffset === column.offset),
     );
-  const origin = {
-    database,
-    table: table.name,
-    column: column.name,
-    flags: flagsOf(table, column),
-    width,
-    isUniqueTimestamp,
-  };
+  const flags = flagsOf(table, column);
+  const origin = { database, table: table.name, column: column.name, flags, width, isUniqueTimestamp };
   return pastReaderOf(table) === undefined ? origin : { ...origin, isPast: true };
 }
 

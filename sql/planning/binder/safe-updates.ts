@@ -5,6 +5,7 @@
  */
 
 import { type Expression, type IndexInfo, sqlErrors } from '../../../engine/index.ts';
+import { offsetOf } from '../optimizer/access-path.ts';
 import { COMPARISON_OPERATORS, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
@@ -29,21 +30,8 @@ export function checkSafeUpdate(
   hasLimit: boolean,
 ): void {
   if (hasLimit || context.environment.variable('session', 'sql_safe_updates').value !== 1) return;
-  const { conditions, quantified } = conditionsOf(plan);
-  for (const target of targets) {
-    const keys = usableIndexFinder(target, quantified);
-    if (!conditions.some((condition) => keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
-  }
-}
-
-interface Conditions {
-  readonly conditions: readonly Expression[];
-  /** For `IN (SELECT …)` and similar predicates, the comparison that computes a plan column, by uid. */
-  readonly quantified: ReadonlyMap<number, Expression>;
-}
-
-function conditionsOf(plan: LogicalPlan): Conditions {
   const conditions: Expression[] = [];
+  // For `IN (SELECT …)` and similar predicates, this has the comparison that computes a plan column, by uid.
   const quantified = new Map<number, Expression>();
   const visit = (node: LogicalPlan): void => {
     if (node.kind === 'selection' || node.kind === 'join') conditions.push(...node.conditions);
@@ -54,13 +42,16 @@ function conditionsOf(plan: LogicalPlan): Conditions {
     for (const child of childrenOf(node)) visit(child);
   };
   visit(plan);
-  return { conditions, quantified };
+  for (const target of targets) {
+    const keys = usableIndexFinder(target, quantified);
+    if (!conditions.some((condition) => keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
+  }
 }
 
 /** Finds the indexes of one table on which a condition gives a range. */
 function usableIndexFinder(
   target: DataSource,
-  quantified: Conditions['quantified'],
+  quantified: ReadonlyMap<number, Expression>,
 ): (condition: Expression) => IndexSet {
   const own = uidsOf(target.columns);
   return keys;
@@ -88,8 +79,7 @@ function usableIndexFinder(
 
   function ledBy(column: Expression | undefined): IndexSet {
     if (column?.kind !== 'column') return NO_INDEXES;
-    const at = target.columns.findIndex(({ uid }) => uid === column.index);
-    const offset = target.offsets[at];
+    const offset = offsetOf(target, column.index);
     const { indexes } = target.table;
     return new Set(indexes.filter(({ state, columns }) => state === 'public' && columns[0]?.columnOffset === offset));
   }

@@ -3,8 +3,7 @@
  * case-insensitive. Table aliases and database names are case-sensitive, except for information_schema.
  */
 
-import type { Coercibility } from '../../../engine/index.ts';
-import { sqlErrors } from '../../../engine/index.ts';
+import { type Coercibility, sqlErrors } from '../../../engine/index.ts';
 import type { ColumnReference } from '../../../parser/index.ts';
 import type { GuardedTable } from '../../statement/required-privileges.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
@@ -55,8 +54,6 @@ export type ClauseName =
   | 'having clause'
   | 'qualify clause'
   | 'order clause'
-  | 'window partition by'
-  | 'window order by'
   | 'a table function argument';
 
 /** An indexed generated column, or the hidden column of a functional index. It is matched by its expression. */

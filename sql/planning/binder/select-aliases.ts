@@ -1,5 +1,6 @@
 /** The aliases of a select list, through which GROUP BY, HAVING, ORDER BY and subqueries reference its expressions. */
 
+import { appendTo } from '../../../base/index.ts';
 import { type Expression, type SqlWarning, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { sameExpression } from '../plan/expressions.ts';
@@ -19,10 +20,7 @@ export class SelectAliases {
 
   add(name: string, expression: Expression, isComputed: boolean): void {
     if (isComputed) this.#computedExpressions.add(expression);
-    const key = name.toLowerCase();
-    const known = this.#expressionsByAlias.get(key);
-    if (known === undefined) this.#expressionsByAlias.set(key, [expression]);
-    else known.push(expression);
+    appendTo(this.#expressionsByAlias, name.toLowerCase(), expression);
   }
 
   /** Records that the items from `next` on are not bound yet. */

@@ -4,11 +4,11 @@
  */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
-import { callsWithSideEffects, readsAnyColumn } from '../plan/expressions.ts';
+import { argumentsOf, callsWithSideEffects, readsAnyColumn } from '../plan/expressions.ts';
 import { hasOneRowPerKey } from '../plan/functional-dependency.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
-import { expressionsOf, freeColumnUids, nodesOf } from '../plan/plan-walk.ts';
+import { expressionsOf, freeColumnUids, someNode } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 
 /**
@@ -22,7 +22,7 @@ export type Effects = 'none' | 'may fail' | 'side effects' | 'ordered';
 
 export function effectsOf(context: BindContext, { mode, plan }: Pick<PendingApply, 'mode' | 'plan'>): Effects {
   if (plan.kind === 'stored-call' || usesAssignedVariable(context, plan)) return 'ordered';
-  if (hasStoredOrSideEffectCall(plan)) return 'side effects';
+  if (callsStoredFunction(plan) || someExpression(plan, callsWithSideEffects)) return 'side effects';
   const needsOneRow = mode.kind === 'scalar' || plan.kind === 'max-one-row';
   if (needsOneRow && !hasAtMostOneRow(plan)) return 'may fail';
   const outer = freeColumnUids(plan);
@@ -69,13 +69,8 @@ export function usesAssignedVariable(context: BindContext, plan: LogicalPlan): b
 
 /** Returns the name of the user variable that the expression reads or assigns. */
 export function variableOf(expression: Expression): string | undefined {
-  if (expression.kind !== 'call' || (expression.name !== '@' && expression.name !== ':=')) return undefined;
-  const [name] = expression.args;
+  const [name] = argumentsOf(expression, '@', ':=');
   return name?.kind === 'constant' ? String(name.value) : undefined;
-}
-
-function hasStoredOrSideEffectCall(plan: LogicalPlan): boolean {
-  return callsStoredFunction(plan) || someExpression(plan, callsWithSideEffects);
 }
 
 /** Returns whether a function of the outer row can fail. JSON_TABLE parses its document through a cast. */
@@ -103,11 +98,6 @@ function hasAtMostOneRow(plan: LogicalPlan): boolean {
     default:
       return false;
   }
-}
-
-function someNode(plan: LogicalPlan, test: (node: LogicalPlan) => boolean): boolean {
-  for (const node of nodesOf(plan)) if (test(node)) return true;
-  return false;
 }
 
 function someExpression(plan: LogicalPlan, test: (expression: Expression) => boolean): boolean {

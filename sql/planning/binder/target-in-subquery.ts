@@ -7,7 +7,7 @@ import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { isLeafKind } from '../../../parser/index.ts';
 import type { PlanEnvironment } from './bind-context.ts';
-import { mergeableSelect, tablesIn } from './updatable-view.ts';
+import { MAX_VIEW_DEPTH, mergeableSelect, tablesIn } from './updatable-view.ts';
 
 interface QualifiedTable {
   readonly database: string;
@@ -23,9 +23,6 @@ export interface WriteTargetInfo {
   readonly named: AliasedTable | undefined;
   readonly targets: readonly { readonly database: string; readonly table: Pick<TableInfo, 'name'> }[];
 }
-
-/** The maximum nesting depth of views. */
-const MAX_VIEW_DEPTH = 32;
 
 /** Searches the subqueries in `nodes`, the statement's expressions. */
 export function checkTargetNotRead(
@@ -73,7 +70,7 @@ function readsWriteTarget(
   const view = environment.catalog.table(place.database, place.name)?.view;
   if (view === undefined || depth >= MAX_VIEW_DEPTH) return false;
   // Views that are not mergeable are materialized first, so they are allowed.
-  return tablesIn(mergeableSelect(view)?.from ?? []).some(({ schema, name }) =>
+  return tablesIn(mergeableSelect(view)?.from ?? []).some(({ table: { schema, name } }) =>
     readsWriteTarget({ database: schema?.name ?? place.database, name: name.name }, write, environment, depth + 1),
   );
 }
@@ -92,14 +89,6 @@ function aliasOf({ table, alias }: AliasedTable): string {
 }
 
 /** The first table that a FROM clause names, or the one that is called `wanted` there. */
-export function findTableReference(
-  references: readonly ast.TableReference[],
-  wanted?: string,
-): AliasedTable | undefined {
-  for (const reference of references) {
-    if (reference.kind === 'table' && (wanted === undefined || aliasOf(reference) === wanted)) return reference;
-    const inner = reference.kind === 'join' ? findTableReference([reference.left, reference.right], wanted) : undefined;
-    if (inner !== undefined) return inner;
-  }
-  return undefined;
+export function findTableReference(from: readonly ast.TableReference[], wanted?: string): AliasedTable | undefined {
+  return tablesIn(from).find((table) => wanted === undefined || aliasOf(table) === wanted);
 }

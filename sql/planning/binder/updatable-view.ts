@@ -2,16 +2,16 @@
 
 import type { TableInfo, ViewInfo } from '../../../engine/index.ts';
 import {
+  type BaseTable,
   parse,
   type QueryExpression,
   type Select,
-  type TableName,
   type TableReference,
-  treeNodes,
 } from '../../../parser/index.ts';
+import { aggregateCalls } from './ast-walk.ts';
 
 /** The maximum nesting depth of views. */
-const MAX_VIEW_DEPTH = 32;
+export const MAX_VIEW_DEPTH = 32;
 
 /**
  * Returns the view's SELECT if its rows correspond one to one to base table rows. Returns undefined if it uses
@@ -30,7 +30,7 @@ function asSimpleSelect({ with: ctes, body, limit }: QueryExpression): Select | 
   const { distinct, groupBy, having, windows, items } = body;
   if (distinct || groupBy !== undefined || having !== undefined || windows.length > 0) return undefined;
   if (body.qualify !== undefined || body.from.some(hasOuterJoin)) return undefined;
-  return items.some((item) => item.kind === 'expression' && hasAggregateOrWindow(item.expression)) ? undefined : body;
+  return aggregateCalls(items).length > 0 ? undefined : body;
 }
 
 function hasOuterJoin(reference: TableReference): boolean {
@@ -49,22 +49,17 @@ export function isUpdatable(
   const select = depth < MAX_VIEW_DEPTH ? mergeableSelect(view) : undefined;
   if (select?.items.some((item) => item.kind === 'wildcard' || item.expression.kind === 'column') !== true)
     return false;
-  return tablesIn(select.from).some(({ schema, name }) => {
+  return tablesIn(select.from).some(({ table: { schema, name } }) => {
     const table = find(schema?.name ?? database, name.name);
     if (table?.view === undefined) return table !== undefined;
     return isUpdatable(table.view, schema?.name ?? database, find, depth + 1);
   });
 }
 
-export function tablesIn(references: readonly TableReference[]): readonly TableName[] {
+/** Returns the tables and views that a FROM clause names directly. */
+export function tablesIn(references: readonly TableReference[]): readonly BaseTable[] {
   return references.flatMap((reference) => {
-    if (reference.kind === 'table') return [reference.table];
+    if (reference.kind === 'table') return [reference];
     return reference.kind === 'join' ? tablesIn([reference.left, reference.right]) : [];
   });
-}
-
-/** Returns whether the expression has an aggregate or window function outside its subqueries. */
-function hasAggregateOrWindow(value: unknown): boolean {
-  const own = [...treeNodes(value, ({ kind }) => kind !== 'query')];
-  return own.some(({ kind }) => kind === 'aggregate' || kind === 'window-function');
 }

@@ -5,7 +5,9 @@
 
 import type { FieldType } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { nodesOfKind } from '../../../parser/index.ts';
+import { nodesOfKind, plainSelectItem } from '../../../parser/index.ts';
+import { memoized } from '../plan/memoize.ts';
+import { aggregateCalls } from './ast-walk.ts';
 import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
 
 export interface UpsertSource {
@@ -30,21 +32,12 @@ export function upsertSource(
     if (!isOwn(reference)) named.set(displayName(reference).toLowerCase(), reference);
   }
   const added = [...named.values()];
-  const items = added.map((expression) => ({
-    kind: 'expression' as const,
-    expression,
-    alias: undefined,
-    name: expression.name.name,
-  }));
+  const items = added.map((column) => plainSelectItem(column, column.name.name));
   return { query: { ...query, body: { ...body, items: [...body.items, ...items] } }, added };
 }
 
 function isGrouped({ groupBy, items }: ast.Select): boolean {
-  return groupBy !== undefined || hasAggregate(items);
-}
-
-function hasAggregate(node: unknown): boolean {
-  return nodesOfKind(node, 'aggregate', ({ kind }) => kind !== 'query').some(({ over }) => over === undefined);
+  return groupBy !== undefined || aggregateCalls(items).some(({ over }) => over === undefined);
 }
 
 /** Returns the column references of an expression, excluding those in subqueries. */
@@ -61,8 +54,7 @@ export function appendedColumnsScope(
   const relations = new Map<string, Relation>();
   const columns = added.map((reference, i): ScopeColumn => {
     const alias = reference.table?.name ?? '';
-    const relation = relations.get(alias) ?? { alias, database: '' };
-    relations.set(alias, relation);
+    const relation = memoized(relations, alias, () => ({ alias, database: '' }));
     const type = types[i] as FieldType;
     return { uid: base + i, type, name: reference.name.name, relation, origin: undefined, hidden: false };
   });

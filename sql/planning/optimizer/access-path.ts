@@ -21,31 +21,22 @@ import { partitionFunction } from '../../schema/partition/partition-function.ts'
 import { pointKeyPartMask } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
-  type ArraySearch,
   findsRecords,
   type KeyAccess,
   type KeyCondition,
   type KeyPoint,
   type KeyRanges,
-  type SkipScanSpec,
-  type SpatialWindowSearch,
+  type PhysicalScan,
 } from '../plan/physical-plan.ts';
-import { nodesOf } from '../plan/plan-walk.ts';
-import type { KeyFact } from './column-conditions.ts';
+import { firstSource, someNode } from '../plan/plan-walk.ts';
+import { flattenConditions, type KeyFact } from './column-conditions.ts';
 import { SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
-export interface AccessPath {
-  /** Undefined for a table scan in handle order. */
-  readonly index: IndexInfo | undefined;
-  readonly ranges: KeyRanges;
+export interface AccessPath extends KeyAccess, Pick<PhysicalScan, 'merged' | 'skipping'> {
   /** Set if a full-text search supplies the rows. The ranges are then ignored. */
   readonly search?: TextSearchAccess | undefined;
-  readonly array?: ArraySearch | undefined;
-  readonly window?: SpatialWindowSearch | undefined;
-  readonly merged?: readonly KeyAccess[] | undefined;
-  readonly skipping?: SkipScanSpec | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */
   readonly isPoint: boolean;
   /** The number of keys, if the ranges are a list of whole keys of a unique index. */
@@ -179,7 +170,7 @@ function indexEntryOrder(
   // In a global index, the partition id precedes a hidden row id.
   if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
   const known = new Set(parts.map(({ offset }) => offset));
-  const handle = hasClusteredPrimaryKey(table) ? keyParts(table, undefined) : [ROW_ID];
+  const handle = rangeKeyParts(table, undefined);
   if (hasUnsignedIntPrimaryKey(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
   return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
 }
@@ -216,13 +207,9 @@ export function usesAnyColumnar(plan: LogicalPlan): boolean {
 
 /** Returns whether the plan reads stored tables, and all of them from columnar replicas. */
 export function usesOnlyColumnar(plan: LogicalPlan): boolean {
-  let readsAny = false;
-  for (const node of nodesOf(plan)) {
-    if (node.kind !== 'data-source') continue;
-    if (!usesColumnar(node)) return false;
-    readsAny = true;
-  }
-  return readsAny;
+  return (
+    firstSource(plan) !== undefined && !someNode(plan, (node) => node.kind === 'data-source' && !usesColumnar(node))
+  );
 }
 
 /** Returns a path without key ranges, which leaves every condition to be tested on the rows. */
@@ -258,11 +245,7 @@ export interface Conjunct {
 }
 
 export function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
-  return facts.flatMap((fact) => {
-    const { condition } = fact;
-    const parts = condition.kind === 'and' ? condition.conditions : [condition];
-    return parts.map((part) => ({ condition: part, fact }));
-  });
+  return facts.flatMap((fact) => flattenConditions('and', [fact.condition]).map((condition) => ({ condition, fact })));
 }
 
 interface MatchedRanges {
@@ -299,7 +282,7 @@ export function pathOver(source: DataSource, index: IndexInfo | undefined, conju
   const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : index.unique;
   const full = isUnique && parts.length > 0 && points.length === parts.length;
   const isPoint =
-    full && points.every((point) => point.values.length === 1 && !point.nullSafe) && hasNoPrefixParts(parts);
+    full && points.every(({ values, nullSafe }, i) => values.length === 1 && !nullSafe && !parts[i]?.prefix);
   const residual = residualConditions(source, conjuncts, answered);
   const covering = index !== undefined && isCoveringIndex(source, index);
   const offsets = parts.map(({ offset }) => offset);
@@ -329,17 +312,9 @@ function residualConditions(
   answered: ReadonlySet<Conjunct>,
 ): readonly Expression[] {
   if (answered.size === 0) return conditions;
-  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(originalFilterOf));
-  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(originalFilterOf));
+  const exact = new Set([...answered].filter(({ fact }) => fact.exact).map(({ fact }) => fact.source));
+  for (const conjunct of conjuncts) if (!answered.has(conjunct)) exact.delete(conjunct.fact.source);
   return conditions.filter((condition) => !exact.has(condition));
-}
-
-function originalFilterOf({ fact }: Conjunct): Expression {
-  return fact.source;
-}
-
-function hasNoPrefixParts(parts: readonly KeyPart[]): boolean {
-  return parts.every((part) => !part.prefix);
 }
 
 interface Equality {
@@ -382,15 +357,6 @@ function isCoveringIndex(source: DataSource, index: IndexInfo): boolean {
  * handle strings that the key does not preserve. −1 is the hidden row id.
  */
 export function coveredColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
-  const held = new Set<number>();
-  for (const part of index.columns) {
-    const type = table.columns[part.columnOffset]?.type;
-    if (part.prefixLength < 0 && type !== undefined) held.add(part.columnOffset);
-  }
-  if (!hasClusteredPrimaryKey(table)) held.add(-1);
-  for (const part of clusteredKey(table)?.columns ?? []) {
-    const type = table.columns[part.columnOffset]?.type;
-    if (part.prefixLength < 0 && type !== undefined && !needsRestoredData(type)) held.add(part.columnOffset);
-  }
-  return held;
+  const handle = rangeKeyParts(table, undefined).filter(({ type }) => !needsRestoredData(type));
+  return new Set([...keyParts(table, index), ...handle].filter(({ prefix }) => !prefix).map(({ offset }) => offset));
 }

@@ -2,10 +2,20 @@
  * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
  */
 
+import { groupBy } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { bareColumnUids, columnOf, columnUids, coveredBy, isExecutionConstant, uidsOf } from '../plan/expressions.ts';
-import { isUnique, uniqueKeys } from '../plan/functional-dependency.ts';
+import {
+  argumentsOf,
+  bareColumnUids,
+  columnOf,
+  columnUids,
+  columnUidsOfAll,
+  coveredBy,
+  isExecutionConstant,
+  uidsOf,
+} from '../plan/expressions.ts';
+import { coversUniqueKey, isUnique } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
   childrenOf,
@@ -18,7 +28,7 @@ import {
 } from '../plan/logical-plan.ts';
 import { expressionsOf, firstSource } from '../plan/plan-walk.ts';
 import { equiKeys } from './equi-keys.ts';
-import { conditionImpliedByOr } from './rules/implied-conditions.ts';
+import { impliedByOr } from './rules/implied-conditions.ts';
 import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
 
 const DEFAULT_GROUP_FRACTION = 0.3;
@@ -52,6 +62,7 @@ function computeRowEstimate(plan: LogicalPlan): number {
       return JSON_TABLE_ROWS;
     case 'stored-call':
     case 'text-search':
+    case 'max-one-row':
       return 1;
     case 'selection':
       return estimateSelection(plan);
@@ -67,10 +78,8 @@ function computeRowEstimate(plan: LogicalPlan): number {
       return estimateRows(plan.child) * plan.sets.length;
     case 'limit': {
       const rows = estimateRows(plan.child);
-      return Math.min(
-        rows,
-        plan.count.kind === 'constant' ? Number(plan.count.value) : sumOfLimits(plan, [plan.count]),
-      );
+      const { count } = plan;
+      return Math.min(rows, count.kind === 'constant' ? Number(count.value) : sumOfLimits(plan, [count]));
     }
     case 'set-operation':
       return plan.children.reduce((rows, child) => rows + estimateRows(child), 0);
@@ -78,8 +87,6 @@ function computeRowEstimate(plan: LogicalPlan): number {
       return estimateCteRows(plan.definition);
     case 'recursive-cte':
       return estimateRows(plan.seed) * 10;
-    case 'max-one-row':
-      return 1;
     default:
       return estimateRows(plan.child);
   }
@@ -105,7 +112,7 @@ function estimateSelection({ child, conditions }: Selection): number {
   const others: Expression[] = [];
   let rows = estimateRows(child);
   for (const condition of conditions) {
-    const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
+    const [column] = argumentsOf(condition, 'is null');
     const unmatched = column?.kind === 'column' ? unmatchedRowFraction(child, column.index) : undefined;
     const top = child.kind === 'window' ? rowNumberSelectivity(child, condition) : undefined;
     if (top !== undefined) rows *= top;
@@ -117,7 +124,7 @@ function estimateSelection({ child, conditions }: Selection): number {
 
 /** Returns the selectivity of `ROW_NUMBER() <= n`, or undefined for another condition. */
 function rowNumberSelectivity({ child, partitionBy, calls }: WindowPlan, condition: Expression): number | undefined {
-  const [column, count] = condition.kind === 'call' && condition.name === '<=' ? condition.args : [];
+  const [column, count] = argumentsOf(condition, '<=');
   if (column?.kind !== 'column' || count?.kind !== 'constant' || count.type.class !== 'int') return undefined;
   if (calls.find(({ uid }) => uid === column.index)?.descriptor.name !== 'row_number') return undefined;
   return Math.min(1, (estimateGroupCount(child, partitionBy) * Number(count.value)) / Math.max(1, estimateRows(child)));
@@ -131,7 +138,7 @@ function unmatchedRowFraction(plan: LogicalPlan, uid: number): number | undefine
     return expression?.kind === 'column' ? unmatchedRowFraction(plan.child, expression.index) : undefined;
   }
   if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
-    const [left, right] = sidesOf(plan);
+    const [left, right] = [sideOf(plan.left), sideOf(plan.right)];
     return (left.rows * estimateUnmatchedLeft(left, right, plan.conditions)) / Math.max(1, estimateRows(plan));
   }
   const input = childrenOf(plan).find(hasColumn);
@@ -142,15 +149,7 @@ function unmatchedRowFraction(plan: LogicalPlan, uid: number): number | undefine
 
 function estimateSource(source: DataSource): number {
   const { conditions, figures } = source;
-  const fixed = new Set<number>();
-  for (const condition of conditions) {
-    if (condition.kind !== 'call' || condition.name !== '=') continue;
-    for (const uid of columnUids(condition)) {
-      const at = source.columns.findIndex((column) => column.uid === uid);
-      if (at >= 0) fixed.add(source.offsets[at] as number);
-    }
-  }
-  if (uniqueKeys(source.table).some((key) => key.every((offset) => fixed.has(offset)))) return 1;
+  if (isUnique(source, columnUidsOfAll(conditions.flatMap((condition) => argumentsOf(condition, '='))))) return 1;
   return Math.max(1, figures.rows * selectivityOfAll(conditions, columnOrigins(source)));
 }
 
@@ -164,15 +163,12 @@ export interface JoinSide {
   readonly leftByOthers?: number | undefined;
 }
 
-function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
-  return [
-    { plan: left, rows: estimateRows(left) },
-    { plan: right, rows: estimateRows(right) },
-  ];
+export function sideOf(plan: LogicalPlan): JoinSide {
+  return { plan, rows: estimateRows(plan) };
 }
 
 function estimateJoin(plan: Join): number {
-  const [left, right] = sidesOf(plan);
+  const [left, right] = [sideOf(plan.left), sideOf(plan.right)];
   if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
   if (plan.type === 'left' && isUnique(plan.right, bareColumnUids(equiKeys(plan).right))) return left.rows;
   if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
@@ -193,15 +189,15 @@ export function joinSelectivity(left: JoinSide, right: JoinSide, conditions: rea
 
 function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const others: Expression[] = [];
-  const pairs = new Map<DataSource, Map<DataSource, ColumnPair[]>>();
+  const pairs: ColumnPair[] = [];
   for (const condition of conditions) {
     const pair = columnPair(condition, left.plan, right.plan);
     if (pair === undefined) others.push(condition);
-    else columnPairsForTables(pairs, pair).push(pair);
+    else pairs.push(pair);
   }
   let rows = left.rows * right.rows;
-  for (const [one, byOther] of pairs) {
-    for (const [other, equal] of byOther) {
+  for (const [one, ofTable] of groupBy(pairs, (pair) => pair.left.source)) {
+    for (const [other, equal] of groupBy(ofTable, (pair) => pair.right.source)) {
       const ofLeft = equal.map((pair) => pair.left.offset);
       const ofRight = equal.map((pair) => pair.right.offset);
       const [only, second] = equal;
@@ -215,7 +211,7 @@ function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: r
     }
   }
   if (others.length === 0) return rows;
-  const origins = joinedColumnOrigins(left.plan, right.plan);
+  const origins = new Map([...columnOrigins(left.plan), ...columnOrigins(right.plan)]);
   for (const condition of others) rows *= nonEquiSelectivity(condition, origins, left, right);
   return rows;
 }
@@ -228,14 +224,8 @@ function nonEquiSelectivity(condition: Expression, origins: ColumnOrigins, left:
   if (condition.kind === 'call' && condition.name === 'or') {
     // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
     const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
-    const implied = [
-      conditionImpliedByOr(condition, inLeft, inRight),
-      conditionImpliedByOr(condition, inRight, inLeft),
-    ];
-    const passed = implied.reduce(
-      (share, part) => (part === undefined ? share : share * selectivityOf(part, origins)),
-      1,
-    );
+    const implied = [...impliedByOr(condition, inLeft, inRight), ...impliedByOr(condition, inRight, inLeft)];
+    const passed = implied.reduce((share, part) => share * selectivityOf(part, origins), 1);
     return passed > 0 ? Math.min(1, selectivityOf(condition, origins) / passed) : 0;
   }
   const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
@@ -281,38 +271,19 @@ function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): read
 function rangeOverlapFraction({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
   const used = source.figures.column(offset).shareWithin?.(other.source.figures.column(other.offset)) ?? 1;
   if (used >= NARROW_RANGE_FRACTION || used <= 0) return 1;
-  const byColumns = new Map<string, Expression[]>();
-  for (const condition of source.conditions) {
-    const columns = [...columnUids(condition)].join();
-    byColumns.set(columns, [...(byColumns.get(columns) ?? []), condition]);
-  }
+  const byColumns = groupBy(source.conditions, (condition) => [...columnUids(condition)].join());
   let narrowest = byColumns.size === 0 ? rows / Math.max(1, source.figures.rows) : 1;
   for (const own of byColumns.values()) narrowest = Math.min(narrowest, selectivityOfAll(own, columnOrigins(source)));
   return narrowest <= 2 * used ? Math.max(used, narrowest) : 1;
 }
 
-function columnPairsForTables(
-  pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>,
-  { left, right }: ColumnPair,
-): ColumnPair[] {
-  const byOther = pairs.get(left.source) ?? new Map<DataSource, ColumnPair[]>();
-  const found = byOther.get(right.source) ?? [];
-  pairs.set(left.source, byOther.set(right.source, found));
-  return found;
-}
-
 function columnPair(condition: Expression, left: LogicalPlan, right: LogicalPlan): ColumnPair | undefined {
-  if (condition.kind !== 'call' || (condition.name !== '=' && condition.name !== '<=>')) return undefined;
-  const [first, second] = condition.args;
+  const [first, second] = argumentsOf(condition, '=', '<=>');
   if (first === undefined || second === undefined) return undefined;
   const [inLeft, inRight] = [columnOrigins(left), columnOrigins(right)];
   const straight = [originOf(first, inLeft), originOf(second, inRight)];
   const [one, other] = straight.includes(undefined) ? [originOf(second, inLeft), originOf(first, inRight)] : straight;
   return one === undefined || other === undefined ? undefined : { left: one, right: other };
-}
-
-function joinedColumnOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
-  return new Map([...columnOrigins(left), ...columnOrigins(right)]);
 }
 
 /**
@@ -321,8 +292,7 @@ function joinedColumnOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigi
  */
 function distinctCombinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
   if (figures.isCollected) return figures.distinct(offsets);
-  const isKey = uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
-  return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
+  return coversUniqueKey(table, offsets) ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
 }
 
 /** Returns the fraction of left rows that have a match. Filters of the right side are taken to be independent of the key. */
@@ -408,12 +378,12 @@ function projectedExpressionOf(expression: Expression, plan: LogicalPlan): Expre
   return input === undefined ? expression : projectedExpressionOf(expression, input);
 }
 
-function estimateGroupCount(child: LogicalPlan, groupBy: readonly Expression[]): number {
+function estimateGroupCount(child: LogicalPlan, keys: readonly Expression[]): number {
   const rows = estimateRows(child);
   const origins = columnOrigins(child);
   const bySource = new Map<DataSource, Set<number>>();
   let combinations = 1;
-  for (const key of groupBy) {
+  for (const key of keys) {
     const expression = projectedExpressionOf(key, child);
     const most = maxDistinctValues(expression);
     const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
@@ -421,10 +391,8 @@ function estimateGroupCount(child: LogicalPlan, groupBy: readonly Expression[]):
       combinations *= most;
       continue;
     }
-    if (columns.some((origin) => origin?.source.figures.isCollected !== true))
-      return Math.max(1, rows * DEFAULT_GROUP_FRACTION);
     for (const origin of columns) {
-      if (origin === undefined) continue;
+      if (origin?.source.figures.isCollected !== true) return Math.max(1, rows * DEFAULT_GROUP_FRACTION);
       const offsets = bySource.get(origin.source) ?? new Set();
       bySource.set(origin.source, offsets.add(origin.offset));
     }
@@ -432,10 +400,8 @@ function estimateGroupCount(child: LogicalPlan, groupBy: readonly Expression[]):
   for (const [source, offsets] of bySource) {
     const { figures } = source;
     const allowed = [...offsets].reduce((product, offset) => product * allowedValues(source, offset), 1);
-    combinations *= Math.max(
-      1,
-      Math.min(allowed, distinctInSample(figures.distinct([...offsets]), rows, figures.rows)),
-    );
+    const sampled = distinctInSample(figures.distinct([...offsets]), rows, figures.rows);
+    combinations *= Math.max(1, Math.min(allowed, sampled));
   }
   return Math.max(1, Math.min(rows, combinations));
 }

@@ -7,17 +7,23 @@
 import {
   type CallExpression,
   type Collation,
+  type ColumnExpression,
   type Expression,
   type FieldType,
   fieldTypes,
+  isNumeric,
+  isTemporal,
   localTimeOperand,
   localTimeToTimestampBound,
   operandsOf,
 } from '../../../engine/index.ts';
 import {
+  argumentsOf,
   columnUids,
+  integerConstant,
   isVolatile,
   NEGATED_OPERATORS,
+  NULL_CONSTANT,
   readsAnyColumn,
   SWAPPED_OPERATORS,
   uidsOf,
@@ -43,8 +49,6 @@ export function sargablePredicates(source: DataSource): readonly KeyFact[] {
 
 type DerivedPredicate = Omit<KeyFact, 'source'>;
 
-const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
-
 class PredicateExtractor {
   readonly #tableColumnIds: ReadonlySet<number>;
   readonly #offsetsByColumnId: ReadonlyMap<number, number>;
@@ -62,7 +66,7 @@ class PredicateExtractor {
    */
   read(node: Expression, negated: boolean): DerivedPredicate | undefined {
     if (node.kind === 'column' && node.type.class === 'int')
-      return this.#extractComparison(node, negated ? '=' : '<>', ZERO);
+      return this.#extractComparison(node, negated ? '=' : '<>', integerConstant(0));
     if (node.kind !== 'call') return undefined;
     const [first, second] = node.args;
     if (first === undefined) return undefined;
@@ -78,7 +82,7 @@ class PredicateExtractor {
       case 'is not null':
         if (negated === (node.name === 'is null'))
           return this.#buildPredicate(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
-        return this.#extractEqualities(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
+        return this.#extractEqualities(first, [NULL_CONSTANT], true);
       case 'in': {
         const values = node.args.slice(1);
         return negated
@@ -125,32 +129,17 @@ class PredicateExtractor {
       case '=':
       case '<=>':
         // A DOUBLE of another table can equal several BIGINT values, so it needs a range. See `evaluateBound`.
-        if (
-          value.kind === 'column' &&
-          value.type.class === 'real' &&
-          bareColumn(column)?.column.type.name === 'bigint'
-        ) {
+        if (value.kind === 'column' && value.type.class === 'real' && bareColumn(column)?.type.name === 'bigint') {
           if (operator === '<=>') return undefined;
           return this.#buildPredicate(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: bound }));
         }
         return this.#extractEqualities(column, [value], operator === '<=>');
       case '<>':
         return this.#buildPredicate(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
-      case '<':
-      case '<=':
-        return this.#buildPredicate(
-          column,
-          [value],
-          (part) => ({ kind: 'bounds', part, low: undefined, high: bound }),
-          true,
-        );
-      default:
-        return this.#buildPredicate(
-          column,
-          [value],
-          (part) => ({ kind: 'bounds', part, low: bound, high: undefined }),
-          true,
-        );
+      default: {
+        const [low, high] = operator.startsWith('<') ? [undefined, bound] : [bound, undefined];
+        return this.#buildPredicate(column, [value], (part) => ({ kind: 'bounds', part, low, high }), true);
+      }
     }
   }
 
@@ -231,12 +220,12 @@ class PredicateExtractor {
     const timestamp = localTimeOperand(column);
     if (timestamp !== undefined) return this.#buildPredicate(timestamp, values, (part) => toUtcCondition(make(part)));
     const bare = bareColumn(column);
-    const offset = bare === undefined ? undefined : this.#offsetsByColumnId.get(bare.column.index);
+    const offset = bare === undefined ? undefined : this.#offsetsByColumnId.get(bare.index);
     if (bare === undefined || offset === undefined) return undefined;
-    const { type } = bare.column;
+    const { type } = bare;
     if (!values.every((value) => this.#isConstantForScan(value) && isComparable(type, value.type))) return undefined;
     const exact =
-      !bare.wrapped &&
+      bare === column &&
       !(isOrder && isPadded(type)) &&
       values.every((value) => comparesWithoutConversion(type, value.type));
     return { condition: make(offset), exact };
@@ -287,17 +276,14 @@ function withParameterGuards(condition: KeyCondition, values: readonly Expressio
 const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
 
 /** Returns the column if the node is a column or an order-preserving numeric cast of one. */
-function bareColumn(
-  node: Expression,
-): { readonly column: Extract<Expression, { kind: 'column' }>; readonly wrapped: boolean } | undefined {
-  if (node.kind === 'column') return { column: node, wrapped: false };
-  if (node.kind !== 'call' || (node.name !== 'cast' && node.name !== 'to decimal')) return undefined;
-  const [inner] = node.args;
+function bareColumn(node: Expression): ColumnExpression | undefined {
+  if (node.kind === 'column') return node;
+  const [inner] = argumentsOf(node, 'cast', 'to decimal');
   if (inner?.kind !== 'column') return undefined;
   const isAsDouble =
     inner.type.class === 'decimal' && inner.type.length <= DOUBLE_DIGITS && node.type.name === 'double';
   if (inner.type.class !== 'int' && !isAsDouble) return undefined;
-  return node.type.class === 'real' || node.type.class === 'decimal' ? { column: inner, wrapped: true } : undefined;
+  return node.type.class === 'real' || node.type.class === 'decimal' ? inner : undefined;
 }
 
 /** Distinct decimals with at most this many digits convert to distinct doubles. */
@@ -306,7 +292,7 @@ const DOUBLE_DIGITS = 15;
 /** Strips the implicit casts that comparisons add. Explicit casts may truncate, and have other names. */
 function withoutCasts(node: Expression): Expression {
   if (node.type.vector !== undefined) return node;
-  const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
+  const [inner] = argumentsOf(node, 'cast');
   const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
   return inner !== undefined && isSameText ? withoutCasts(inner) : node;
 }
@@ -329,19 +315,13 @@ function areDistinct(texts: readonly string[], collation: Collation): boolean {
   return new Set(texts.map((text) => collation.groupKey(text))).size === texts.length;
 }
 
-const NUMERIC_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
-
 /** Returns whether a value of this type can be converted to bounds in the column's key order. */
 function isComparable(column: FieldType, value: FieldType): boolean {
   if (value.class === 'null') return true;
-  if (column.class === 'int')
-    return column.name === 'bit' ? value.class === 'int' : NUMERIC_TYPE_CLASSES.has(value.class);
-  if (column.class === 'decimal' || column.class === 'real')
-    return NUMERIC_TYPE_CLASSES.has(value.class) && column.name !== 'float';
+  if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : isNumeric(value.class);
+  if (column.class === 'decimal' || column.class === 'real') return isNumeric(value.class) && column.name !== 'float';
   if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
-  if (column.class === 'bytes') return value.class === 'bytes';
-  if (column.class === 'datetime') return value.class === 'datetime';
-  return column.class === 'time' && value.class === 'time';
+  return value.class === column.class && (column.class === 'bytes' || isTemporal(column.class));
 }
 
 /**
@@ -359,7 +339,7 @@ function comparesWithoutConversion(column: FieldType, value: FieldType): boolean
 
 /* ---- combining conditions ---- */
 
-function flattenConditions(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
+export function flattenConditions(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
   return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
 }
 

@@ -71,3 +71,9 @@ export function hashJoinCost(buildRows: number, probeRows: number): number {
 export function remoteReadCost(localCost: number, requests: number): number {
   return localCost * ROW_TRANSFER_COST + requests * REMOTE_READ_COST;
 }
+
+/** Returns the first of the candidates with the lowest cost, or undefined if there are none. */
+export function cheapest<T extends { readonly cost: number }>(candidates: readonly T[]): T | undefined {
+  if (candidates.length === 0) return undefined;
+  return candidates.reduce((best, next) => (next.cost < best.cost ? next : best));
+}

@@ -1,8 +1,9 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
+import { memoized } from '../plan/memoize.ts';
 import { bothJoinOrders, select } from '../plan/plan-builders.ts';
-import { hasSideEffects, nodesOf } from '../plan/plan-walk.ts';
+import { hasSideEffects, sourcesOf } from '../plan/plan-walk.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { APPLY_ROW_COST, hashJoinCost, JOIN_OUTPUT_COST, SUBPLAN_START_COST } from './cost-units.ts';
@@ -14,12 +15,7 @@ const costCache = new WeakMap<LogicalPlan, number>();
 
 /** Returns the cost of reading all rows of a plan with the cheapest access paths and join methods. */
 export function readCost(plan: LogicalPlan): number {
-  let cost = costCache.get(plan);
-  if (cost === undefined) {
-    cost = costOf(plan);
-    costCache.set(plan, cost);
-  }
-  return cost;
+  return memoized(costCache, plan, costOf);
 }
 
 function costOf(plan: LogicalPlan): number {
@@ -73,7 +69,7 @@ export function probeCost({ type, right, conditions }: Join, asking: number): nu
   if (type === 'null-aware-anti' || conditions.length === 0 || right.kind === 'data-source') return undefined;
   const whole = readCost(right);
   if (whole < Math.max(BASE_PROBE_PLANNING_COST, asking * SUBPLAN_START_COST)) return undefined;
-  const tables = [...nodesOf(right)].filter(({ kind }) => kind === 'data-source').length;
+  const tables = sourcesOf(right).length;
   if (tables > MAX_PROBE_PLAN_TABLES || whole < BASE_PROBE_PLANNING_COST * 2 ** tables) return undefined;
   if (hasSideEffects(right) || usesAnyColumnar(right)) return undefined;
   // Each probe starts a scan for each table, and a join between each two.

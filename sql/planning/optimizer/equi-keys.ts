@@ -1,7 +1,7 @@
 /** Extracts the equi-join keys from a join's conditions. */
 
 import type { Expression } from '../../../engine/index.ts';
-import { readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { argumentsOf, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { Join } from '../plan/logical-plan.ts';
 
 export interface EquiKeys {
@@ -17,41 +17,21 @@ export function equiKeys(plan: Join): EquiKeys {
   const rightUids = uidsOf(plan.right.columns);
   const keys: EquiKeys = { left: [], right: [], nullSafe: [], others: [] };
   for (const condition of plan.conditions) {
+    // The operands of NOT IN count as keys even if one is a constant.
     const isOperand = plan.type === 'null-aware-anti' && keys.left.length === 0;
-    const pair = equiPairOf(condition, leftUids, rightUids, isOperand);
-    if (pair === undefined || (plan.type === 'null-aware-anti' && !isOperand)) {
+    const isOfSide = (value: Expression, own: ReadonlySet<number>, other: ReadonlySet<number>): boolean =>
+      (isOperand || readsAnyColumn(value, own)) && !readsAnyColumn(value, other);
+    const sides = plan.type === 'null-aware-anti' && !isOperand ? [] : argumentsOf(condition, '=', '<=>');
+    const at = sides.findIndex(
+      (side, i) => isOfSide(side, leftUids, rightUids) && isOfSide(sides[1 - i]!, rightUids, leftUids),
+    );
+    if (at < 0) {
       keys.others.push(condition);
       continue;
     }
-    keys.left.push(pair.left);
-    keys.right.push(pair.right);
-    keys.nullSafe.push(pair.nullSafe);
+    keys.left.push(sides[at]!);
+    keys.right.push(sides[1 - at]!);
+    keys.nullSafe.push(condition.kind === 'call' && condition.name === '<=>');
   }
   return keys;
-}
-
-interface EquiPair {
-  readonly left: Expression;
-  readonly right: Expression;
-  readonly nullSafe: boolean;
-}
-
-/** With `isOperand`, the operands of NOT IN count as keys even if one is a constant. */
-function equiPairOf(
-  condition: Expression,
-  leftUids: ReadonlySet<number>,
-  rightUids: ReadonlySet<number>,
-  isOperand: boolean,
-): EquiPair | undefined {
-  if (condition.kind !== 'call' || (condition.name !== '=' && condition.name !== '<=>')) return undefined;
-  const [first, second] = condition.args;
-  if (first === undefined || second === undefined) return undefined;
-  const nullSafe = condition.name === '<=>';
-  const isLeft = (side: Expression): boolean =>
-    (isOperand || readsAnyColumn(side, leftUids)) && !readsAnyColumn(side, rightUids);
-  const isRight = (side: Expression): boolean =>
-    (isOperand || readsAnyColumn(side, rightUids)) && !readsAnyColumn(side, leftUids);
-  if (isLeft(first) && isRight(second)) return { left: first, right: second, nullSafe };
-  if (isLeft(second) && isRight(first)) return { left: second, right: first, nullSafe };
-  return undefined;
 }

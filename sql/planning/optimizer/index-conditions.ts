@@ -4,34 +4,27 @@
  * of resulting ranges is limited, and conditions that would exceed the limit remain filters.
  */
 
-import type { KeyCondition, RangeBound } from '../plan/physical-plan.ts';
+import type { KeyCondition, KeyRanges } from '../plan/physical-plan.ts';
+import type { Conjunct, KeyPart } from './access-path.ts';
 import { allOf } from './column-conditions.ts';
 
 /** The maximum number of ranges in one scan. */
 export const MAX_RANGES = 32_768;
 
-export interface TrailingKeyRanges<C> {
-  readonly low: RangeBound | undefined;
-  readonly high: RangeBound | undefined;
-  readonly condition: KeyCondition | undefined;
+export interface TrailingKeyRanges extends Omit<KeyRanges, 'points'> {
   /** The conjuncts that the ranges cover completely, provided that their values compare exactly. */
-  readonly answered: readonly C[];
+  readonly answered: readonly Conjunct[];
 }
 
 const NO_TRAILING_RANGES = { low: undefined, high: undefined, condition: undefined, answered: [] };
 
-interface IndexPart {
-  readonly offset: number;
-  readonly prefix: boolean;
-}
-
 /** `alternatives` is the number of point combinations in the prefix, which multiplies the number of ranges. */
-export function rangesAfterPoints<C extends { readonly condition: KeyCondition }>(
-  parts: readonly IndexPart[],
+export function rangesAfterPoints(
+  parts: readonly KeyPart[],
   first: number,
-  conjuncts: readonly C[],
+  conjuncts: readonly Conjunct[],
   alternatives: number,
-): TrailingKeyRanges<C> {
+): TrailingKeyRanges {
   const part = parts[first];
   if (part === undefined || !conjuncts.some(({ condition }) => restrictsKeyPart(condition, part.offset)))
     return NO_TRAILING_RANGES;
@@ -71,10 +64,7 @@ export function keyConditionOver(
   conditions: readonly KeyCondition[],
 ): KeyCondition | undefined {
   const positions = new Map(offsets.map((offset, i) => [offset, i]));
-  const placed = conditions
-    .map((condition) => mapToKeyParts(condition, positions))
-    .filter((part) => part !== undefined);
-  const whole = placed.length === 0 ? undefined : allOf(placed);
+  const whole = mapToKeyParts({ kind: 'and', conditions }, positions);
   return whole !== undefined && rangeCount(whole) <= MAX_RANGES ? whole : undefined;
 }
 
@@ -89,9 +79,7 @@ function asNotNullCondition(bounds: Extract<KeyCondition, { kind: 'bounds' }>): 
 function mapToKeyParts(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
   switch (condition.kind) {
     case 'and': {
-      const known = condition.conditions
-        .map((part) => mapToKeyParts(part, positions))
-        .filter((part) => part !== undefined);
+      const known = condition.conditions.flatMap((part) => mapToKeyParts(part, positions) ?? []);
       return known.length === 0 ? undefined : allOf(known);
     }
     case 'or': {
@@ -113,20 +101,17 @@ function restrictsKeyPart(condition: KeyCondition, part: number): boolean {
 }
 
 function usesOnlyKeyPart(condition: KeyCondition, part: number): boolean {
-  if (condition.kind !== 'and' && condition.kind !== 'or') return condition.part === part;
+  if ('part' in condition) return condition.part === part;
   return condition.conditions.every((other) => usesOnlyKeyPart(other, part));
 }
 
 function hasPoints(condition: KeyCondition, part: number): boolean {
-  if (condition.kind !== 'and' && condition.kind !== 'or')
-    return condition.kind === 'points' && condition.part === part;
+  if ('part' in condition) return condition.kind === 'points' && condition.part === part;
   return condition.conditions.some((other) => hasPoints(other, part));
 }
 
 function firstKeyPartOf(condition: KeyCondition): number {
-  return condition.kind === 'and' || condition.kind === 'or'
-    ? firstKeyPartOf(condition.conditions[0] as KeyCondition)
-    : condition.part;
+  return 'part' in condition ? condition.part : firstKeyPartOf(condition.conditions[0] as KeyCondition);
 }
 
 /**
@@ -136,9 +121,8 @@ function firstKeyPartOf(condition: KeyCondition): number {
 export function rangeCount(condition: KeyCondition): number {
   switch (condition.kind) {
     case 'or':
-      return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
     case 'and':
-      if (usesOnlyKeyPart(condition, firstKeyPartOf(condition))) {
+      if (condition.kind === 'or' || usesOnlyKeyPart(condition, firstKeyPartOf(condition))) {
         return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
       }
       return condition.conditions.reduce((product, part) => product * rangeCount(part), 1);

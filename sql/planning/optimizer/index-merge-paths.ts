@@ -44,11 +44,7 @@ export function indexMergePaths(source: DataSource): readonly AccessPath[] {
       const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
       const facts = conjunctsOf(sargablePredicates(narrowed));
       const paths = [undefined, ...indexes]
-        .flatMap((index) =>
-          index === undefined || isOrderedIndex(index)
-            ? pathOver(narrowed, index, facts)
-            : searchPaths(narrowed, index, facts),
-        )
+        .flatMap((index) => indexPaths(narrowed, index, facts))
         .filter((path) => findsRecords(path) || isRestricted(path.ranges));
       if (paths.length === 0) return [];
       merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
@@ -60,12 +56,13 @@ export function indexMergePaths(source: DataSource): readonly AccessPath[] {
   });
 }
 
-/** Returns the paths over a multi-valued or spatial index. */
-export function searchPaths(
+/** Returns the paths over an index of any kind, or over the table's own key. */
+export function indexPaths(
   source: DataSource,
-  index: IndexInfo,
+  index: IndexInfo | undefined,
   conjuncts: readonly Conjunct[],
 ): readonly AccessPath[] {
+  if (index === undefined || isOrderedIndex(index)) return [pathOver(source, index, conjuncts)];
   return index.kind === 'spatial' ? spatialPaths(source, index) : arrayPaths(source, index, conjuncts);
 }
 

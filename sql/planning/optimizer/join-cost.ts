@@ -1,17 +1,11 @@
 /** The cost of one join step, excluding its left input, with the method that `physical-join.ts` would choose. */
 
-import type { Expression } from '../../../engine/index.ts';
-import type { JoinType, LogicalPlan } from '../plan/logical-plan.ts';
+import type { Join } from '../plan/logical-plan.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { hashJoinCost, JOIN_OUTPUT_COST } from './cost-units.ts';
 
-export interface JoinStep {
-  readonly left: LogicalPlan;
-  readonly right: LogicalPlan;
-  readonly type: JoinType;
-  readonly conditions: readonly Expression[];
-}
+export type JoinStep = Pick<Join, 'left' | 'right' | 'type' | 'conditions'>;
 
 /** `rows` is the join's output size, and `lookupCost` is the cost of an index lookup per left row. */
 export function stepCost({ left, right, type }: JoinStep, rows: number, lookupCost: number): number {

@@ -15,6 +15,7 @@ import {
 } from '../../../engine/index.ts';
 import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
 import {
+  argumentsOf,
   columnUids,
   coveredBy,
   isExecutionConstant,
@@ -28,7 +29,7 @@ import {
 } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn, type SortItem } from '../plan/logical-plan.ts';
 import type { NearestSearch, PhysicalScan } from '../plan/physical-plan.ts';
-import { hasSideEffects, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
+import { computedColumns, hasSideEffects, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
 import { allowedIndexes, fullScanPath } from './access-path.ts';
 import { choosePath, isRestrictedPath } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -63,7 +64,7 @@ export function planNearestNeighborSearch(
   rowGoal: () => number | undefined,
   context: BuildContext,
 ): { readonly rows: LogicalPlan; readonly nearest: NearestSearch } | undefined {
-  if (first?.expression.type.class !== 'real' || context.locksRows === true) return undefined;
+  if (first?.expression.type.class !== 'real' || context.optimizer.locksRows) return undefined;
   const sorted = sortedSource(rows, first.expression, []);
   if (sorted === undefined || !sorted.source.table.indexes.some(isVectorIndex) || hasSideEffects(rows))
     return undefined;
@@ -123,7 +124,7 @@ function sortedSource(plan: LogicalPlan, key: Expression, conditions: readonly E
     case 'selection':
       return sortedSource(plan.child, key, [...conditions, ...plan.conditions]);
     case 'projection': {
-      const byUid = new Map(plan.columns.map(({ uid }, i) => [uid, plan.expressions[i]!]));
+      const byUid = new Map(computedColumns(plan));
       // Substituting a column that occurs several times could double the expression at each level.
       const isSimple = (expression: Expression): boolean => countColumns(expression) <= MAX_SORT_KEY_COLUMNS;
       const below = substituteColumns(key, byUid);
@@ -198,11 +199,7 @@ function isUpperBound(condition: Expression, distance: Expression): boolean {
 }
 
 function isNotNullOf(condition: Expression, operands: readonly Expression[]): boolean {
-  return (
-    condition.kind === 'call' &&
-    condition.name === 'is not null' &&
-    operands.some((operand) => sameExpression(operand, condition.args[0]!))
-  );
+  return argumentsOf(condition, 'is not null').some((arg) => operands.some((other) => sameExpression(other, arg)));
 }
 
 /** Returns a scan with the conditions that the replica can test without reading the vectors. */

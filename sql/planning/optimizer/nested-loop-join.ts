@@ -11,7 +11,7 @@ import { firstRow, select } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
 import { APPLY_ROW_COST } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
-import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
+import { joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInnerPlan } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 import { spatialRelation } from './spatial-conditions.ts';
@@ -30,13 +30,8 @@ export function indexMergeLookupCost(plan: Join): number | undefined {
 }
 
 /** Builds the join over an already built left side, and preserves its order. */
-export function buildNestedLoopJoin(
-  plan: Join,
-  left: PhysicalPlan,
-  context: BuildContext,
-  build: BuildStep,
-): PhysicalPlan {
-  if (plan.type === 'inner' || plan.type === 'left') return joinRowByRow(plan, left, context, build);
+export function buildNestedLoopJoin(plan: Join, left: PhysicalPlan, context: BuildContext): PhysicalPlan {
+  if (plan.type === 'inner' || plan.type === 'left') return joinRowByRow(plan, left, context);
   const { columns, estimatedRows } = left;
   const type = fieldTypes.boolean();
   const marked: PhysicalPlan = {
@@ -45,7 +40,7 @@ export function buildNestedLoopJoin(
     columns: [...columns, { uid: -1, type, name: '' }],
     estimatedRows,
     left,
-    ...buildInnerPlan(firstRow(pushDownPredicates(select(plan.right, plan.conditions))), left, context, build),
+    ...buildInnerPlan(firstRow(pushDownPredicates(select(plan.right, plan.conditions))), left, context),
   };
   const mark: Expression = { kind: 'column', index: columns.length, type, name: '' };
   const conditions: Expression[] = [plan.type === 'semi' ? mark : { kind: 'call', name: 'not', args: [mark], type }];

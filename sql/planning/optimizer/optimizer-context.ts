@@ -30,3 +30,8 @@ export function newColumn(value: Expression, context: OptimizerContext): PlanCol
   const name = value.kind === 'column' || value.kind === 'call' ? value.name : 'value';
   return { uid: context.nextUid(), type: { ...value.type, nullable: true }, name };
 }
+
+/** Returns copies of the columns with unused uids. */
+export function freshColumns(columns: readonly PlanColumn[], context: OptimizerContext): PlanColumn[] {
+  return columns.map((column) => ({ ...column, uid: context.nextUid() }));
+}

@@ -10,18 +10,18 @@ import { columnOf, coveredBy, isVolatile, readsAnyColumn, uidsOf } from '../plan
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothJoinOrders, keep, limit, sort } from '../plan/plan-builders.ts';
+import { aggregation, bothJoinOrders, keep, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
 import { type AccessPath, keyParts, usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
-import { JOIN_OUTPUT_COST, sortCost } from './cost-units.ts';
+import { cheapest, JOIN_OUTPUT_COST, sortCost } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { withNarrowedKeys } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { chooseOrderedLooseScan, chooseOrderedPath, choosePath, isRestrictedPath } from './path-choice.ts';
 import { buildApply, orderedApplyCost } from './physical-apply.ts';
-import { type BuildStep, buildIndexJoin, findLookup, type KeyLookup } from './physical-index-join.ts';
+import { buildIndexJoin, findLookup, type KeyLookup } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
 import { buildAccessPath } from './physical-scan.ts';
@@ -34,7 +34,7 @@ export interface OrderedPlan {
   readonly path: AccessPath;
   /** The cost of producing all rows. */
   readonly cost: number;
-  build(context: BuildContext, build: BuildStep): PhysicalPlan;
+  build(context: BuildContext): PhysicalPlan;
 }
 
 interface OrderRequest {
@@ -106,30 +106,23 @@ function planInOrder(plan: LogicalPlan, request: OrderRequest): OrderedPlan | un
   switch (plan.kind) {
     case 'data-source':
       return orderedScan(plan, request);
-    case 'selection':
-      return addOperatorAbove(
-        planInOrder(plan.child, extendDistinctOn(request, plan.conditions)),
-        0,
-        (input, context) => buildFilter(plan, input, context),
-      );
+    case 'selection': {
+      const child = planInOrder(plan.child, extendDistinctOn(request, plan.conditions));
+      return addOperatorAbove(child, 0, (input, context) => buildFilter(plan, input, context));
+    }
     case 'projection': {
       const order = orderBelowProjection(plan, request.order);
       const child = order && planInOrder(plan.child, { ...extendDistinctOn(request, plan.expressions), order });
       return addOperatorAbove(child, 0, (input, context) => buildProjection(plan, input, context));
     }
     case 'join':
-      return bothJoinOrders(plan)
-        .map((join) => orderedJoin(join, request))
-        .reduce((best, next) => (best === undefined || (next !== undefined && next.cost < best.cost) ? next : best));
+      return cheapest(bothJoinOrders(plan).flatMap((join) => orderedJoin(join, request) ?? []));
     case 'apply':
       return orderedApply(plan, request);
     case 'aggregation':
       return orderedAggregation(plan, request);
-    case 'distinct': {
-      const { child, columns } = plan;
-      const groupBy = columns.map(columnOf);
-      return orderedAggregation({ kind: 'aggregation', child, columns, groupBy, aggregates: [] }, request);
-    }
+    case 'distinct':
+      return orderedAggregation(aggregation(plan.child, plan.columns.map(columnOf), plan.columns), request);
     default:
       return undefined;
   }
@@ -139,15 +132,9 @@ function planInOrder(plan: LogicalPlan, request: OrderRequest): OrderedPlan | un
 function addOperatorAbove(
   input: OrderedPlan | undefined,
   cost: number,
-  add: (input: PhysicalPlan, context: BuildContext, build: BuildStep) => PhysicalPlan,
+  add: (input: PhysicalPlan, context: BuildContext) => PhysicalPlan,
 ): OrderedPlan | undefined {
-  return (
-    input && {
-      ...input,
-      cost: input.cost + cost,
-      build: (context, build) => add(input.build(context, build), context, build),
-    }
-  );
+  return input && { ...input, cost: input.cost + cost, build: (context) => add(input.build(context), context) };
 }
 
 function orderedScan(source: DataSource, request: OrderRequest): OrderedPlan | undefined {
@@ -231,10 +218,10 @@ function orderedJoin(whole: Join, request: OrderRequest): OrderedPlan | undefine
       : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
   const cost = rows * perRow + estimateRows(plan) * JOIN_OUTPUT_COST;
-  return addOperatorAbove(left, cost, (input, context, build) => {
-    const lookup = asking >= MIN_BATCHED_LOOKUP_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
-    if (lookup === undefined) return buildNestedLoopJoin(join, input, context, build);
-    return { ...buildIndexJoin(join, lookup, input, context, build), keepsOrder: true };
+  return addOperatorAbove(left, cost, (input, context) => {
+    const lookup = asking >= MIN_BATCHED_LOOKUP_ROWS && !context.optimizer.locksRows ? uniqueLookup(join) : undefined;
+    if (lookup === undefined) return buildNestedLoopJoin(join, input, context);
+    return { ...buildIndexJoin(join, lookup, input, context), keepsOrder: true };
   });
 }
 
@@ -269,7 +256,7 @@ function orderedApply(plan: Apply, request: OrderRequest): OrderedPlan | undefin
   const asking = estimateRows(plan.left) * (request.share ?? 1);
   const cost = left && orderedApplyCost(plan, asking);
   if (cost === undefined) return undefined;
-  return addOperatorAbove(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
+  return addOperatorAbove(left, cost, (input, context) => buildApply(plan, input, context, asking));
 }
 
 /** Plans a stream aggregation. Its input is ordered by the requested columns, and then by the other group columns. */

@@ -5,13 +5,12 @@
 
 import {
   type AggregateDescriptor,
-  type ColumnExpression,
   type Expression,
   type ResolveOptions,
   splitAggregate,
 } from '../../../engine/index.ts';
 import { columnAt } from '../plan/expressions.ts';
-import type { PlanColumn } from '../plan/logical-plan.ts';
+import type { AggregateCall, PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 
 export interface SplitAggregation {
@@ -43,38 +42,20 @@ export function splitAggregation(
   const hasDistinct = plan.aggregates.some(({ descriptor }) => descriptor.distinct);
   if (hasDistinct && target.hasOwnValues !== true) return splitDistinctAggregation(plan, groupBy, target);
   const partials: AggregateDescriptor[] = [];
-  const finals: ((columns: readonly Expression[]) => AggregateDescriptor)[] = [];
-  const starts: number[] = [];
-  for (const { descriptor } of plan.aggregates) {
+  const finals: AggregateCall[] = [];
+  for (const { uid, descriptor } of plan.aggregates) {
     const split = splitAggregate({ ...descriptor, distinct: false }, target.resolve);
     if (split === undefined) return undefined;
-    starts.push(groupBy.length + partials.length);
-    finals.push(split.final);
+    const [start, name] = [groupBy.length + partials.length, `partial ${descriptor.name}`];
+    const inputs = split.partial.map(({ type }, i) => columnAt({ type, name }, start + i));
+    finals.push({ uid, descriptor: split.final(inputs) });
     for (const partial of split.partial) {
       const args = target.all(partial.args);
       if (args === undefined || !target.computes({ ...partial, args })) return undefined;
       partials.push({ ...partial, args, distinct: descriptor.distinct });
     }
   }
-  const columns = columnsOf([...groupBy, ...partials]);
-  return {
-    groupBy,
-    aggregates: partials,
-    columns,
-    final: (child) => ({
-      ...plan,
-      child,
-      groupBy: groupColumns(plan, groupBy),
-      aggregates: plan.aggregates.map(({ uid, descriptor }, i) => {
-        const start = starts[i] as number;
-        const end = starts[i + 1] ?? columns.length;
-        const inputs = columns
-          .slice(start, end)
-          .map(({ type }, k) => columnAt({ type, name: `partial ${descriptor.name}` }, start + k));
-        return { uid, descriptor: (finals[i] as (typeof finals)[number])(inputs) };
-      }),
-    }),
-  };
+  return phasesOf(plan, groupBy, partials, finals);
 }
 
 /** Aggregates whose result is unaffected by duplicate inputs. */
@@ -91,7 +72,7 @@ function splitDistinctAggregation(
   target: PartialAggregationTarget,
 ): SplitAggregation | undefined {
   const keys = [...groupBy];
-  const calls: PhysicalAggregate['aggregates'][number][] = [];
+  const calls: AggregateCall[] = [];
   for (const call of plan.aggregates) {
     const { name, distinct: isDistinct, orderBy } = call.descriptor;
     if ((!isDistinct && !IDEMPOTENT_AGGREGATES.has(name)) || orderBy.length > 0) return undefined;
@@ -101,18 +82,21 @@ function splitDistinctAggregation(
     keys.push(...args);
     calls.push({ ...call, descriptor: { ...call.descriptor, args: inputs } });
   }
+  return phasesOf(plan, keys, [], calls);
+}
+
+/** `keys` begin with the groups of `plan`. */
+function phasesOf(
+  plan: PhysicalAggregate,
+  keys: readonly Expression[],
+  partials: readonly AggregateDescriptor[],
+  finals: readonly AggregateCall[],
+): SplitAggregation {
+  const groupBy = plan.groupBy.map((_, i) => columnAt({ type: keys[i]!.type, name: plan.columns[i]?.name ?? '' }, i));
   return {
     groupBy: keys,
-    aggregates: [],
-    columns: columnsOf(keys),
-    final: (child) => ({ ...plan, child, groupBy: groupColumns(plan, groupBy), aggregates: calls }),
+    aggregates: partials,
+    columns: [...keys, ...partials].map(({ type }) => ({ uid: -1, type, name: '' })),
+    final: (child) => ({ ...plan, child, groupBy, aggregates: finals }),
   };
-}
-
-function groupColumns(plan: PhysicalAggregate, groupBy: readonly Expression[]): ColumnExpression[] {
-  return groupBy.map(({ type }, index) => columnAt({ type, name: plan.columns[index]?.name ?? '' }, index));
-}
-
-function columnsOf(parts: readonly Pick<Expression, 'type'>[]): readonly PlanColumn[] {
-  return parts.map(({ type }) => ({ uid: -1, type, name: '' }));
 }

@@ -22,20 +22,13 @@ export function namedPartitions(
   if (names.length === 0) return undefined;
   if (partitioning === undefined) throw sqlErrors.partitionClauseOnNonpartitioned();
   const { partitions } = partitioning;
-  const leaves = partitionLeaves(partitioning);
-  const found = new Set<number>();
-  for (const { name } of names) {
-    const isNamed = (part: { readonly name: string } | undefined): boolean =>
-      part?.name.toLowerCase() === name.toLowerCase();
-    let isKnown = false;
-    leaves.forEach(({ partition, subpartition }, at) => {
-      if (!isNamed(partitions[partition]) && !isNamed(partitions[partition]?.subpartitions[subpartition])) return;
-      found.add(at);
-      isKnown = true;
-    });
-    if (!isKnown) throw sqlErrors.unknownPartition(name, table);
-  }
-  return [...found].sort((left, right) => left - right);
+  const namesByLeaf = partitionLeaves(partitioning).map(({ partition, subpartition }) => [
+    partitions[partition]?.name.toLowerCase(),
+    partitions[partition]?.subpartitions[subpartition]?.name.toLowerCase(),
+  ]);
+  const known = new Set(namesByLeaf.flat());
+  for (const { name } of names) if (!known.has(name.toLowerCase())) throw sqlErrors.unknownPartition(name, table);
+  return namesByLeaf.flatMap((own, at) => (names.some(({ name }) => own.includes(name.toLowerCase())) ? [at] : []));
 }
 
 /** `map` converts the expressions in the conditions to those of the physical plan. */

@@ -4,7 +4,7 @@
  * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
  */
 
-import { type Expression, isGlobalIndex, isOrderedIndex } from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { memoized } from '../plan/memoize.ts';
@@ -23,8 +23,8 @@ import {
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { sargablePredicates } from './column-conditions.ts';
-import { COLUMNAR_ROW_COST, HASH_BUILD_COST, LOOKUP_COST } from './cost-units.ts';
-import { indexMergePaths, searchPaths } from './index-merge-paths.ts';
+import { COLUMNAR_ROW_COST, cheapest, HASH_BUILD_COST, LOOKUP_COST } from './cost-units.ts';
+import { indexMergePaths, indexPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skipScanPaths } from './skipping-paths.ts';
 import { fulltextAccessPath } from './text-search-path.ts';
@@ -52,9 +52,7 @@ function findPaths(source: DataSource): readonly AccessPath[] {
   const facts = conjunctsOf(sargablePredicates(source));
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skipScanPaths(source, path, facts)];
   const records = withSkipping(pathOver(source, undefined, facts));
-  const indexes = usableIndexes(source).flatMap((index) =>
-    !isOrderedIndex(index) ? searchPaths(source, index, facts) : withSkipping(pathOver(source, index, facts)),
-  );
+  const indexes = usableIndexes(source).flatMap((index) => indexPaths(source, index, facts).flatMap(withSkipping));
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = fulltextAccessPath(source);
   return search === undefined
@@ -64,7 +62,7 @@ function findPaths(source: DataSource): readonly AccessPath[] {
 
 /** Returns the best path for reading all rows that match, in any order. */
 export function choosePath(source: DataSource): AccessPath {
-  return cheapestPath(preferredPaths(source)) as AccessPath;
+  return cheapest(preferredPaths(source)) as AccessPath;
 }
 
 /**
@@ -84,16 +82,16 @@ export function chooseOrderedPath(
       providesOrder(source, path, order) !== undefined &&
       (isLimited || (partitionOrder(source, path, order) !== 'merge' && !ordersByUnsignedSuffix(source, path, order))),
   );
-  if (!isLimited) return cheapestPath(ordered);
+  if (!isLimited) return cheapest(ordered);
   const unordered = order.length === 0 ? choosePath(source) : undefined;
   if (unordered?.merged !== undefined && unordered.estimatedRows <= SMALL_INDEX_MERGE_ROWS) return unordered;
   // In an index on a filtered column the matches lie together, so a full scan of it may find the first one late.
   if (order.length === 0 && source.conditions.length > 0 && !ordered.some(isRestrictedPath))
-    return cheapestPath(preferMatchingPaths(ordered, ({ index }) => index === undefined));
+    return cheapest(preferMatchingPaths(ordered, ({ index }) => index === undefined));
   // In the same order, a range reaches the last wanted row no later than a full scan does. A range on the sorted column
   // applies to every such path, so one with more equalities is narrower still.
   const equalities = Math.max(...ordered.map(({ ranges }) => ranges.points.length));
-  return cheapestPath(
+  return cheapest(
     preferMatchingPaths(ordered, isRestrictedPath).filter(({ ranges }) => ranges.points.length === equalities),
   );
 }
@@ -106,16 +104,12 @@ export function chooseOrderedLooseScan(source: DataSource, order: readonly SortI
   if (groups === undefined || table.partitioning !== undefined || !order.every(isGrouped)) return undefined;
   const isOrdered = (path: AccessPath): boolean =>
     path.skipping?.loose !== undefined && providesOrder(source, { ...path, skipping: undefined }, order) === 'forward';
-  return cheapestPath(accessPaths(source).filter(isOrdered));
+  return cheapest(accessPaths(source).filter(isOrdered));
 }
 
 /** Returns whether the path reads only a part of the table. */
 export function isRestrictedPath(path: AccessPath): boolean {
   return isRestricted(path.ranges) || findsRecords(path) || path.search !== undefined;
-}
-
-function cheapestPath(paths: readonly AccessPath[]): AccessPath | undefined {
-  return paths.length === 0 ? undefined : paths.reduce((best, next) => (next.cost < best.cost ? next : best));
 }
 
 /** Returns the paths that may be chosen for reading all rows that match. */
@@ -151,7 +145,7 @@ export function pathProvidingGrouping(source: DataSource, groupBy: readonly Expr
   const offsets = groupBy.map((key) => (key.kind === 'column' ? offsetOf(source, key.index) : undefined));
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
   const paths = preferredPaths(source).filter((path) => providesGrouping(source, path, new Set(offsets as number[])));
-  const best = cheapestPath(paths);
+  const best = cheapest(paths);
   const unordered = choosePath(source);
   const hashing = Math.min(estimateRows(source), unordered.estimatedRows) * HASH_BUILD_COST;
   return best !== undefined && best.cost <= unordered.cost + hashing ? best : undefined;

@@ -5,14 +5,13 @@
 
 import type { Expression } from '../../../engine/index.ts';
 import { conjuncts, uidsOf } from '../plan/expressions.ts';
-import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
+import type { Apply, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow, join } from '../plan/plan-builders.ts';
 import { hasSideEffects, mapApplyMode, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
-import type { BuildStep } from './physical-index-join.ts';
 import { type BuildContext, buildInnerPlan } from './physical-inner.ts';
 import { decidingRow, minMaxRows } from './quantified-subquery.ts';
 import { ColumnResolver } from './resolve.ts';
@@ -22,16 +21,16 @@ export function buildApply(
   plan: Apply,
   left: PhysicalPlan,
   context: BuildContext,
-  build: BuildStep,
   asking = estimateRows(plan.left),
 ): PhysicalApply {
   const { mode } = plan;
-  const inner = buildInnerPlan(narrowedSubquery(plan, asking), left, context, build);
+  const inner = buildInnerPlan(narrowedSubquery(plan, asking), left, context);
+  const pairs = new ColumnResolver([...left.columns, ...inner.right.columns], context.outer);
   const built: PhysicalApply = {
     kind: 'apply',
     columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
     estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(mode, new ColumnResolver([...left.columns, ...inner.right.columns], context.outer)),
+    mode: mapApplyMode(mode.kind === 'in-place' ? mode.result : mode, pairs.expression) as PhysicalApplyMode,
     left,
     ...inner,
   };
@@ -75,9 +74,4 @@ function narrowedSubquery({ left, right, mode }: Apply, asking: number): Logical
 function comparisonKeysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {
   const keys = equiKeys(join('semi', left, right, conjuncts(comparison)));
   return keys.others.length === 0 && !keys.nullSafe.includes(true) ? keys : undefined;
-}
-
-function applyMode(mode: ApplyMode, pairs: ColumnResolver): PhysicalApplyMode {
-  if (mode.kind === 'in-place') return applyMode(mode.result, pairs);
-  return mapApplyMode(mode, pairs.expression) as PhysicalApplyMode;
 }

@@ -12,7 +12,7 @@ import type {
 } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
-import { firstSource, isPipeline } from '../plan/plan-walk.ts';
+import { addedColumns, firstSource, isPipeline, mapOwnExpressions } from '../plan/plan-walk.ts';
 import { estimateRows, rowGoalOf } from './cardinality.ts';
 import { minMaxRowsPlan } from './min-max.ts';
 import { planNearestNeighborSearch } from './nearest-search.ts';
@@ -29,43 +29,24 @@ import { countedTable } from './stored-row-count.ts';
 
 export function buildPhysical(plan: LogicalPlan, context: BuildContext): PhysicalPlan {
   const estimatedRows = Math.round(estimateRows(plan));
-  const { columns } = plan;
   switch (plan.kind) {
     case 'data-source':
       return buildAccessPath(plan, context.given?.get(plan)?.path ?? choosePath(plan), context);
     case 'virtual-source':
-      return {
-        kind: 'virtual-scan',
-        columns,
-        estimatedRows,
-        table: plan.table,
-        alias: plan.alias,
-        offsets: plan.offsets,
-      };
-    case 'values': {
-      const resolver = new ColumnResolver([], context.outer);
-      return { kind: 'values', columns, estimatedRows, rows: plan.rows.map(resolver.all) };
-    }
-    case 'json-table': {
-      const document = new ColumnResolver([], context.outer).expression(plan.document);
-      return { kind: 'json-table', columns, estimatedRows, alias: plan.alias, document, part: plan.part };
-    }
-    case 'stored-call': {
-      const args = new ColumnResolver([], context.outer).all(plan.args);
-      return { kind: 'stored-call', columns, estimatedRows, program: plan.program, args };
-    }
-    case 'text-search': {
-      const against = new ColumnResolver([], context.outer).expression(plan.against);
-      return { ...plan, estimatedRows, against };
-    }
+      return { ...plan, kind: 'virtual-scan', estimatedRows };
+    case 'values':
+    case 'json-table':
+    case 'stored-call':
+    case 'text-search':
+      return { ...resolveNode(plan, [], context), estimatedRows };
     case 'selection':
       return buildFilter(plan, buildPhysical(plan.child, context), context);
     case 'projection':
       return buildProjection(plan, buildPhysical(plan.child, context), context);
     case 'join':
-      return buildJoin(plan, context, buildPhysical);
+      return buildJoin(plan, context);
     case 'apply':
-      return buildApply(plan, buildPhysical(plan.left, context), context, buildPhysical);
+      return buildApply(plan, buildPhysical(plan.left, context), context);
     case 'aggregation': {
       const first = minMaxRowsPlan(plan);
       if (first !== undefined) return buildAggregate(plan, buildPhysical(first, context), false, context);
@@ -76,31 +57,12 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       const child = isOrdered ? buildAccessPath(source, path, context) : buildPhysical(plan.child, context);
       return { ...buildAggregate(plan, child, isOrdered, context), countedTable: source && countedTable(plan, source) };
     }
-    case 'expand': {
-      const child = buildPhysical(plan.child, context);
-      const groups = new ColumnResolver(child.columns, context.outer).all(plan.groups);
-      return {
-        kind: 'expand',
-        columns: withAppendedColumns(plan, plan.child, child),
-        estimatedRows,
-        child,
-        groups,
-        sets: plan.sets,
-      };
-    }
+    case 'expand':
     case 'window': {
-      const child = buildWindowInput(plan, context);
-      const resolver = new ColumnResolver(child.columns, context.outer);
-      return {
-        kind: 'window',
-        columns: withAppendedColumns(plan, plan.child, child),
-        estimatedRows,
-        child,
-        partitionBy: resolver.all(plan.partitionBy),
-        orderBy: resolver.order(plan.orderBy),
-        frame: resolver.frame(plan.frame),
-        calls: plan.calls.map(({ uid, descriptor }) => ({ uid, descriptor: resolver.windowCall(descriptor) })),
-      };
+      const child = plan.kind === 'window' ? buildWindowInput(plan, context) : buildPhysical(plan.child, context);
+      // The built input may have its columns in another order, because a join may have swapped its sides.
+      const output = [...child.columns, ...addedColumns(plan, plan.child)];
+      return { ...resolveNode(plan, child.columns, context), columns: output, estimatedRows, child };
     }
     case 'sort':
       return buildSort(plan, context);
@@ -111,32 +73,20 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       const child = buildPhysical(plan.child, context);
       return { kind: plan.kind, columns: child.columns, estimatedRows, child };
     }
-    case 'set-operation': {
-      const { operator, all } = plan;
-      const children = plan.children.map((child) => buildPhysical(child, context));
-      return { kind: 'set-operation', columns, estimatedRows, operator, all, children };
-    }
+    case 'set-operation':
+      return { ...plan, estimatedRows, children: plan.children.map((child) => buildPhysical(child, context)) };
     case 'cte-reference':
-      return {
-        kind: 'cte-scan',
-        columns,
-        estimatedRows,
-        definition: plan.definition,
-        alias: plan.alias,
-        plan: ctePlan(plan.definition, context),
-      };
+      return { ...plan, kind: 'cte-scan', estimatedRows, plan: ctePlan(plan.definition, context) };
     case 'recursive-cte': {
-      const { working, distinct } = plan;
       const seed = buildPhysical(plan.seed, context);
-      const step = buildPhysical(plan.step, context);
-      return { kind: 'recursive-cte', columns, estimatedRows, seed, step, working, distinct };
+      return { ...plan, estimatedRows, seed, step: buildPhysical(plan.step, context) };
     }
   }
 }
 
-/** Returns the built input's columns (a join may have swapped its sides), followed by those that the node adds. */
-function withAppendedColumns(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): readonly PlanColumn[] {
-  return [...built.columns, ...plan.columns.slice(input.columns.length)];
+/** Returns the node with its own expressions resolved against the columns of its input. */
+function resolveNode<Plan extends LogicalPlan>(plan: Plan, input: readonly PlanColumn[], context: BuildContext): Plan {
+  return mapOwnExpressions(plan, new ColumnResolver(input, context.outer).expression) as Plan;
 }
 
 /** Window functions read their input sorted by partition, then by the window's order. */
@@ -165,7 +115,7 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
 
 function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
   const ordered = chooseOrderedPlan(plan.child, plan.items, undefined);
-  return ordered?.build(context, buildPhysical) ?? addSort(buildPhysical(plan.child, context), plan.items, context);
+  return ordered?.build(context) ?? addSort(buildPhysical(plan.child, context), plan.items, context);
 }
 
 /** An index merge collects all its keys first, so a scan may find a few rows sooner, unless it would lock its way there. */
@@ -193,8 +143,7 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
     order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrderedPlan(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
   const child =
-    ordered?.build(context, buildPhysical) ??
-    buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
+    ordered?.build(context) ?? buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
   if (ordered !== undefined || order.length === 0) return { kind: 'limit', columns: child.columns, child, ...limit };
   const items = new ColumnResolver(child.columns, context.outer).order(order);
   return { kind: 'top-n', columns: child.columns, child, items, ...limit };

@@ -3,22 +3,24 @@
  * left row were constant, and the indexable ones become ranges with parameters for the left columns.
  */
 
-import { columnUids, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { columnUidsOfAll, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import type { PhysicalIndexJoin, PhysicalPlan } from '../plan/physical-plan.ts';
-import { findsRecords } from '../plan/physical-plan.ts';
+import {
+  findsRecords,
+  type PhysicalHashJoin,
+  type PhysicalIndexJoin,
+  type PhysicalPlan,
+} from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import type { AccessPath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { DISK_SEEK_COST, HASH_PROBE_COST } from './cost-units.ts';
+import { cheapest, DISK_SEEK_COST, HASH_PROBE_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { accessPaths } from './path-choice.ts';
 import { type BuildContext, bindOuterColumns, buildInnerPlan } from './physical-inner.ts';
 import { ColumnResolver } from './resolve.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-
-export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
 
 export interface KeyLookup {
   /** The inner table, as it appears in the plan. */
@@ -29,10 +31,27 @@ export interface KeyLookup {
   readonly cost: number;
 }
 
-export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPlan): readonly PlanColumn[] {
+function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPlan): readonly PlanColumn[] {
   if (plan.type !== 'inner' && plan.type !== 'left') return left.columns;
   const types = new Map(plan.columns.map((column) => [column.uid, column]));
   return [...left.columns, ...right.columns].map((column) => types.get(column.uid) ?? column);
+}
+
+/** Joins two built inputs by the equalities among the conditions, of which there may be none. */
+export function hashJoin(plan: Join, left: PhysicalPlan, right: PhysicalPlan, context: BuildContext): PhysicalHashJoin {
+  const keys = equiKeys(plan);
+  return {
+    kind: 'hash-join',
+    type: plan.type,
+    columns: outputColumns(plan, left, right),
+    estimatedRows: Math.round(estimateRows(plan)),
+    left,
+    right,
+    leftKeys: new ColumnResolver(left.columns, context.outer).all(keys.left),
+    rightKeys: new ColumnResolver(right.columns, context.outer).all(keys.right),
+    nullSafe: keys.nullSafe,
+    conditions: new ColumnResolver([...left.columns, ...right.columns], context.outer).all(keys.others),
+  };
 }
 
 /** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
@@ -51,8 +70,8 @@ function cheapestLookup(plan: Join): KeyLookup | undefined {
   const named = accessPaths(asked).filter(
     (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => readsAnyColumn(value, left)),
   );
-  if (named.length === 0) return undefined;
-  const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
+  const path = cheapest(named);
+  if (path === undefined) return undefined;
   const costPerRow = HASH_PROBE_COST + path.cost + diskCost(source, path);
   return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
 }
@@ -92,46 +111,30 @@ export function buildIndexJoin(
   { source, path }: KeyLookup,
   left: PhysicalPlan,
   context: BuildContext,
-  build: BuildStep,
 ): PhysicalIndexJoin {
-  const uids = new Set(rangeExpressions(path.ranges).flatMap((value) => [...columnUids(value)]));
-  const { outer, bindings } = bindOuterColumns(uids, left, context);
+  const { outer, bindings } = bindOuterColumns(columnUidsOfAll(rangeExpressions(path.ranges)), left, context);
   const number = context.optimizer.nextSlot();
   const asking = uidsOf(plan.left.columns);
   const residual = path.residual.filter((condition) => !readsAnyColumn(condition, asking));
   const given = new Map(context.given).set(source, { number, path: { ...path, residual }, outer });
-  const right = build(plan.right, { ...context, given });
-  const keys = equiKeys(plan);
-  const pairs = new ColumnResolver([...left.columns, ...right.columns], context.outer);
-  return {
-    kind: 'index-join',
-    type: plan.type as Exclude<Join['type'], 'null-aware-anti'>,
-    number,
-    columns: outputColumns(plan, left, right),
-    estimatedRows: Math.round(estimateRows(plan)),
-    left,
-    right,
-    bindings,
-    leftKeys: new ColumnResolver(left.columns, context.outer).all(keys.left),
-    rightKeys: new ColumnResolver(right.columns, context.outer).all(keys.right),
-    nullSafe: keys.nullSafe,
-    conditions: pairs.all(keys.others),
-  };
+  const right = context.build(plan.right, { ...context, given });
+  const type = plan.type as PhysicalIndexJoin['type'];
+  return { ...hashJoin(plan, left, right, context), kind: 'index-join', type, number, bindings };
 }
 
 /** Builds a row-by-row lookup for a locking read, so that no row is locked that the join does not match. */
-export function buildLockedLookup(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+export function buildLockedLookup(plan: Join, context: BuildContext): PhysicalPlan | undefined {
   if (plan.type !== 'inner' && plan.type !== 'left') return undefined;
   if (sourceOf(plan.right)?.lock === undefined) return undefined;
   const lookup = findLookup(plan);
   if (lookup === undefined || lookup.cost >= estimateRows(plan.right) * 1.5) return undefined;
-  return joinRowByRow(plan, build(plan.left, context), context, build);
+  return joinRowByRow(plan, context.build(plan.left, context), context);
 }
 
 /** Builds an inner or left join as an Apply, which preserves the order of `left`. */
-export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
+export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext): PhysicalPlan {
   const inner = pushDownPredicates(select(plan.right, plan.conditions));
-  const built = buildInnerPlan(inner, left, context, build);
+  const built = buildInnerPlan(inner, left, context);
   return {
     kind: 'apply',
     mode: { kind: 'join', outer: plan.type === 'left' },

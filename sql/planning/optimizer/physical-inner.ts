@@ -16,8 +16,8 @@ export interface BuildContext {
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
   readonly outer: OuterColumnSlots;
-  /** The statement locks what it reads. */
-  readonly locksRows?: boolean | undefined;
+  /** Builds an input. It is passed in, so that the files of the builder form no import cycle. */
+  build(plan: LogicalPlan, context: BuildContext): PhysicalPlan;
   /** The tables whose ranges are supplied by an index join, with their access paths. */
   readonly given?: ReadonlyMap<DataSource, ParameterizedScan> | undefined;
 }
@@ -33,17 +33,12 @@ export interface ParameterizedScan {
 type InnerPlan = Pick<PhysicalApply, 'right' | 'bindings' | 'correlatedCtes' | 'isRepeated' | 'isSteady'>;
 
 /** Builds the inner side with a parameter for each left column that it refers to. */
-export function buildInnerPlan(
-  inner: LogicalPlan,
-  left: PhysicalPlan,
-  context: BuildContext,
-  build: (plan: LogicalPlan, context: BuildContext) => PhysicalPlan,
-): InnerPlan {
+export function buildInnerPlan(inner: LogicalPlan, left: PhysicalPlan, context: BuildContext): InnerPlan {
   const { outer, bindings } = bindOuterColumns(freeColumnUids(inner), left, context);
   const bound = new Set(bindings.map(({ column }) => left.columns[column]!.uid));
   const correlatedCtes = [...ctesOf(inner)].filter(({ plan }) => plan !== undefined && refersTo(plan, bound));
   const isRepeated = bindings.length > 0 || hasSideEffects(inner);
-  const right = build(inner, { ...context, outer });
+  const right = context.build(inner, { ...context, outer });
   return { right, bindings, correlatedCtes, isRepeated, isSteady: isDeterministicPlan(inner) };
 }
 

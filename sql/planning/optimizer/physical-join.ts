@@ -10,14 +10,13 @@ import { bothJoinOrders } from '../plan/plan-builders.ts';
 import { isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
-import { APPLY_ROW_COST, HASH_BUILD_COST, PAIR_COMPARE_COST, SUBPLAN_START_COST } from './cost-units.ts';
+import { APPLY_ROW_COST, cheapest, HASH_BUILD_COST, PAIR_COMPARE_COST, SUBPLAN_START_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { withRangesImpliedByRight } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin, indexMergeLookupCost } from './nested-loop-join.ts';
-import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
+import { buildIndexJoin, buildLockedLookup, findLookup, hashJoin } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { asAntiJoin, minMaxRows } from './quantified-subquery.ts';
-import { ColumnResolver } from './resolve.ts';
 
 /** Up to this many outer rows, a statement that locks what it reads prefers lookups to a scan of the inner table. */
 const MAX_LOCKING_LOOKUPS = 1000;
@@ -30,23 +29,21 @@ interface JoinCandidate {
 /** The cost of finding the first match of one row, with a margin for left rows that repeat a key. */
 const FIRST_MATCH_COST = 4 * SUBPLAN_START_COST;
 
-export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
-  const locked = buildLockedLookup(plan, context, build);
+export function buildJoin(plan: Join, context: BuildContext): PhysicalPlan {
+  const locked = buildLockedLookup(plan, context);
   if (locked !== undefined) return locked;
-  const narrowed = buildReducedSemiJoin(plan, context, build);
+  const narrowed = buildReducedSemiJoin(plan, context);
   if (narrowed !== undefined) return narrowed;
-  const joins = context.locksRows === true ? bothJoinOrders(plan) : bothJoinOrders(plan).map(withRangesImpliedByRight);
-  const candidates = joins.map(
-    (join): JoinCandidate => ({
-      cost: hashOrLoopJoinCost(join),
-      build: () => buildHashOrLoopJoin(join, context, build),
-    }),
-  );
+  const joins = context.optimizer.locksRows ? bothJoinOrders(plan) : bothJoinOrders(plan).map(withRangesImpliedByRight);
+  const candidates: JoinCandidate[] = joins.map((join) => ({
+    cost: hashOrLoopJoinCost(join),
+    build: () => buildHashOrLoopJoin(join, context),
+  }));
   const scans = candidates.length;
   for (const join of joins) {
     const applied = (cost: number): JoinCandidate => ({
       cost: readCost(join.left) + cost,
-      build: () => buildNestedLoopJoin(join, build(join.left, context), context, build),
+      build: () => buildNestedLoopJoin(join, context.build(join.left, context), context),
     });
     const merged = indexMergeLookupCost(join);
     if (merged !== undefined) candidates.push(applied(merged));
@@ -64,14 +61,11 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     else
       candidates.push({
         cost: readCost(join.left) + lookup.cost,
-        build: () => buildIndexJoin(join, lookup, build(join.left, context), context, build),
+        build: () => buildIndexJoin(join, lookup, context.build(join.left, context), context),
       });
   }
-  const avoidsScan = context.locksRows === true && joins.some(looksUpFewRows);
-  return candidates
-    .slice(avoidsScan ? scans : 0)
-    .reduce((best, next) => (next.cost < best.cost ? next : best))
-    .build();
+  const avoidsScan = context.optimizer.locksRows && joins.some(looksUpFewRows);
+  return cheapest(candidates.slice(avoidsScan ? scans : 0))!.build();
 }
 
 function looksUpFewRows(join: Join): boolean {
@@ -84,15 +78,15 @@ function looksUpFewRows(join: Join): boolean {
 }
 
 /** Builds a semi or anti join that reads only the subquery rows that can decide its result. */
-function buildReducedSemiJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+function buildReducedSemiJoin(plan: Join, context: BuildContext): PhysicalPlan | undefined {
   const [comparison, ...others] = plan.conditions;
   if (comparison === undefined || plan.type === 'inner' || plan.type === 'left') return undefined;
   if (plan.type !== 'null-aware-anti') {
     const right = others.length === 0 ? minMaxRows(plan.left, plan.right, comparison, false) : undefined;
-    return right && buildHashOrLoopJoin({ ...plan, right }, context, build);
+    return right && buildHashOrLoopJoin({ ...plan, right }, context);
   }
   const anti = asAntiJoin(plan, estimateRows(plan.left));
-  return anti && buildNestedLoopJoin(anti.join, build(plan.left, context), context, build);
+  return anti && buildNestedLoopJoin(anti.join, context.build(plan.left, context), context);
 }
 
 function hashOrLoopJoinCost(plan: Join): number {
@@ -101,25 +95,11 @@ function hashOrLoopJoinCost(plan: Join): number {
   return readCost(plan.left) + readCost(plan.right) + kept * HASH_BUILD_COST + asking + pairs * PAIR_COMPARE_COST;
 }
 
-function buildHashOrLoopJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
-  const left = build(plan.left, context);
-  const right = build(plan.right, context);
-  const keys = equiKeys(plan);
-  const pairs = new ColumnResolver([...left.columns, ...right.columns], context.outer);
-  const base = {
-    type: plan.type,
-    columns: outputColumns(plan, left, right),
-    estimatedRows: Math.round(estimateRows(plan)),
-    left,
-    right,
-  };
-  if (keys.left.length === 0) return { kind: 'loop-join', ...base, conditions: pairs.all(plan.conditions) };
-  return {
-    kind: 'hash-join',
-    ...base,
-    leftKeys: new ColumnResolver(left.columns, context.outer).all(keys.left),
-    rightKeys: new ColumnResolver(right.columns, context.outer).all(keys.right),
-    nullSafe: keys.nullSafe,
-    conditions: pairs.all(keys.others),
-  };
+function buildHashOrLoopJoin(plan: Join, context: BuildContext): PhysicalPlan {
+  const left = context.build(plan.left, context);
+  const right = context.build(plan.right, context);
+  const hashed = hashJoin(plan, left, right, context);
+  if (hashed.leftKeys.length > 0) return hashed;
+  const { type, columns, estimatedRows, conditions } = hashed;
+  return { kind: 'loop-join', type, columns, estimatedRows, left, right, conditions };
 }

@@ -4,7 +4,7 @@ import { isExecutionConstant, readsFallibleParameter } from '../plan/expressions
 import { determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Projection, Selection } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
-import { hasSideEffects } from '../plan/plan-walk.ts';
+import { hasSideEffects, mapAggregation } from '../plan/plan-walk.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -35,24 +35,11 @@ export function buildAggregate(
   context: BuildContext,
 ): PhysicalAggregate {
   const resolver = new ColumnResolver(child.columns, context.outer);
-  const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
-    uid,
-    descriptor: { ...descriptor, args: resolver.all(descriptor.args), orderBy: resolver.order(descriptor.orderBy) },
-  }));
-  const { columns } = plan;
+  const { columns, groupBy, aggregates } = mapAggregation(plan, resolver.expression);
   // On the inner side of an index join, there cannot be more groups than the lookup finds rows.
   const most = context.given === undefined ? Number.POSITIVE_INFINITY : Math.max(1, child.estimatedRows);
   const estimatedRows = Math.min(most, Math.round(estimateRows(plan)));
-  const groupBy = resolver.all(plan.groupBy);
   const determined = groupBy.length > 1 && usesAnyColumnar(plan.child) ? determinedKeys(plan.child, plan.groupBy) : [];
-  return {
-    kind: 'aggregate',
-    columns,
-    estimatedRows,
-    child,
-    groupBy,
-    aggregates,
-    isOrdered,
-    ...(determined.length === 0 ? {} : { determined }),
-  };
+  const built: PhysicalAggregate = { kind: 'aggregate', columns, estimatedRows, child, groupBy, aggregates, isOrdered };
+  return determined.length === 0 ? built : { ...built, determined };
 }

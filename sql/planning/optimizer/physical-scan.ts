@@ -1,7 +1,7 @@
 /** Builds the operator that reads a table by a chosen access path. */
 
 import type { Expression } from '../../../engine/index.ts';
-import { columnUids } from '../plan/expressions.ts';
+import { columnUidsOfAll } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
@@ -87,8 +87,7 @@ function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'co
   const { columns, offsets, onlyTested, lock } = plan;
   const isPlain = !path.isPoint && path.search === undefined && !findsRecords(path);
   if (onlyTested === undefined || lock !== undefined || !isPlain) return plan;
-  const tested = new Set<number>();
-  for (const condition of path.residual) columnUids(condition, tested);
+  const tested = columnUidsOfAll(path.residual);
   const isRead = columns.map(({ uid }) => !onlyTested.has(uid) || tested.has(uid));
   return { columns: columns.filter((_, i) => isRead[i]), offsets: offsets.filter((_, i) => isRead[i]) };
 }

@@ -7,7 +7,7 @@
 
 import type { ColumnExpression, Expression, FieldType } from '../../../engine/index.ts';
 import type { DagExecutor, DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
-import { columnUids, rewrite } from '../plan/expressions.ts';
+import { columnUids, columnUidsOfAll, renumberColumns } from '../plan/expressions.ts';
 import type { PhysicalLookup, PhysicalPlan, PhysicalReader, PhysicalScan } from '../plan/physical-plan.ts';
 import { coveredColumns } from './access-path.ts';
 
@@ -42,12 +42,8 @@ function indexSideOfLookup(
   limit: DagLimit | undefined,
 ): PhysicalLookup {
   const { table, index, reverse } = scan;
-  const positions = [...new Set(conditions.flatMap((condition) => [...columnUids(condition)]))];
-  const moved = conditions.map((condition) =>
-    rewrite(condition, (node) =>
-      node.kind === 'column' ? { ...node, index: positions.indexOf(node.index) } : undefined,
-    ),
-  );
+  const positions = [...columnUidsOfAll(conditions)];
+  const moved = conditions.map((condition) => renumberColumns(condition, (at) => positions.indexOf(at)));
   const offsets = [...positions.map((at) => scan.offsets[at] ?? -1), handleOffset(scan)];
   const types = [...positions.map((at) => scan.columns[at]?.type ?? handleType), handleType];
   const selection: DagExecutor[] = moved.length === 0 ? [] : [{ kind: 'selection', conditions: moved }];
@@ -73,18 +69,9 @@ export function isForIndex(reader: PhysicalReader, condition: Expression): boole
 }
 
 /** The reader with more conditions on the index half. */
-export function withConditions(
-  reader: PhysicalReader,
-  conditions: readonly Expression[],
-  options: { readonly rows: number; readonly computed: PhysicalReader['computed'] },
-): PhysicalReader {
+export function withConditions(reader: PhysicalReader, conditions: readonly Expression[]): PhysicalReader {
   const all = [...(reader.lookup?.conditions ?? []), ...conditions];
-  return {
-    ...reader,
-    lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), all, undefined),
-    estimatedRows: options.rows,
-    computed: [...reader.computed, ...options.computed],
-  };
+  return { ...reader, lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), all, undefined) };
 }
 
 /** Pushes a limit into the index half, provided that the table half filters nothing. */

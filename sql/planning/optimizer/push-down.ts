@@ -16,17 +16,21 @@ import {
   isPushableAggregate,
 } from '../../../tikv-lite/index.ts';
 import { columnAt, isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
-import type { PlanColumn } from '../plan/logical-plan.ts';
+import { memoized } from '../plan/memoize.ts';
 import {
   findsRecords,
   mapPhysicalChildren,
   type PhysicalAggregate,
   type PhysicalDistinct,
+  type PhysicalFilter,
+  type PhysicalLimit,
   type PhysicalPlan,
   type PhysicalProject,
   type PhysicalReader,
   type PhysicalScan,
+  type PhysicalTopN,
 } from '../plan/physical-plan.ts';
+import { sortKeys } from '../plan/plan-walk.ts';
 import { hasWholeKeys } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { splitAggregation } from './partial-aggregation.ts';
@@ -36,8 +40,6 @@ import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withL
 const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
 const CONDITION_SELECTIVITY = 0.5;
 
-type TopN = Extract<PhysicalPlan, { kind: 'top-n' }>;
-
 /** Returns the pushdown rule for one statement. A subplan that is used in several places stays shared. */
 export function pushDown(
   context: OptimizerContext,
@@ -46,6 +48,8 @@ export function pushDown(
   const rule = new PushDown(context, stores);
   return (plan) => revertUselessPushdown(rule.place(plan));
 }
+
+type PrecomputedValue = PhysicalReader['computed'][number];
 
 class PushDown {
   readonly #context: OptimizerContext;
@@ -57,71 +61,44 @@ class PushDown {
     this.#coprocessorAbilities = stores;
   }
 
-  readonly place = (plan: PhysicalPlan): PhysicalPlan => {
-    let placed = this.#pushedDownPlans.get(plan);
-    if (placed === undefined) {
-      placed = this.#pushDownNode(plan);
-      this.#pushedDownPlans.set(plan, placed);
-    }
-    return placed;
-  };
+  place(plan: PhysicalPlan): PhysicalPlan {
+    return memoized(this.#pushedDownPlans, plan, () => this.#pushDownNode(plan));
+  }
 
   #pushDownNode(plan: PhysicalPlan): PhysicalPlan {
-    switch (plan.kind) {
-      case 'scan':
-        return this.#pushScan(plan);
-      case 'filter': {
-        const child = this.place(plan.child);
-        return acceptsMorePushdown(child) && plan.isConstant !== true
-          ? this.#pushFilter(child, plan.conditions, plan)
-          : { ...plan, child: revertUselessPushdown(child) };
-      }
-      case 'project': {
-        const child = this.place(plan.child);
-        const pushed = acceptsMorePushdown(child)
-          ? this.#pushProjection(child, plan.expressions, plan.columns)
-          : undefined;
-        return pushed ?? { ...plan, child: revertUselessPushdown(child) };
-      }
-      case 'aggregate': {
-        const child = this.place(plan.child);
-        const pushed = isExtensibleScan(child) ? this.#pushAggregate({ ...plan, isOrdered: false }, child) : undefined;
-        return pushed ?? { ...plan, child: revertUselessPushdown(child) };
-      }
-      case 'distinct': {
-        const child = this.place(plan.child);
-        return {
-          ...plan,
-          child:
-            (isExtensibleScan(child) ? this.#ifSupported(pushDistinct(plan, child)) : undefined) ??
-            revertUselessPushdown(child),
-        };
-      }
-      case 'top-n': {
-        const child = this.place(plan.child);
-        if (plan.found === 'all') return { ...plan, child: revertUselessPushdown(child) };
-        const pushed = isExtensibleScan(child)
-          ? this.#pushTopN(plan, child)
-          : this.#pushBelowProjection(plan.child, (reader, project) =>
-              this.#pushTopN(topNOverProjectionInput(plan, project), reader),
-            );
-        return { ...plan, child: pushed ?? revertUselessPushdown(child) };
-      }
-      case 'limit': {
-        const child = this.place(plan.child);
-        const { count, offset } = plan;
-        if (plan.found === 'all') return { ...plan, child: revertUselessPushdown(child) };
-        const limit = { kind: 'limit', count, offset } as const;
-        if (isLookup(child))
-          return { ...plan, child: revertUselessPushdown(this.#ifSupported(withLimit(child, limit)) ?? child) };
-        const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
-          this.#ifSupported(extendReader(reader, limit, { rows: plan.estimatedRows }));
-        const pushed = acceptsMorePushdown(child) ? limited(child) : this.#pushBelowProjection(plan.child, limited);
-        return { ...plan, child: pushed ?? revertUselessPushdown(child) };
-      }
-      default:
-        return mapPhysicalChildren(plan, (child) => revertUselessPushdown(this.place(child)));
+    if (plan.kind === 'scan') return this.#pushScan(plan);
+    const pushed = 'child' in plan ? this.#pushInto(this.place(plan.child), plan) : undefined;
+    return pushed ?? mapPhysicalChildren(plan, (child) => revertUselessPushdown(this.place(child)));
+  }
+
+  /** Moves all or a part of an operator into its placed `input`. Returns undefined if it stays on the gateway. */
+  #pushInto(input: PhysicalPlan, plan: PhysicalPlan): PhysicalPlan | undefined {
+    if (plan.kind === 'top-n' || plan.kind === 'limit') {
+      const child = plan.found === 'all' ? undefined : this.#limitInput(input, plan);
+      return child && { ...plan, child };
     }
+    if (!acceptsMorePushdown(input)) return undefined;
+    if (plan.kind === 'filter' && plan.isConstant !== true) return this.#pushFilter(input, plan);
+    if (plan.kind === 'project') return this.#pushProjection(input, plan);
+    if (input.lookup !== undefined) return undefined;
+    if (plan.kind === 'aggregate') return this.#pushAggregate({ ...plan, isOrdered: false }, input);
+    if (plan.kind !== 'distinct') return undefined;
+    const child = this.#ifSupported(pushDistinct(plan, input));
+    return child && { ...plan, child };
+  }
+
+  #limitInput(input: PhysicalPlan, plan: PhysicalLimit | PhysicalTopN): PhysicalPlan | undefined {
+    if (plan.kind === 'top-n') {
+      if (isExtensibleScan(input)) return this.#pushTopN(plan, input);
+      return this.#pushBelowProjection(plan.child, (reader, project) =>
+        this.#pushTopN(topNOverProjectionInput(plan, project), reader),
+      );
+    }
+    const limit = { kind: 'limit', count: plan.count, offset: plan.offset } as const;
+    if (isLookup(input)) return revertUselessPushdown(this.#ifSupported(withLimit(input, limit)) ?? input);
+    const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
+      this.#ifSupported(extendReader(reader, limit, { estimatedRows: plan.estimatedRows }));
+    return acceptsMorePushdown(input) ? limited(input) : this.#pushBelowProjection(plan.child, limited);
   }
 
   /** Pushes a top-N or a limit past a projection that stays on the gateway, which then computes fewer rows. */
@@ -165,117 +142,94 @@ class PushDown {
     const open = isLookup ? lookupReader(reader, this.#context.rowIdType) : reader;
     if (this.#ifSupported(open) === undefined || (isLookup && !this.#coprocessorAbilities.looksUp(open.dag)))
       return plan;
-    return plan.conditions.length === 0 ? open : this.#pushFilter(open, plan.conditions, plan);
+    return plan.conditions.length === 0 ? open : this.#pushFilter(open, plan);
   }
 
-  #pushFilter(reader: PhysicalReader, conditions: readonly Expression[], whole: PhysicalPlan): PhysicalPlan {
+  #pushFilter(reader: PhysicalReader, whole: PhysicalFilter | PhysicalScan): PhysicalPlan {
     const near: Expression[] = [];
     const far: Expression[] = [];
     const nearest: Expression[] = [];
-    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
-    for (const condition of conditions) {
-      const part = this.#coprocessorAbilities.filters(condition) ? parts.part(condition) : undefined;
+    const computed = [...reader.computed];
+    for (const condition of whole.conditions) {
+      const part = this.#coprocessorAbilities.filters(condition) ? this.#forStore(condition, computed) : undefined;
       if (part === undefined) far.push(condition);
       else if (isForIndex(reader, part)) nearest.push(part);
       else near.push(part);
     }
     const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SELECTIVITY);
-    const options = { rows: Math.round(rows), computed: parts.computed };
-    const entries = nearest.length === 0 ? reader : withConditions(reader, nearest, options);
-    const computed = nearest.length === 0 ? options : { rows: options.rows };
-    const below =
-      near.length === 0 ? entries : extendReader(entries, { kind: 'selection', conditions: near }, computed);
+    let below =
+      far.length < whole.conditions.length ? { ...reader, estimatedRows: Math.round(rows), computed } : reader;
+    if (nearest.length > 0) below = withConditions(below, nearest);
+    if (near.length > 0) below = extendReader(below, { kind: 'selection', conditions: near }, {});
     if (far.length === 0) return below;
     const { columns, estimatedRows } = whole;
     return { kind: 'filter', columns, estimatedRows, child: revertUselessPushdown(below), conditions: far };
   }
 
-  #pushProjection(
-    reader: PhysicalReader,
-    expressions: readonly Expression[],
-    columns: readonly PlanColumn[],
-  ): PhysicalReader | undefined {
-    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
-    const pushed = parts.all(expressions);
+  #pushProjection(reader: PhysicalReader, { expressions, columns }: PhysicalProject): PhysicalReader | undefined {
+    const computed = [...reader.computed];
+    const pushed = this.#allForStore(expressions, computed);
     if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
-    const options = { rows: reader.estimatedRows, columns, computed: parts.computed };
     const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
-    return this.#ifSupported(
-      extendReader(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options),
-    );
+    const projection: DagExecutor = { kind: 'projection', expressions: [...pushed, ...handle] };
+    return this.#ifSupported(extendReader(reader, projection, { columns, computed }));
   }
 
   #pushAggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
-    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
+    const computed = [...reader.computed];
     const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
-      all: (expressions) => parts.all(expressions),
+      all: (expressions) => this.#allForStore(expressions, computed),
       computes: isPushableAggregate,
     });
     if (halves === undefined) return undefined;
     const { groupBy, aggregates, columns } = halves;
-    const options = { rows: plan.estimatedRows, columns, computed: parts.computed };
+    const options = { estimatedRows: plan.estimatedRows, columns, computed };
     const partial = this.#ifSupported(extendReader(reader, { kind: 'aggregation', groupBy, aggregates }, options));
     return partial && halves.final(partial);
   }
 
-  #pushTopN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
-    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
-    const keys = parts.all(plan.items.map(({ expression }) => expression));
+  #pushTopN(plan: PhysicalTopN, reader: PhysicalReader): PhysicalReader | undefined {
+    const computed = [...reader.computed];
+    const keys = this.#allForStore(sortKeys(plan.items), computed);
     if (keys === undefined) return undefined;
     const items = plan.items.map(({ descending }, i) => ({ expression: keys[i] as Expression, descending }));
     const { count, offset } = plan;
-    const options = { rows: plan.estimatedRows, computed: parts.computed };
+    const options = { estimatedRows: plan.estimatedRows, computed };
     return this.#ifSupported(extendReader(reader, { kind: 'top-n', items, count, offset }, options));
   }
-}
 
-/** Rewrites expressions for a store, and collects the subexpressions that the gateway must precompute. */
-class PushableExpressions {
-  readonly computed: { slot: number; expression: Expression }[] = [];
-  readonly #context: OptimizerContext;
-  readonly #coprocessorAbilities: CoprocessorAbilities;
-
-  constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
-    this.#context = context;
-    this.#coprocessorAbilities = stores;
-  }
-
-  all(expressions: readonly Expression[]): Expression[] | undefined {
+  #allForStore(expressions: readonly Expression[], computed: PrecomputedValue[]): Expression[] | undefined {
     const parts: Expression[] = [];
     for (const expression of expressions) {
-      const part = this.part(expression);
+      const part = this.#forStore(expression, computed);
       if (part === undefined) return undefined;
       parts.push(part);
     }
     return parts;
   }
 
-  /** Undefined when the store cannot compute it. */
-  part(expression: Expression): Expression | undefined {
+  /**
+   * Rewrites an expression for a store, and adds the subexpressions that the gateway must precompute to `computed`.
+   * Returns undefined if the store cannot evaluate it.
+   */
+  #forStore(expression: Expression, computed: PrecomputedValue[]): Expression | undefined {
     if (this.#coprocessorAbilities.evaluates(expression)) return expression;
-    const { length } = this.computed;
-    const part = this.#withParameters(expression);
+    const { length } = computed;
+    const part = rewrite(expression, (node) => this.#asParameter(node, computed));
     if (this.#coprocessorAbilities.evaluates(part)) return part;
-    this.computed.length = length;
+    computed.length = length;
     return undefined;
   }
 
-  /** Replaces the constant subexpressions that the store cannot evaluate. */
-  #withParameters(expression: Expression): Expression {
+  /** Replaces a constant subexpression that the store cannot evaluate. Returns undefined to look at its arguments. */
+  #asParameter(expression: Expression, computed: PrecomputedValue[]): Expression | undefined {
     if (expression.kind !== 'call') return expression;
-    if (isExecutionConstant(expression))
-      return this.#coprocessorAbilities.evaluates(expression)
-        ? expression
-        : (this.#precomputeAsParameter(expression) ?? expression);
-    if (CONDITIONAL_FUNCTIONS.has(expression.name)) return expression;
-    return { ...expression, args: expression.args.map((arg) => this.#withParameters(arg)) };
-  }
-
-  #precomputeAsParameter(expression: Expression): Expression | undefined {
-    if (expression.type.class === 'json' || readsFallibleParameter(expression)) return undefined;
+    if (!isExecutionConstant(expression)) return CONDITIONAL_FUNCTIONS.has(expression.name) ? expression : undefined;
+    if (this.#coprocessorAbilities.evaluates(expression)) return expression;
+    if (expression.type.class === 'json' || readsFallibleParameter(expression)) return expression;
     const slot = this.#context.nextSlot();
-    this.computed.push({ slot, expression });
+    computed.push({ slot, expression });
     return { kind: 'parameter', index: slot, type: expression.type };
   }
 }
@@ -303,26 +257,12 @@ function isExtensibleScan(plan: PhysicalPlan): plan is PhysicalReader {
   return acceptsMorePushdown(plan) && plan.lookup === undefined;
 }
 
-function extendReader(
-  reader: PhysicalReader,
-  executor: DagExecutor,
-  options: {
-    readonly rows: number;
-    readonly columns?: readonly PlanColumn[];
-    readonly computed?: PhysicalReader['computed'];
-  },
-): PhysicalReader {
-  return {
-    ...reader,
-    columns: options.columns ?? reader.columns,
-    estimatedRows: options.rows,
-    dag: { ...reader.dag, executors: [...reader.dag.executors, executor] },
-    computed: [...reader.computed, ...(options.computed ?? [])],
-  };
+function extendReader(reader: PhysicalReader, executor: DagExecutor, changes: Partial<PhysicalReader>): PhysicalReader {
+  return { ...reader, ...changes, dag: { ...reader.dag, executors: [...reader.dag.executors, executor] } };
 }
 
 /** Returns the top-N with its keys expressed over the input of the projection below it. */
-function topNOverProjectionInput(plan: TopN, { expressions }: PhysicalProject): TopN {
+function topNOverProjectionInput(plan: PhysicalTopN, { expressions }: PhysicalProject): PhysicalTopN {
   const inlined = (node: Expression): Expression | undefined =>
     node.kind === 'column' ? expressions[node.index] : undefined;
   return { ...plan, items: plan.items.map((item) => ({ ...item, expression: rewrite(item.expression, inlined) })) };
@@ -331,5 +271,5 @@ function topNOverProjectionInput(plan: TopN, { expressions }: PhysicalProject): 
 /** Each store removes its own duplicates. The Distinct above removes those between stores. */
 function pushDistinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
   const groupBy = reader.columns.map(columnAt);
-  return extendReader(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
+  return extendReader(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { estimatedRows: plan.estimatedRows });
 }

@@ -3,6 +3,7 @@
 import type { Expression } from '../../../engine/index.ts';
 import { columnOrigins } from '../plan/column-origins.ts';
 import {
+  argumentsOf,
   columnUids,
   conjuncts,
   connected,
@@ -40,7 +41,7 @@ export function decidingRow(
 ): InSubqueryProbe | undefined {
   const equalities = conjuncts(comparison);
   if (equalities.length > 1) return planMultiColumnProbe(left, right, equalities, asking);
-  const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
+  const [value, column] = argumentsOf(comparison, '=');
   if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
   if (readsAnyColumn(value, uidsOf(right.columns))) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
@@ -77,7 +78,7 @@ function planMultiColumnProbe(
   const isUnknown = isNull(comparison);
   let best: InSubqueryProbe | undefined;
   for (const key of equalities) {
-    const [value, column] = key.kind === 'call' && key.name === '=' ? key.args : [];
+    const [value, column] = argumentsOf(key, '=');
     if (value === undefined || column?.kind !== 'column' || readsAnyColumn(value, uidsOf(right.columns))) continue;
     const others = equalities.filter((other) => other !== key);
     const untilMatch = (rows: LogicalPlan): number => readCost(rows) / Math.max(1, estimateRows(select(rows, others)));

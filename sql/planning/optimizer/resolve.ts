@@ -4,10 +4,9 @@
  */
 
 import { assert } from '../../../base/index.ts';
-import type { Expression, WindowDescriptor } from '../../../engine/index.ts';
-import { rewrite } from '../plan/expressions.ts';
-import type { FrameBound, PlanColumn, SortItem, WindowFrame } from '../plan/logical-plan.ts';
-import { mapWindowCall } from '../plan/plan-walk.ts';
+import type { Expression } from '../../../engine/index.ts';
+import { mapSortItems, rewrite } from '../plan/expressions.ts';
+import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 
 /** The parameter slots of the columns that enclosing Apply operators supply, by uid. */
 export type OuterColumnSlots = ReadonlyMap<number, number>;
@@ -41,17 +40,5 @@ export class ColumnResolver {
 
   all = (expressions: readonly Expression[]): Expression[] => expressions.map(this.expression);
 
-  order = (items: readonly SortItem[]): SortItem[] =>
-    items.map(({ expression, descending }) => ({ expression: this.expression(expression), descending }));
-
-  frame = (frame: WindowFrame | undefined): WindowFrame | undefined => {
-    if (frame === undefined) return undefined;
-    const bound = (side: FrameBound): FrameBound => {
-      if (side.kind === 'rows') return { ...side, count: this.expression(side.count) };
-      return side.kind === 'range' ? { kind: 'range', target: this.expression(side.target) } : side;
-    };
-    return { unit: frame.unit, start: bound(frame.start), end: bound(frame.end) };
-  };
-
-  windowCall = (descriptor: WindowDescriptor): WindowDescriptor => mapWindowCall(descriptor, this.expression);
+  order = (items: readonly SortItem[]): SortItem[] => mapSortItems(items, this.expression);
 }

@@ -3,7 +3,7 @@
 import { type CallExpression, type Expression, localTimeOperand } from '../../../engine/index.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../../schema/statistics/table-estimates.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
-import { columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
+import { argumentsOf, columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import { SPATIAL_SELECTIVITY, spatialRelation } from './spatial-conditions.ts';
 
@@ -115,25 +115,15 @@ function comparisonOf(condition: Expression, origins: ColumnOrigins): Comparison
   if (condition.kind !== 'call') return undefined;
   const [first, ...rest] = condition.args;
   if (first === undefined || rest.length === 0) return undefined;
-  if (condition.name === 'in') return columnComparison(first, 'in', rest, origins);
+  const compare = (column: Expression, operator: string, values: readonly Expression[]): Comparison | undefined => {
+    const origin = originOf(column, origins);
+    const isUsable = origin !== undefined && values.every((value) => isRowIndependent(value, origins));
+    return isUsable ? { origin, operator, values } : undefined;
+  };
+  if (condition.name === 'in') return compare(first, 'in', rest);
   const swapped = SWAPPED_OPERATORS[condition.name];
   if (swapped === undefined || rest.length !== 1) return undefined;
-  return (
-    columnComparison(first, condition.name, rest, origins) ??
-    columnComparison(rest[0] as Expression, swapped, [first], origins)
-  );
-}
-
-function columnComparison(
-  column: Expression,
-  operator: string,
-  values: readonly Expression[],
-  origins: ColumnOrigins,
-): Comparison | undefined {
-  const origin = originOf(column, origins);
-  return origin === undefined || !values.every((value) => isRowIndependent(value, origins))
-    ? undefined
-    : { origin, operator, values };
+  return compare(first, condition.name, rest) ?? compare(rest[0] as Expression, swapped, [first]);
 }
 
 /** Returns whether the value is constant during the scan. Outer columns count as constants. */
@@ -146,8 +136,7 @@ function isRowIndependent(value: Expression, origins: ColumnOrigins): boolean {
 /** Returns the table column behind an expression, looking through implicit casts of integers, ENUMs and TIMESTAMPs. */
 export function originOf(expression: Expression, origins: ColumnOrigins): ColumnOrigin | undefined {
   if (expression.kind === 'column') return origins.get(expression.index);
-  if (expression.kind !== 'call' || (expression.name !== 'cast' && expression.name !== 'to decimal')) return undefined;
-  const [inner] = expression.args;
+  const [inner] = argumentsOf(expression, 'cast', 'to decimal');
   const isKept =
     inner?.type.class === 'int' || inner?.type.class === 'enum' || localTimeOperand(expression) !== undefined;
   return inner?.kind === 'column' && isKept ? origins.get(inner.index) : undefined;
@@ -202,26 +191,21 @@ function notNullSelectivity(args: readonly Expression[], origins: ColumnOrigins)
   );
 }
 
+/** Returns the fraction of a table's rows that `count` estimates from the statistics of a column. */
+function rowFraction({ source: { figures }, offset }: ColumnOrigin, count: (of: ColumnEstimates) => number): number {
+  return figures.rows === 0 ? 0 : count(figures.column(offset)) / figures.rows;
+}
+
 function isNullSelectivity(column: Expression | undefined, origins: ColumnOrigins): number {
-  const origin = column === undefined ? undefined : originOf(column, origins);
-  if (origin === undefined) return EQUALITY_SELECTIVITY;
-  const { figures } = origin.source;
-  return figures.rows === 0 ? 0 : figures.column(origin.offset).nullRows / figures.rows;
+  const origin = column && originOf(column, origins);
+  return origin === undefined ? EQUALITY_SELECTIVITY : rowFraction(origin, ({ nullRows }) => nullRows);
 }
 
 function comparisonSelectivity(condition: CallExpression, origins: ColumnOrigins): number {
   const name = condition.name === '<=>' ? '=' : condition.name;
-  const comparison = comparisonOf({ ...condition, name }, origins);
-  if (comparison === undefined)
-    return isRange(name) ? RANGE_SELECTIVITY : equalColumnsSelectivity(condition.args, origins);
-  const { origin, operator, values } = comparison;
-  const { figures } = origin.source;
-  if (figures.rows === 0) return 0;
-  const column = figures.column(origin.offset);
-  if (!isRange(operator)) return column.rowsIn(values) / figures.rows;
-  const bound = { value: values[0] as Expression, open: operator.length === 1 };
-  const rows = operator[0] === '>' ? column.rowsBetween(bound, undefined) : column.rowsBetween(undefined, bound);
-  return rows / figures.rows;
+  const constraints = new ColumnConstraints();
+  if (constraints.take({ ...condition, name }, origins)) return constraints.share();
+  return isRange(name) ? RANGE_SELECTIVITY : equalColumnsSelectivity(condition.args, origins);
 }
 
 /** Assumes that every value of the side with fewer distinct values also occurs on the other side. */
@@ -240,15 +224,12 @@ function betweenSelectivity({ args }: CallExpression, origins: ColumnOrigins): n
   const origin = value === undefined ? undefined : originOf(value, origins);
   if (origin === undefined || low === undefined || high === undefined) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
   if (!isRowIndependent(low, origins) || !isRowIndependent(high, origins)) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
-  const { figures } = origin.source;
-  const bounds = [low, high].map((bound) => ({ value: bound, open: false }));
-  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsBetween(bounds[0], bounds[1]) / figures.rows;
+  return rowFraction(origin, (column) => column.rowsBetween({ value: low, open: false }, { value: high, open: false }));
 }
 
 function likeSelectivity({ args }: CallExpression, origins: ColumnOrigins): number {
   const [text, pattern] = args;
   const origin = text === undefined ? undefined : originOf(text, origins);
   if (origin === undefined || pattern === undefined) return LIKE_SELECTIVITY;
-  const { figures } = origin.source;
-  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsLike(pattern) / figures.rows;
+  return rowFraction(origin, (column) => column.rowsLike(pattern));
 }

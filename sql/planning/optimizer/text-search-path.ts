@@ -32,10 +32,5 @@ function fulltextSearchFor(condition: Expression): TextSearchAccess | undefined 
 
 function findMatch(expression: Expression): Expression | undefined {
   if (expression.kind !== 'call') return undefined;
-  if (expression.name === MATCH) return expression;
-  for (const arg of expression.args) {
-    const match = findMatch(arg);
-    if (match !== undefined) return match;
-  }
-  return undefined;
+  return expression.name === MATCH ? expression : expression.args.map(findMatch).find((match) => match !== undefined);
 }

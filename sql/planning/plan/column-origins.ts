@@ -1,7 +1,8 @@
 /** Traces plan columns back to the table columns that they come from, for looking up statistics. */
 
-import type { Expression } from '../../../engine/index.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn } from './logical-plan.ts';
+import { memoized } from './memoize.ts';
+import { computedColumns } from './plan-walk.ts';
 
 export interface ColumnOrigin {
   readonly source: DataSource;
@@ -15,19 +16,12 @@ const originsCache = new WeakMap<LogicalPlan, ColumnOrigins>();
 
 /** Returns the origins of the columns of `plan` and of its inputs. Plans are immutable, so the result is cached. */
 export function columnOrigins(plan: LogicalPlan): ColumnOrigins {
-  let origins = originsCache.get(plan);
-  if (origins === undefined) {
-    origins = findOrigins(plan);
-    originsCache.set(plan, origins);
-  }
-  return origins;
+  return memoized(originsCache, plan, findOrigins);
 }
 
 function findOrigins(plan: LogicalPlan): ColumnOrigins {
   if (plan.kind === 'data-source') {
-    return new Map(
-      plan.columns.map(({ uid }, i) => [uid, { source: plan, offset: plan.offsets[i] as number }] as const),
-    );
+    return new Map(plan.columns.map(({ uid }, i) => [uid, { source: plan, offset: plan.offsets[i] as number }]));
   }
   if (plan.kind === 'cte-reference') {
     const query = plan.definition.estimated ?? plan.definition.plan;
@@ -35,7 +29,7 @@ function findOrigins(plan: LogicalPlan): ColumnOrigins {
   }
   if (plan.kind === 'set-operation') return originsByPosition(plan.columns, plan.children);
   const [first, ...others] = childrenOf(plan).map(columnOrigins);
-  const renamed = plan.kind === 'projection' || plan.kind === 'aggregation' ? renamedColumns(plan) : [];
+  const renamed = plan.kind === 'projection' || plan.kind === 'aggregation' ? computedColumns(plan) : [];
   if (first === undefined || (others.length === 0 && renamed.length === 0)) return first ?? new Map();
   const origins = new Map(first);
   for (const other of others) for (const [uid, origin] of other) origins.set(uid, origin);
@@ -58,11 +52,4 @@ function originsByPosition(columns: readonly PlanColumn[], inputs: readonly Logi
     });
   }
   return origins;
-}
-
-function renamedColumns(
-  plan: Extract<LogicalPlan, { kind: 'projection' | 'aggregation' }>,
-): readonly (readonly [number, Expression])[] {
-  const expressions = plan.kind === 'projection' ? plan.expressions : plan.groupBy;
-  return expressions.map((expression, i) => [plan.columns[i]?.uid ?? -1, expression] as const);
 }

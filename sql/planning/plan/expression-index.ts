@@ -1,7 +1,9 @@
 /** A hash table that finds items by the structure of their expressions, so that long lists bind in linear time. */
 
+import { appendTo } from '../../../base/index.ts';
 import type { CallExpression, Expression } from '../../../engine/index.ts';
-import { sameExpression } from './expressions.ts';
+import { sameExpressions } from './expressions.ts';
+import { memoized } from './memoize.ts';
 
 interface Entry<T> {
   readonly key: readonly Expression[];
@@ -19,19 +21,13 @@ export class ExpressionIndex<T> {
   }
 
   add(key: readonly Expression[], item: T): void {
-    const hash = hashOfAll(key);
-    const bucket = this.#buckets.get(hash);
-    if (bucket === undefined) this.#buckets.set(hash, [{ key, item }]);
-    else bucket.push({ key, item });
+    appendTo(this.#buckets, hashOfAll(key), { key, item });
   }
 
   /** Returns the first item that was added with the same expressions and that passes the test, if one is given. */
   find(key: readonly Expression[], test?: (item: T) => boolean): T | undefined {
     if (this.#buckets.size === 0) return undefined;
-    const matches = (entry: Entry<T>): boolean =>
-      entry.key.length === key.length &&
-      test?.(entry.item) !== false &&
-      entry.key.every((expression, i) => sameExpression(expression, key[i] as Expression));
+    const matches = (entry: Entry<T>): boolean => test?.(entry.item) !== false && sameExpressions(entry.key, key);
     return this.#buckets.get(hashOfAll(key))?.find(matches)?.item;
   }
 }
@@ -46,12 +42,7 @@ function hashOf(expression: Expression): number {
     return value instanceof Uint8Array ? value.reduce(mix, 0) : hashOfText(String(value));
   }
   if (expression.kind !== 'call') return expression.kind === 'column' ? expression.index : ~expression.index;
-  let hash = callHashes.get(expression);
-  if (hash === undefined) {
-    hash = mix(hashOfText(expression.name), hashOfAll(expression.args));
-    callHashes.set(expression, hash);
-  }
-  return hash;
+  return memoized(callHashes, expression, ({ name, args }) => mix(hashOfText(name), hashOfAll(args)));
 }
 
 function hashOfAll(expressions: readonly Expression[]): number {

@@ -12,7 +12,7 @@ import {
 } from '../../../engine/index.ts';
 import type { ComparisonOperator } from '../../../parser/index.ts';
 import { isSameValue } from '../../schema/table/stored-row.ts';
-import type { PlanColumn } from './logical-plan.ts';
+import type { PlanColumn, SortItem } from './logical-plan.ts';
 
 export type ExpressionMap = (expression: Expression) => Expression;
 
@@ -29,6 +29,17 @@ export function forEachColumn(expression: Expression, visit: (column: ColumnExpr
 export function columnUids(expression: Expression, into = new Set<number>()): Set<number> {
   forEachColumn(expression, (column) => into.add(column.index));
   return into;
+}
+
+/** Returns the uids of all columns that the expressions read, added to `into`. */
+export function columnUidsOfAll(expressions: readonly Expression[], into = new Set<number>()): Set<number> {
+  for (const expression of expressions) columnUids(expression, into);
+  return into;
+}
+
+/** Returns the arguments if the expression is a call of one of these functions, and otherwise none. */
+export function argumentsOf(expression: Expression, ...names: readonly string[]): readonly Expression[] {
+  return expression.kind === 'call' && names.includes(expression.name) ? expression.args : [];
 }
 
 /** Returns the uids of those expressions that are columns. */
@@ -73,13 +84,21 @@ export function substituteColumns(expression: Expression, byUid: ReadonlyMap<num
   return rewrite(expression, (node) => (node.kind === 'column' ? byUid.get(node.index) : undefined));
 }
 
+/** Changes the index of each column for which `indexOf` returns a new one. */
+export function renumberColumns(expression: Expression, indexOf: (old: number) => number | undefined): Expression {
+  return rewrite(expression, (node) =>
+    node.kind === 'column' ? { ...node, index: indexOf(node.index) ?? node.index } : undefined,
+  );
+}
+
+export function mapSortItems(items: readonly SortItem[], map: ExpressionMap): SortItem[] {
+  return items.map(({ expression, descending }) => ({ expression: map(expression), descending }));
+}
+
 /** Returns a function that replaces each column among `from` by the column at the same position of `to`. */
 export function columnRenamer(from: readonly Expression[], to: readonly PlanColumn[]): ExpressionMap {
   const uids = new Map(from.flatMap((old, i) => (old.kind === 'column' ? [[old.index, to[i]?.uid] as const] : [])));
-  return (expression) =>
-    rewrite(expression, (node) =>
-      node.kind === 'column' ? { ...node, index: uids.get(node.index) ?? node.index } : undefined,
-    );
+  return (expression) => renumberColumns(expression, (uid) => uids.get(uid));
 }
 
 /** Returns whether two expressions have the same structure. `expression-index.ts` has the matching hash function. */
@@ -126,9 +145,12 @@ function sameCall(left: CallExpression, right: CallExpression): boolean {
     left.name === right.name &&
     left.type.name === right.type.name &&
     (!CASTS.has(left.name) || sameCastTarget(left, right)) &&
-    left.args.length === right.args.length &&
-    left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
+    sameExpressions(left.args, right.args)
   );
+}
+
+export function sameExpressions(left: readonly Expression[], right: readonly Expression[]): boolean {
+  return left.length === right.length && left.every((item, i) => sameExpression(item, right[i] as Expression));
 }
 
 /** The operands of nested ANDs, in order. */
@@ -177,6 +199,15 @@ export function readsFallibleParameter(expression: Expression): boolean {
 /** Returns a reference to the column at a position of the input row, as physical plans address columns. */
 export function columnAt({ type, name }: Pick<PlanColumn, 'type' | 'name'>, index: number): ColumnExpression {
   return { kind: 'column', index, type, name };
+}
+
+export const NULL_CONSTANT: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
+
+/** Returns `value` where all conditions are true, and NULL elsewhere. Unlike a resolved IF, it keeps the value's type. */
+export function nullUnless(conditions: readonly Expression[], value: Expression): Expression {
+  if (conditions.length === 0) return value;
+  const args = [connected('and', conditions), value, NULL_CONSTANT];
+  return { kind: 'call', name: 'if', args, type: { ...value.type, nullable: true } };
 }
 
 export function integerConstant(value: number): Expression {

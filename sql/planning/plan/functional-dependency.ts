@@ -4,9 +4,18 @@
  */
 
 import type { Expression, TableInfo } from '../../../engine/index.ts';
-import { columnUids, isExecutionConstant, readsAnyColumn, substituteColumns } from './expressions.ts';
+import {
+  argumentsOf,
+  bareColumnUids,
+  columnUids,
+  isExecutionConstant,
+  readsAnyColumn,
+  substituteColumns,
+  uidsOf,
+} from './expressions.ts';
 import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
 import { rejectsNull } from './null-rejection.ts';
+import { computedColumns } from './plan-walk.ts';
 
 /** An upper bound on the number of uids in a statement. */
 const COLUMN_ID_LIMIT = 2 ** 24;
@@ -50,22 +59,14 @@ function groupKeyWeight({ type }: Expression): number {
 /** Collects only the dependencies that also hold for the NULL-extended rows of outer joins. */
 function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
   if (plan.kind === 'data-source') into.push(...keyDependencies(plan));
-  if (plan.kind === 'join' && plan.type === 'inner') {
-    const equalities: Dependency[] = [];
-    for (const condition of plan.conditions) addEqualityDependencies(condition, equalities);
+  if (plan.kind === 'join' && (plan.type === 'inner' || plan.type === 'left')) {
+    const found = plan.type === 'inner' ? plan.conditions.flatMap(equalityDependencies) : uniqueMatchDependencies(plan);
     // A column that equals a constant may also be NULL above an outer join.
-    into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
-  }
-  if (plan.kind === 'join' && plan.type === 'left') {
-    into.push(...uniqueMatchDependencies(plan).filter(({ determinants }) => determinants.length > 0));
+    into.push(...found.filter(({ determinants }) => determinants.length > 0));
   }
   if (plan.kind === 'projection') {
-    plan.expressions.forEach((expression, i) => {
-      const output = plan.columns[i];
-      if (expression.kind !== 'column' || output === undefined) return;
-      into.push({ determinants: [expression.index], determined: [output.uid] });
-      into.push({ determinants: [output.uid], determined: [expression.index] });
-    });
+    for (const [uid, value] of computedColumns(plan))
+      if (value.kind === 'column') into.push(...equivalence(value.index, uid));
   }
   if (plan.kind === 'set-operation' || plan.kind === 'cte-reference' || plan.kind === 'recursive-cte') return;
   for (const child of childrenOf(plan)) collectKeys(child, into);
@@ -82,60 +83,44 @@ function uniqueMatchDependencies({ right, conditions }: Join): readonly Dependen
 }
 
 function closure(dependencies: readonly Dependency[], groupBy: readonly Expression[]): Set<number> {
-  const known = new Set<number>();
-  for (const expression of groupBy) if (expression.kind === 'column') known.add(expression.index);
-  for (let grown = true; grown; ) {
-    grown = false;
-    for (const { determinants, determined } of dependencies) {
-      if (!determinants.every((uid) => known.has(uid))) continue;
-      for (const uid of determined) {
-        if (known.has(uid)) continue;
-        known.add(uid);
-        grown = true;
-      }
-    }
+  const known = bareColumnUids(groupBy);
+  for (let before = -1; before < known.size; ) {
+    before = known.size;
+    for (const { determinants, determined } of dependencies)
+      if (determinants.every((uid) => known.has(uid))) for (const uid of determined) known.add(uid);
   }
   return known;
 }
 
 /** `filters` are the conditions above `plan` that its rows must satisfy to reach the result. */
 function collectDependencies(plan: LogicalPlan, into: Dependency[], filters: readonly Expression[] = []): void {
+  for (const dependency of ownDependencies(plan, filters)) into.push(dependency);
+  for (const child of childrenOf(plan)) collectDependencies(child, into, filtersOn(child, plan, filters));
+}
+
+/** Returns the dependencies that a node adds to those of its inputs. */
+function ownDependencies(plan: LogicalPlan, filters: readonly Expression[]): readonly Dependency[] {
+  const uids = plan.columns.map(({ uid }) => uid);
   switch (plan.kind) {
     case 'data-source':
-      into.push(...keyDependencies(plan, filters));
-      break;
+      return keyDependencies(plan, filters);
     case 'selection':
     case 'join':
-      for (const condition of plan.conditions) addEqualityDependencies(condition, into);
-      break;
-    case 'projection': {
-      plan.expressions.forEach((expression, i) => {
-        const output = plan.columns[i];
-        if (output === undefined) return;
-        into.push({ determinants: [...columnUids(expression)], determined: [output.uid] });
-        if (expression.kind === 'column') into.push({ determinants: [output.uid], determined: [expression.index] });
+      return plan.conditions.flatMap(equalityDependencies);
+    case 'projection':
+      return computedColumns(plan).flatMap(([uid, value]) => {
+        if (value.kind === 'column') return equivalence(value.index, uid);
+        return { determinants: [...columnUids(value)], determined: [uid] };
       });
-      break;
-    }
-    case 'aggregation': {
-      const groups = plan.columns.slice(0, plan.groupBy.length).map((column) => column.uid);
-      into.push({ determinants: groups, determined: plan.columns.map((column) => column.uid) });
-      break;
-    }
+    case 'aggregation':
+      return [{ determinants: uids.slice(0, plan.groupBy.length), determined: uids }];
     case 'cte-reference':
-      into.push(...dependenciesOf(plan));
-      break;
-    case 'apply': {
-      const left = plan.left.columns.map((column) => column.uid);
-      if (plan.mode.kind !== 'join') {
-        into.push({ determinants: left, determined: plan.columns.map((column) => column.uid) });
-      }
-      break;
-    }
+      return dependenciesOf(plan);
+    case 'apply':
+      return plan.mode.kind === 'join' ? [] : [{ determinants: [...uidsOf(plan.left.columns)], determined: uids }];
     default:
-      break;
+      return [];
   }
-  for (const child of childrenOf(plan)) collectDependencies(child, into, filtersOn(child, plan, filters));
 }
 
 function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expression[]): readonly Expression[] {
@@ -145,10 +130,7 @@ function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expr
     case 'join':
       return parent.type === 'inner' || child === parent.right ? [...above, ...parent.conditions] : above;
     case 'projection': {
-      const renamed = new Map<number, Expression>();
-      parent.expressions.forEach((expression, i) => {
-        if (expression.kind === 'column') renamed.set(parent.columns[i]?.uid ?? -1, expression);
-      });
+      const renamed = new Map(computedColumns(parent).filter(([, value]) => value.kind === 'column'));
       return above.map((condition) => substituteColumns(condition, renamed));
     }
     default:
@@ -183,7 +165,7 @@ function keyDependencies(source: DataSource, filters: readonly Expression[] = []
 }
 
 /** Returns the column offsets of the unique keys whose columns are NOT NULL or have their NULLs filtered out. */
-export function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) => boolean): number[][] {
+function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) => boolean): number[][] {
   return table.indexes
     .filter((index) => index.unique && index.state === 'public')
     .filter((index) => index.columns.every((part) => part.prefixLength < 0))
@@ -193,36 +175,29 @@ export function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) =
     );
 }
 
-function addEqualityDependencies(condition: Expression, into: Dependency[]): void {
-  if (condition.kind !== 'call' || condition.name !== '=') return;
-  const [left, right] = condition.args;
-  if (left === undefined || right === undefined) return;
-  if (left.kind === 'column' && right.kind === 'column') {
-    into.push({ determinants: [left.index], determined: [right.index] });
-    into.push({ determinants: [right.index], determined: [left.index] });
-  } else if (left.kind === 'column' && isExecutionConstant(right)) {
-    into.push({ determinants: [], determined: [left.index] });
-  } else if (right.kind === 'column' && isExecutionConstant(left)) {
-    into.push({ determinants: [], determined: [right.index] });
-  }
+function equivalence(one: number, other: number): Dependency[] {
+  return [one, other].map((uid) => ({ determinants: [uid], determined: [one, other] }));
+}
+
+function equalityDependencies(condition: Expression): Dependency[] {
+  const sides = argumentsOf(condition, '=');
+  const [one, other] = bareColumnUids(sides);
+  if (one === undefined) return [];
+  if (other !== undefined) return equivalence(one, other);
+  return sides.some(isExecutionConstant) ? [{ determinants: [], determined: [one] }] : [];
 }
 
 /* ------------------------------------------------------------------ unique rows */
 
 /** Returns whether each row of the other side matches at most one row of `plan` under these join conditions. */
 export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expression[]): boolean {
-  const own = new Set(plan.columns.map(({ uid }) => uid));
+  const own = uidsOf(plan.columns);
   const fixed = new Set<number>();
   for (const condition of conditions) {
-    if (condition.kind !== 'call' || condition.name !== '=') continue;
-    const [left, right] = condition.args;
+    const [left, right] = argumentsOf(condition, '=');
     if (left === undefined || right === undefined || !isSameOrder(left, right)) continue;
-    for (const [side, other] of [
-      [left, right],
-      [right, left],
-    ] as const) {
-      if (side.kind === 'column' && own.has(side.index) && !readsAnyColumn(other, own)) fixed.add(side.index);
-    }
+    if (left.kind === 'column' && own.has(left.index) && !readsAnyColumn(right, own)) fixed.add(left.index);
+    if (right.kind === 'column' && own.has(right.index) && !readsAnyColumn(left, own)) fixed.add(right.index);
   }
   return isUnique(plan, fixed);
 }
@@ -234,33 +209,31 @@ export function isSameOrder({ type: left }: Expression, { type: right }: Express
 
 /** Returns whether no two rows of the plan are equal in all of the columns `fixed`. */
 export function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean {
+  const isFixedAt = (_: unknown, position: number): boolean => fixed.has(plan.columns[position]?.uid ?? -1);
   switch (plan.kind) {
-    case 'data-source': {
-      const offsets = new Set(plan.columns.flatMap(({ uid }, i) => (fixed.has(uid) ? [plan.offsets[i]] : [])));
-      return uniqueKeys(plan.table).some((key) => key.every((offset) => offsets.has(offset)));
-    }
+    case 'data-source':
+      return coversUniqueKey(plan.table, plan.offsets.filter(isFixedAt));
     case 'selection':
     case 'sort':
     case 'limit':
       return isUnique(plan.child, fixed);
     case 'distinct':
       return plan.columns.every(({ uid }) => fixed.has(uid)) || isUnique(plan.child, fixed);
-    case 'projection': {
-      const below = plan.expressions.flatMap((expression, i) =>
-        expression.kind === 'column' && fixed.has(plan.columns[i]?.uid ?? -1) ? [expression.index] : [],
-      );
-      return isUnique(plan.child, new Set(below));
-    }
+    case 'projection':
+      return isUnique(plan.child, bareColumnUids(plan.expressions.filter(isFixedAt)));
     case 'aggregation':
-      return plan.groupBy.every((_, i) => fixed.has(plan.columns[i]?.uid ?? -1));
+      return plan.groupBy.every(isFixedAt);
     case 'cte-reference': {
       const inner = plan.definition.plan;
-      const below = inner?.columns.filter((_, i) => fixed.has(plan.columns[i]?.uid ?? -1)) ?? [];
-      return inner !== undefined && isUnique(inner, new Set(below.map(({ uid }) => uid)));
+      return inner !== undefined && isUnique(inner, uidsOf(inner.columns.filter(isFixedAt)));
     }
     case 'max-one-row':
       return true;
     default:
       return false;
   }
+}
+
+export function coversUniqueKey(table: TableInfo, offsets: readonly number[]): boolean {
+  return uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
 }

@@ -54,10 +54,17 @@ export type LogicalPlan =
   | GroupingSetExpand
   | MaxOneRow;
 
-/** A stored table. `columns[i]` stands for the table column at `offsets[i]`; -1 is the hidden row id. */
-export interface DataSource {
-  readonly kind: 'data-source';
+interface LogicalBase {
   readonly columns: readonly PlanColumn[];
+}
+
+interface LogicalUnary extends LogicalBase {
+  readonly child: LogicalPlan;
+}
+
+/** A stored table. `columns[i]` stands for the table column at `offsets[i]`; -1 is the hidden row id. */
+export interface DataSource extends LogicalBase {
+  readonly kind: 'data-source';
   readonly offsets: readonly number[];
   readonly database: string;
   readonly alias: string;
@@ -113,26 +120,20 @@ export interface RowLock {
   readonly isSemiConsistent?: boolean | undefined;
 }
 
-export interface VirtualSource {
+export interface VirtualSource extends Pick<DataSource, 'columns' | 'offsets' | 'database' | 'alias'> {
   readonly kind: 'virtual-source';
-  readonly columns: readonly PlanColumn[];
-  readonly offsets: readonly number[];
-  readonly database: string;
-  readonly alias: string;
   readonly table: VirtualTable;
 }
 
 /** Literal rows; one row without columns stands for a missing FROM. */
-export interface ValuesPlan {
+export interface ValuesPlan extends LogicalBase {
   readonly kind: 'values';
-  readonly columns: readonly PlanColumn[];
   readonly rows: readonly (readonly Expression[])[];
 }
 
 /** JSON_TABLE, which produces rows from a document. The document may depend on the row of an enclosing Apply. */
-export interface JsonTablePlan {
+export interface JsonTablePlan extends LogicalBase {
   readonly kind: 'json-table';
-  readonly columns: readonly PlanColumn[];
   readonly alias: string;
   readonly document: Expression;
   readonly part: JsonTablePathClause;
@@ -145,9 +146,8 @@ export type AsyncSqlFunction = ProgramInfo | 'load_file';
  * A call of such a function, which produces one row with the result. The arguments may depend on the row of an
  * enclosing Apply.
  */
-export interface StoredFunctionCall {
+export interface StoredFunctionCall extends LogicalBase {
   readonly kind: 'stored-call';
-  readonly columns: readonly PlanColumn[];
   readonly program: AsyncSqlFunction;
   /** The function may write rows, use session state or generate values, whatever its definition declares. */
   readonly hasEffects: boolean;
@@ -158,9 +158,8 @@ export interface StoredFunctionCall {
  * A full-text search. It produces one string with the table-wide statistics that MATCH needs. On request it also
  * supplies the key ranges of the candidate rows, to the scan whose `givenBy` is `number`.
  */
-export interface TextSearch {
+export interface TextSearch extends LogicalBase {
   readonly kind: 'text-search';
-  readonly columns: readonly PlanColumn[];
   readonly table: TableInfo;
   readonly index: IndexInfo;
   readonly against: Expression;
@@ -170,19 +169,15 @@ export interface TextSearch {
   readonly rows: number;
 }
 
-export interface Selection {
+export interface Selection extends LogicalUnary {
   readonly kind: 'selection';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly conditions: readonly Expression[];
   /** The conditions must not be pushed down, so that they see only the output rows of `child`. */
   readonly isFixed?: boolean;
 }
 
-export interface Projection {
+export interface Projection extends LogicalUnary {
   readonly kind: 'projection';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly expressions: readonly Expression[];
   /** The computed columns may fail for other rows than those of `child`, so no condition on them is pushed down. */
   readonly isFixed?: boolean;
@@ -194,12 +189,11 @@ export type JoinType = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware-anti';
  * Semi and anti joins output the left columns only. 'null-aware-anti' is NOT IN: no row passes where a comparison of the
  * *first* condition is NULL. STRAIGHT_JOIN keeps its order.
  */
-export interface Join {
+export interface Join extends LogicalBase {
   readonly kind: 'join';
   readonly type: JoinType;
   readonly left: LogicalPlan;
   readonly right: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly conditions: readonly Expression[];
   readonly straight: boolean;
   /** It is straight because the optimizer has chosen its sides, not because the statement says so. */
@@ -228,12 +222,11 @@ export interface SubqueryEvaluationRules {
 }
 
 /** Evaluates `right` for each row of `left`. */
-export interface Apply {
+export interface Apply extends LogicalBase {
   readonly kind: 'apply';
   readonly mode: ApplyMode;
   readonly left: LogicalPlan;
   readonly right: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
 }
 
 export interface AggregateCall {
@@ -243,10 +236,8 @@ export interface AggregateCall {
 }
 
 /** Outputs the group columns, then the aggregates. Without `groupBy` it returns exactly one row. */
-export interface Aggregation {
+export interface Aggregation extends LogicalUnary {
   readonly kind: 'aggregation';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateCall[];
 }
@@ -255,10 +246,8 @@ export interface Aggregation {
  * Repeats each row once per grouping set. `columns` are the child's columns, then one copy per group that is NULL where
  * the set lacks it, then the position of the set.
  */
-export interface GroupingSetExpand {
+export interface GroupingSetExpand extends LogicalUnary {
   readonly kind: 'expand';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly groups: readonly Expression[];
   /** Each set lists positions in `groups`. */
   readonly sets: readonly (readonly number[])[];
@@ -291,20 +280,16 @@ export interface WindowCall {
 }
 
 /** Appends one column per call; all calls share partition, order and frame. */
-export interface WindowPlan {
+export interface WindowPlan extends LogicalUnary {
   readonly kind: 'window';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly partitionBy: readonly Expression[];
   readonly orderBy: readonly SortItem[];
   readonly frame: WindowFrame | undefined;
   readonly calls: readonly WindowCall[];
 }
 
-export interface Sort {
+export interface Sort extends LogicalUnary {
   readonly kind: 'sort';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly items: readonly SortItem[];
 }
 
@@ -312,29 +297,24 @@ export interface Sort {
 export type FoundRowsMode = 'limit' | 'all';
 
 /** Row counts are constants or parameters. */
-export interface Limit {
+export interface Limit extends LogicalUnary {
   readonly kind: 'limit';
   /** Set only on the statement's outermost limit. */
   readonly found?: FoundRowsMode | undefined;
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
   readonly offset: Expression | undefined;
   readonly count: Expression;
 }
 
-export interface Distinct {
+export interface Distinct extends LogicalUnary {
   readonly kind: 'distinct';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
 }
 
 /** Children have the same number of columns with the types of `columns`; their uids differ. */
-export interface SetOperation {
+export interface SetOperation extends LogicalBase {
   readonly kind: 'set-operation';
   readonly operator: 'union' | 'intersect' | 'except';
   readonly all: boolean;
   readonly children: readonly LogicalPlan[];
-  readonly columns: readonly PlanColumn[];
 }
 
 /** A common table expression that is computed once and read by every reference with its own uids. */
@@ -350,43 +330,31 @@ export interface CteDefinition {
   estimated?: LogicalPlan | undefined;
 }
 
-export interface CteReference {
+export interface CteReference extends LogicalBase {
   readonly kind: 'cte-reference';
   readonly definition: CteDefinition;
   readonly alias: string;
-  readonly columns: readonly PlanColumn[];
 }
 
 /**
  * Runs `seed`, then repeats `step` until it finds no new rows. Inside `step`, a `cte-reference` to `working` reads the
  * rows of the previous iteration.
  */
-export interface RecursiveCte {
+export interface RecursiveCte extends LogicalBase {
   readonly kind: 'recursive-cte';
   readonly seed: LogicalPlan;
   readonly step: LogicalPlan;
   readonly working: CteDefinition;
   readonly distinct: boolean;
-  readonly columns: readonly PlanColumn[];
 }
 
 /** Throws 1242 when the child has more than one row. */
-export interface MaxOneRow {
+export interface MaxOneRow extends LogicalUnary {
   readonly kind: 'max-one-row';
-  readonly child: LogicalPlan;
-  readonly columns: readonly PlanColumn[];
 }
 
 export function childrenOf(plan: LogicalPlan): readonly LogicalPlan[] {
   switch (plan.kind) {
-    case 'data-source':
-    case 'virtual-source':
-    case 'values':
-    case 'json-table':
-    case 'stored-call':
-    case 'text-search':
-    case 'cte-reference':
-      return [];
     case 'join':
     case 'apply':
       return [plan.left, plan.right];
@@ -395,6 +363,6 @@ export function childrenOf(plan: LogicalPlan): readonly LogicalPlan[] {
     case 'recursive-cte':
       return [plan.seed, plan.step];
     default:
-      return [plan.child];
+      return 'child' in plan ? [plan.child] : [];
   }
 }

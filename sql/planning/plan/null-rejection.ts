@@ -4,15 +4,11 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
+import { COMPARISON_OPERATORS } from './expressions.ts';
 
 /** Functions that return NULL if any argument is NULL. */
 const NULL_PROPAGATING_FUNCTIONS: ReadonlySet<string> = new Set([
-  '=',
-  '<>',
-  '<',
-  '<=',
-  '>',
-  '>=',
+  ...COMPARISON_OPERATORS.filter((operator) => operator !== '<=>'),
   '+',
   '-',
   '*',

@@ -5,18 +5,23 @@
  */
 
 import type { TableId } from '../../../base/index.ts';
-import type { Expression, IndexInfo, IndexMetric, TableInfo } from '../../../engine/index.ts';
+import type { Expression, IndexInfo, IndexMetric } from '../../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
 import type { VirtualTable } from '../../schema/catalog/virtual-schema.ts';
 import type {
-  AggregateCall,
+  Aggregation,
   ApplyMode,
   CteDefinition,
+  CteReference,
+  DataSource,
   FoundRowsMode,
   GroupingSetExpand,
+  JoinType,
   JsonTablePlan,
   PlanColumn,
-  RowLock,
+  RecursiveCte,
+  SetOperation,
+  Sort,
   SortItem,
   StoredFunctionCall,
   SubqueryEvaluationRules,
@@ -62,13 +67,9 @@ interface PhysicalUnary extends PhysicalBase {
   readonly child: PhysicalPlan;
 }
 
-export interface TableAccess {
-  readonly database: string;
-  readonly alias: string;
-  readonly table: TableInfo;
+export interface TableAccess extends Pick<DataSource, 'database' | 'alias' | 'table' | 'lock'> {
   /** Table column offsets of the output; -1 is the hidden row id. */
   readonly offsets: readonly number[];
-  readonly lock: RowLock | undefined;
   /** Present for tables with partitions. */
   readonly partitions?: PartitionAccess | undefined;
   /** The estimated number of rows that pass the conditions, for EXPLAIN. */
@@ -161,6 +162,7 @@ export interface SpatialWindowSearch {
 
 /** Ranges of an index, or of the table's rows. */
 export interface KeyAccess {
+  /** Undefined for a table scan in handle order. */
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
   readonly array?: ArraySearch | undefined;
@@ -185,31 +187,20 @@ export interface MinMaxSpec {
 }
 
 /** Returns whether a scan or access path finds its ranges by reading an index, so that they are not known in advance. */
-export function findsRecords({
-  array,
-  window,
-  merged,
-  skipping,
-  candidates,
-}: Pick<PhysicalScan, 'array' | 'window' | 'merged' | 'skipping' | 'candidates'>): boolean {
-  return (array ?? window ?? merged ?? skipping ?? candidates) !== undefined;
+export function findsRecords(scan: KeyAccess & Pick<PhysicalScan, 'merged' | 'skipping' | 'candidates'>): boolean {
+  return (scan.array ?? scan.window ?? scan.merged ?? scan.skipping ?? scan.candidates) !== undefined;
 }
 
-export interface PhysicalScan extends PhysicalBase, TableAccess {
+export interface PhysicalScan extends PhysicalBase, TableAccess, KeyAccess {
   readonly kind: 'scan';
-  /** Undefined for a table scan. */
-  readonly index: IndexInfo | undefined;
   /** The index holds all output columns. */
   readonly covering: boolean;
-  readonly ranges: KeyRanges;
   readonly reverse: boolean;
   readonly conditions: readonly Expression[];
   /** The number of the index join or full-text search that supplies the ranges. */
   readonly givenBy?: number | undefined;
   /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
   readonly readsAllIf?: Expression | undefined;
-  readonly array?: ArraySearch | undefined;
-  readonly window?: SpatialWindowSearch | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: SkipScanSpec | undefined;
@@ -281,7 +272,7 @@ export interface PhysicalProject extends PhysicalUnary {
   readonly expressions: readonly Expression[];
 }
 
-export type PhysicalJoinType = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware-anti';
+export type PhysicalJoinType = JoinType;
 
 export interface PhysicalHashJoin extends PhysicalBase {
   readonly kind: 'hash-join';
@@ -297,12 +288,8 @@ export interface PhysicalHashJoin extends PhysicalBase {
 }
 
 /** A nested-loop join over all pairs of rows. The right side is kept in memory. */
-export interface PhysicalLoopJoin extends PhysicalBase {
+export interface PhysicalLoopJoin extends Omit<PhysicalHashJoin, 'kind' | 'leftKeys' | 'rightKeys' | 'nullSafe'> {
   readonly kind: 'loop-join';
-  readonly type: PhysicalJoinType;
-  readonly left: PhysicalPlan;
-  readonly right: PhysicalPlan;
-  readonly conditions: readonly Expression[];
 }
 
 /**
@@ -341,10 +328,8 @@ export interface PhysicalApply extends PhysicalBase {
   readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }
 
-export interface PhysicalAggregate extends PhysicalUnary {
+export interface PhysicalAggregate extends PhysicalUnary, Pick<Aggregation, 'groupBy' | 'aggregates'> {
   readonly kind: 'aggregate';
-  readonly groupBy: readonly Expression[];
-  readonly aggregates: readonly AggregateCall[];
   /** The rows of each group are adjacent, so stream aggregation is possible. */
   readonly isOrdered?: boolean | undefined;
   /** The positions in `groupBy` that are functionally dependent on the others. */
@@ -357,10 +342,7 @@ export interface PhysicalExpand extends PhysicalUnary, Omit<GroupingSetExpand, '
 
 export interface PhysicalWindow extends PhysicalUnary, Omit<WindowPlan, 'child'> {}
 
-export interface PhysicalSort extends PhysicalUnary {
-  readonly kind: 'sort';
-  readonly items: readonly SortItem[];
-}
+export interface PhysicalSort extends PhysicalUnary, Omit<Sort, 'child'> {}
 
 export interface PhysicalTopN extends Omit<PhysicalLimit, 'kind'> {
   readonly kind: 'top-n';
@@ -411,27 +393,19 @@ export interface PhysicalDistinct extends PhysicalUnary {
   readonly kind: 'distinct';
 }
 
-export interface PhysicalSetOperation extends PhysicalBase {
-  readonly kind: 'set-operation';
-  readonly operator: 'union' | 'intersect' | 'except';
-  readonly all: boolean;
+export interface PhysicalSetOperation extends PhysicalBase, Omit<SetOperation, 'children'> {
   readonly children: readonly PhysicalPlan[];
 }
 
-export interface PhysicalCteScan extends PhysicalBase {
+export interface PhysicalCteScan extends PhysicalBase, Omit<CteReference, 'kind'> {
   readonly kind: 'cte-scan';
-  readonly definition: CteDefinition;
-  readonly alias: string;
   /** Undefined inside the recursive step, where it reads the rows of the previous iteration. */
   readonly plan: PhysicalPlan | undefined;
 }
 
-export interface PhysicalRecursiveCte extends PhysicalBase {
-  readonly kind: 'recursive-cte';
+export interface PhysicalRecursiveCte extends PhysicalBase, Omit<RecursiveCte, 'seed' | 'step'> {
   readonly seed: PhysicalPlan;
   readonly step: PhysicalPlan;
-  readonly working: CteDefinition;
-  readonly distinct: boolean;
 }
 
 export interface PhysicalMaxOneRow extends PhysicalUnary {
@@ -447,15 +421,6 @@ export interface PhysicalExchange extends PhysicalUnary {
 
 export function physicalChildren(plan: PhysicalPlan): readonly PhysicalPlan[] {
   switch (plan.kind) {
-    case 'point-get':
-    case 'scan':
-    case 'reader':
-    case 'virtual-scan':
-    case 'values':
-    case 'json-table':
-    case 'stored-call':
-    case 'text-search':
-      return [];
     case 'cte-scan':
       return plan.plan === undefined ? [] : [plan.plan];
     case 'hash-join':
@@ -468,22 +433,13 @@ export function physicalChildren(plan: PhysicalPlan): readonly PhysicalPlan[] {
     case 'recursive-cte':
       return [plan.seed, plan.step];
     default:
-      return [plan.child];
+      return 'child' in plan ? [plan.child] : [];
   }
 }
 
 /** Returns the same operator with mapped children. */
 export function mapPhysicalChildren(plan: PhysicalPlan, map: (child: PhysicalPlan) => PhysicalPlan): PhysicalPlan {
   switch (plan.kind) {
-    case 'point-get':
-    case 'scan':
-    case 'reader':
-    case 'virtual-scan':
-    case 'values':
-    case 'json-table':
-    case 'stored-call':
-    case 'text-search':
-      return plan;
     case 'cte-scan':
       return plan.plan === undefined ? plan : { ...plan, plan: map(plan.plan) };
     case 'hash-join':
@@ -496,6 +452,6 @@ export function mapPhysicalChildren(plan: PhysicalPlan, map: (child: PhysicalPla
     case 'recursive-cte':
       return { ...plan, seed: map(plan.seed), step: map(plan.step) };
     default:
-      return { ...plan, child: map(plan.child) };
+      return 'child' in plan ? { ...plan, child: map(plan.child) } : plan;
   }
 }

@@ -1,10 +1,14 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
-import { type Expression, fieldTypes, roundedToDeclaredScale } from '../../../engine/index.ts';
-import { columnOf, uidsOf } from './expressions.ts';
+import { type Expression, roundedToDeclaredScale } from '../../../engine/index.ts';
+import { columnOf, integerConstant, mapSortItems, uidsOf } from './expressions.ts';
 import type {
+  AggregateCall,
+  Aggregation,
   Apply,
   ApplyMode,
+  CteDefinition,
+  CteReference,
   Join,
   JoinType,
   Limit,
@@ -13,6 +17,8 @@ import type {
   Projection,
   SortItem,
   ValuesPlan,
+  WindowCall,
+  WindowPlan,
 } from './logical-plan.ts';
 import { memoized } from './memoize.ts';
 
@@ -76,14 +82,8 @@ export function join(
 }
 
 export function joinColumns(type: JoinType, left: LogicalPlan, right: LogicalPlan): readonly PlanColumn[] {
-  switch (type) {
-    case 'inner':
-      return [...left.columns, ...right.columns];
-    case 'left':
-      return [...left.columns, ...nullableColumns(right.columns)];
-    default:
-      return left.columns;
-  }
+  if (type === 'inner') return [...left.columns, ...right.columns];
+  return type === 'left' ? [...left.columns, ...nullableColumns(right.columns)] : left.columns;
 }
 
 export function apply(left: LogicalPlan, right: LogicalPlan, mode: ApplyMode, output: readonly PlanColumn[]): Apply {
@@ -100,17 +100,41 @@ export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]
 
 export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPlan {
   if (items.length === 0) return child;
-  const keys = items.map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
-  return { kind: 'sort', child, columns: child.columns, items: keys };
+  return { kind: 'sort', child, columns: child.columns, items: mapSortItems(items, roundedToDeclaredScale) };
 }
 
 export function limit(child: LogicalPlan, count: Expression, offset: Expression | undefined): Limit {
   return { kind: 'limit', child, columns: child.columns, count, offset };
 }
 
+/** Returns the output column of an aggregate or window function. */
+export function callColumn({ uid, descriptor }: AggregateCall | WindowCall): PlanColumn {
+  return { uid, type: descriptor.type, name: descriptor.name };
+}
+
+/** `groups` are the output columns for `groupBy`. */
+export function aggregation(
+  child: LogicalPlan,
+  groupBy: readonly Expression[],
+  groups: readonly PlanColumn[],
+  aggregates: readonly AggregateCall[] = [],
+): Aggregation {
+  return { kind: 'aggregation', child, columns: [...groups, ...aggregates.map(callColumn)], groupBy, aggregates };
+}
+
+/** Returns a window without partitions, which appends the result of one call as `column`. */
+export function windowOf(child: LogicalPlan, call: WindowCall, column: PlanColumn): WindowPlan {
+  const columns = [...child.columns, column];
+  return { kind: 'window', child, columns, partitionBy: [], orderBy: [], frame: undefined, calls: [call] };
+}
+
+export function cteReference(definition: CteDefinition, columns: readonly PlanColumn[]): CteReference {
+  return { kind: 'cte-reference', definition, alias: definition.name, columns };
+}
+
 /** Returns the first row of a plan. */
 export function firstRow(child: LogicalPlan): Limit {
-  return limit(child, { kind: 'constant', value: 1, type: fieldTypes.bigint() }, undefined);
+  return limit(child, integerConstant(1), undefined);
 }
 
 /** Concatenates plans that have the same columns. */

@@ -1,7 +1,15 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
 import { type Expression, isPure, type WindowDescriptor } from '../../../engine/index.ts';
-import { callsWithSideEffects, type ExpressionMap, forEachColumn, isVolatile, rewrite, uidsOf } from './expressions.ts';
+import {
+  callsWithSideEffects,
+  type ExpressionMap,
+  forEachColumn,
+  isVolatile,
+  mapSortItems,
+  renumberColumns,
+  uidsOf,
+} from './expressions.ts';
 import {
   type Aggregation,
   type Apply,
@@ -13,6 +21,7 @@ import {
   type Join,
   type LogicalPlan,
   type PlanColumn,
+  type Projection,
   type SortItem,
   type WindowFrame,
   type WindowPlan,
@@ -25,14 +34,6 @@ import { joinColumns } from './plan-builders.ts';
  */
 export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => LogicalPlan): LogicalPlan {
   switch (plan.kind) {
-    case 'data-source':
-    case 'virtual-source':
-    case 'values':
-    case 'json-table':
-    case 'stored-call':
-    case 'text-search':
-    case 'cte-reference':
-      return plan;
     case 'join': {
       const left = map(plan.left);
       const right = map(plan.right);
@@ -62,6 +63,7 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
       return { ...plan, child, columns: [...child.columns, ...addedColumns(plan, plan.child)] };
     }
     default: {
+      if (!('child' in plan)) return plan;
       const child = map(plan.child);
       return child === plan.child ? plan : { ...plan, child, columns: child.columns };
     }
@@ -78,8 +80,14 @@ export function withLeft<Plan extends Join | Apply>(plan: Plan, left: LogicalPla
 }
 
 /** Returns the columns that a node appends to those of its input. */
-function addedColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
+export function addedColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
   return plan.columns.slice(input.columns.length);
+}
+
+/** Pairs the uid of each column of a projection, or of each group column, with the expression that computes it. */
+export function computedColumns(plan: Projection | Aggregation): (readonly [number, Expression])[] {
+  const expressions = plan.kind === 'projection' ? plan.expressions : plan.groupBy;
+  return expressions.map((expression, i) => [plan.columns[i]?.uid ?? -1, expression]);
 }
 
 /** The expressions a node evaluates itself (not those of its children). */
@@ -128,7 +136,7 @@ export function windowExpressions({ partitionBy, orderBy, calls }: WindowClauses
   return [...partitionBy, ...sortKeys(orderBy), ...calls.flatMap((call) => call.descriptor.args)];
 }
 
-function sortKeys(items: readonly SortItem[]): readonly Expression[] {
+export function sortKeys(items: readonly SortItem[]): readonly Expression[] {
   return items.map((item) => item.expression);
 }
 
@@ -152,6 +160,11 @@ export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Ge
   if (plan.kind !== 'cte-reference' || ctes.has(plan.definition)) return;
   ctes.add(plan.definition);
   if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
+}
+
+export function someNode(plan: LogicalPlan, test: (node: LogicalPlan) => boolean): boolean {
+  for (const node of nodesOf(plan)) if (test(node)) return true;
+  return false;
 }
 
 /** Returns whether the plan only filters and projects one table. */
@@ -186,23 +199,17 @@ export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
 
 /** Returns whether a plan calls a function that has side effects or returns a different value each time. */
 export function hasSideEffects(plan: LogicalPlan): boolean {
-  for (const node of nodesOf(plan))
-    if (isNondeterministicCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
-  return false;
+  return someNode(plan, (node) => isNondeterministicCall(node) || expressionsOf(node).some(callsWithSideEffects));
 }
 
 /** Returns whether a plan calls a stored or volatile function, so that it matters when and how often it runs. */
 export function hasVolatileCalls(plan: LogicalPlan): boolean {
-  for (const node of nodesOf(plan))
-    if (node.kind === 'stored-call' || expressionsOf(node).some(isVolatile)) return true;
-  return false;
+  return someNode(plan, (node) => node.kind === 'stored-call' || expressionsOf(node).some(isVolatile));
 }
 
 /** Returns whether repeated runs of a plan within one statement give the same result for the same outer values. */
 export function isDeterministicPlan(plan: LogicalPlan): boolean {
-  for (const node of nodesOf(plan))
-    if (isNondeterministicCall(node) || !expressionsOf(node).every(isPure)) return false;
-  return true;
+  return !someNode(plan, (node) => isNondeterministicCall(node) || !expressionsOf(node).every(isPure));
 }
 
 /** Returns true for LOAD_FILE() and for a stored function that is not declared DETERMINISTIC. */
@@ -238,7 +245,6 @@ export function mapExpressions(plan: LogicalPlan, map: ExpressionMap): LogicalPl
 
 /** Returns the node with `map` applied to the expressions that it evaluates itself. */
 export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): LogicalPlan {
-  const item = ({ expression, descending }: SortItem): SortItem => ({ expression: map(expression), descending });
   switch (plan.kind) {
     case 'data-source':
     case 'selection':
@@ -256,22 +262,25 @@ export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): Logica
       return { ...plan, expressions: plan.expressions.map(map) };
     case 'apply':
       return { ...plan, mode: mapApplyMode(plan.mode, map) };
-    case 'aggregation': {
-      const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
-        uid,
-        descriptor: { ...descriptor, args: descriptor.args.map(map), orderBy: descriptor.orderBy.map(item) },
-      }));
-      return { ...plan, groupBy: plan.groupBy.map(map), aggregates };
-    }
+    case 'aggregation':
+      return mapAggregation(plan, map);
     case 'expand':
       return { ...plan, groups: plan.groups.map(map) };
     case 'window':
       return mapWindow(plan, map);
     case 'sort':
-      return { ...plan, items: plan.items.map(item) };
+      return { ...plan, items: mapSortItems(plan.items, map) };
     default:
       return plan;
   }
+}
+
+export function mapAggregation(plan: Aggregation, map: ExpressionMap): Aggregation {
+  const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
+    uid,
+    descriptor: { ...descriptor, args: descriptor.args.map(map), orderBy: mapSortItems(descriptor.orderBy, map) },
+  }));
+  return { ...plan, groupBy: plan.groupBy.map(map), aggregates };
 }
 
 export function mapApplyMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
@@ -282,13 +291,13 @@ export function mapApplyMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
 
 export function mapWindow<T extends WindowClauses>(window: T, map: ExpressionMap): T {
   const partitionBy = window.partitionBy.map(map);
-  const orderBy = window.orderBy.map(({ expression, descending }) => ({ expression: map(expression), descending }));
+  const orderBy = mapSortItems(window.orderBy, map);
   const frame = mapFrame(window.frame, map);
   const calls = window.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, map) }));
   return { ...window, partitionBy, orderBy, frame, calls };
 }
 
-export function mapWindowCall(descriptor: WindowDescriptor, map: ExpressionMap): WindowDescriptor {
+function mapWindowCall(descriptor: WindowDescriptor, map: ExpressionMap): WindowDescriptor {
   const args = descriptor.args.map(map);
   const { aggregate } = descriptor;
   return { ...descriptor, args, aggregate: aggregate === undefined ? undefined : { ...aggregate, args } };
@@ -315,10 +324,7 @@ export function withNewUids(plan: LogicalPlan, nextUid: () => number): LogicalPl
   const uids = new Map<number, number>();
   for (const { columns } of nodesOf(plan)) for (const { uid } of columns) if (!uids.has(uid)) uids.set(uid, nextUid());
   const renumbered = <T extends { readonly uid: number }>(old: T): T => ({ ...old, uid: uids.get(old.uid) ?? old.uid });
-  const expression = (old: Expression): Expression =>
-    rewrite(old, (node) =>
-      node.kind === 'column' ? { ...node, index: uids.get(node.index) ?? node.index } : undefined,
-    );
+  const expression = (old: Expression): Expression => renumberColumns(old, (uid) => uids.get(uid));
   const copy = (old: LogicalPlan): LogicalPlan => {
     const node = { ...mapOwnExpressions(mapChildren(old, copy), expression), columns: old.columns.map(renumbered) };
     if (node.kind === 'aggregation') return { ...node, aggregates: node.aggregates.map(renumbered) };

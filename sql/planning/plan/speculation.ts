@@ -78,16 +78,12 @@ function isWidening(from: FieldType, to: FieldType): boolean {
   return (from.class === 'int' || from.class === 'decimal') && (to.class === 'decimal' || to.name === 'double');
 }
 
-/** GROUP_CONCAT warns when it truncates, and the others reject some values or build results of any size. */
-const FALLIBLE_AGGREGATES: ReadonlySet<string> = new Set([
-  'group_concat',
-  'json_arrayagg',
-  'json_objectagg',
-  'st_collect',
-]);
+/** The aggregates that collect all values of a group into their result. */
+export const COLLECTING_AGGREGATES = ['group_concat', 'json_arrayagg', 'json_objectagg', 'st_collect'];
 
+/** GROUP_CONCAT warns when it truncates, and the others reject some values or build results of any size. */
 function isSafeAggregate({ name, type }: Pick<AggregateDescriptor, 'name' | 'type'>): boolean {
-  return !FALLIBLE_AGGREGATES.has(name) && !(name.startsWith('bit_') && type.class === 'bytes');
+  return !COLLECTING_AGGREGATES.includes(name) && !(name.startsWith('bit_') && type.class === 'bytes');
 }
 
 /** Judges the top operator of a plan, without its inputs. */

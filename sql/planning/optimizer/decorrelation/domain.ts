@@ -8,15 +8,15 @@ import {
   bareColumnUids,
   columnOf,
   columnRenamer,
-  columnUids,
+  columnUidsOfAll,
   coveredBy,
   type ExpressionMap,
   sameExpression,
   uidsOf,
 } from '../../plan/expressions.ts';
 import { isUnique } from '../../plan/functional-dependency.ts';
-import type { Apply, CteDefinition, CteReference, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
-import { keep, nullableColumns, project, select } from '../../plan/plan-builders.ts';
+import type { Apply, CteDefinition, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
+import { aggregation, cteReference, keep, nullableColumns, project, select } from '../../plan/plan-builders.ts';
 import {
   applyModeExpressions,
   ctesOf,
@@ -29,7 +29,7 @@ import {
   withNewUids,
 } from '../../plan/plan-walk.ts';
 import { isSafePlan } from '../../plan/speculation.ts';
-import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
+import { freshColumns, newColumn, type OptimizerContext } from '../optimizer-context.ts';
 import { keepsWholeGroups } from '../rules/whole-groups.ts';
 
 /** An outer query with more tables is computed once and buffered, instead of being computed again for the domain. */
@@ -80,9 +80,7 @@ export class OuterValueDomain {
     const groupBy = keys.map(inCopy);
     const isDistinct = isUnique(child, bareColumnUids(groupBy));
     return {
-      plan: isDistinct
-        ? project(child, columns, groupBy)
-        : { kind: 'aggregation', child, columns, groupBy, aggregates: [] },
+      plan: isDistinct ? project(child, columns, groupBy) : aggregation(child, groupBy, columns),
       conditions: columns.map((column, i) => context.call('<=>', [columnOf(column), keys[i] as Expression])),
       substitute: columnRenamer(keys, columns),
     };
@@ -92,7 +90,7 @@ export class OuterValueDomain {
   #domainKeys(): readonly Expression[] | undefined {
     const { left, right, mode } = this.#applyNode;
     const expressions = [...applyModeExpressions(mode), ...[...nodesOf(right)].flatMap(expressionsOf)];
-    const read = new Set(expressions.flatMap((expression) => [...columnUids(expression)]));
+    const read = columnUidsOfAll(expressions);
     const keys: Expression[] = [];
     for (const column of nullableColumns(left.columns)) {
       if (!read.has(column.uid)) continue;
@@ -110,23 +108,15 @@ export class OuterValueDomain {
 
   #readBuffer(): LogicalPlan | undefined {
     const { left } = this.#applyNode;
-    const nextUid = (): number => this.#context.nextUid();
     if (this.#bufferCte === undefined) {
       if (!canBeBuffered(left)) return undefined;
-      const plan = withNewUids(keep(left, left.columns), nextUid);
+      const plan = withNewUids(keep(left, left.columns), () => this.#context.nextUid());
       this.#bufferCte = { name: 'outer_rows', plan, estimated: plan, references: 1, isKept: true };
-      this.outerRows = cteReferenceTo(this.#bufferCte, left.columns);
+      this.outerRows = cteReference(this.#bufferCte, left.columns);
     }
     this.#bufferCte.references++;
-    return cteReferenceTo(
-      this.#bufferCte,
-      left.columns.map((column) => ({ ...column, uid: nextUid() })),
-    );
+    return cteReference(this.#bufferCte, freshColumns(left.columns, this.#context));
   }
-}
-
-function cteReferenceTo(definition: CteDefinition, columns: readonly PlanColumn[]): CteReference {
-  return { kind: 'cte-reference', definition, alias: definition.name, columns };
 }
 
 /** Skips the operators that only add columns which `expressions` do not read, such as earlier subqueries. */

@@ -1,14 +1,7 @@
 /** The form of a correlated subquery from which a join can be built, and the operations on it that need no domain. */
 
-import { type Expression, fieldTypes, resolveAggregate } from '../../../../engine/index.ts';
-import {
-  COMPARISON_OPERATORS,
-  columnOf,
-  connected,
-  readsAnyColumn,
-  SWAPPED_OPERATORS,
-  uidsOf,
-} from '../../plan/expressions.ts';
+import { type Expression, resolveAggregate } from '../../../../engine/index.ts';
+import { COMPARISON_OPERATORS, columnOf, readsAnyColumn, SWAPPED_OPERATORS, uidsOf } from '../../plan/expressions.ts';
 import { isSameOrder } from '../../plan/functional-dependency.ts';
 import type { AggregateCall, Limit, LogicalPlan, PlanColumn, WindowCall } from '../../plan/logical-plan.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
@@ -73,14 +66,6 @@ export function aggregateCall(name: string, args: readonly Expression[], context
 /** Returns the column of an aggregate or window function, as it is after an outer join. */
 export function resultColumn({ uid, descriptor: { name, type } }: AggregateCall | WindowCall): PlanColumn {
   return { uid, name, type: { ...type, nullable: true } };
-}
-
-/** Returns `value` where all conditions are true, and NULL elsewhere. Unlike a resolved IF, it keeps the value's type. */
-export function nullUnless(conditions: readonly Expression[], value: Expression): Expression {
-  if (conditions.length === 0) return value;
-  const missing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
-  const args = [connected('and', conditions), value, missing];
-  return { kind: 'call', name: 'if', args, type: { ...value.type, nullable: true } };
 }
 
 /** The results of the aggregates that are not NULL for an empty input. */

@@ -34,7 +34,7 @@ import {
   type WindowPlan,
 } from '../../plan/logical-plan.ts';
 import { propagatesNullFrom } from '../../plan/null-rejection.ts';
-import { fixedSelect, join, keep, select, withColumns } from '../../plan/plan-builders.ts';
+import { aggregation, fixedSelect, join, keep, select, windowOf, withColumns } from '../../plan/plan-builders.ts';
 import {
   ctesOf,
   expressionsOf,
@@ -44,7 +44,7 @@ import {
   refersTo,
   withLeft,
 } from '../../plan/plan-walk.ts';
-import { isSafeOperator, isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
+import { COLLECTING_AGGREGATES, isSafeOperator, isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
 import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
 import type { OuterValueDomain, OuterValueScan } from './domain.ts';
 import {
@@ -61,13 +61,7 @@ import {
 
 /** Substituting computed columns into each other can grow an expression exponentially. */
 const MAX_INLINED_EXPRESSION_NODES = 1024;
-const ORDER_SENSITIVE_AGGREGATES: ReadonlySet<string> = new Set([
-  'group_concat',
-  'json_arrayagg',
-  'json_objectagg',
-  'any_value',
-  'st_collect',
-]);
+const ORDER_SENSITIVE_AGGREGATES: ReadonlySet<string> = new Set([...COLLECTING_AGGREGATES, 'any_value']);
 
 /** A subquery whose conditions read nothing of `plan` but `keys`, so that each outer row selects one partition. */
 interface PartitionedSubquery extends FlatSubquery {
@@ -133,10 +127,8 @@ export class Flattener {
           ? undefined
           : this.#flattenAggregation(plan, this.flatten(plan.child));
       }
-      case 'distinct': {
-        const { child, columns } = plan;
-        return this.flatten({ kind: 'aggregation', child, columns, groupBy: columns.map(columnOf), aggregates: [] });
-      }
+      case 'distinct':
+        return this.flatten(aggregation(plan.child, plan.columns.map(columnOf), plan.columns));
       case 'window':
       case 'expand':
         return this.#flattenWindowOrExpand(plan);
@@ -259,14 +251,11 @@ export class Flattener {
   /** Computes aggregates over the rows of each outer row. */
   aggregate(input: FlatSubquery, aggregates: readonly AggregateCall[]): FlatSubquery | undefined {
     const columns = aggregates.map(resultColumn);
-    return this.#flattenAggregation(
-      { kind: 'aggregation', child: input.plan, columns, groupBy: [], aggregates },
-      input,
-    );
+    return this.#flattenAggregation({ ...aggregation(input.plan, [], [], aggregates), columns }, input);
   }
 
-  #flattenAggregation(aggregation: Aggregation, flat: FlatSubquery | undefined): FlatSubquery | undefined {
-    const { node, input } = this.#partitionByCorrelation(aggregation, flat) ?? {};
+  #flattenAggregation(original: Aggregation, flat: FlatSubquery | undefined): FlatSubquery | undefined {
+    const { node, input } = this.#partitionByCorrelation(original, flat) ?? {};
     if (node === undefined || input === undefined) return undefined;
     const keys = input.keys.map(columnOf);
     const groups = keys.map((key) => newColumn(key, this.#context));
@@ -298,16 +287,7 @@ export class Flattener {
     const [child, orderBy] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
     const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
     const call = { uid: context.nextUid(), descriptor };
-    const columns = [...child.columns, resultColumn(call)];
-    const numbered = this.#flattenWindowOrExpand({
-      kind: 'window',
-      child,
-      columns,
-      partitionBy: [],
-      orderBy,
-      frame: undefined,
-      calls: [call],
-    });
+    const numbered = this.#flattenWindowOrExpand({ ...windowOf(child, call, resultColumn(call)), orderBy });
     const limited = this.filter(numbered, limitConditions(plan, columnOf(resultColumn(call)), context));
     return limited && { ...limited, isSingleRow: plan.count.kind === 'constant' && Number(plan.count.value) <= 1 };
   }

@@ -9,12 +9,13 @@ import {
   integerConstant,
   isNotNull,
   isNull,
+  nullUnless,
   uidsOf,
 } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Apply, Join, JoinType, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join, nullableColumns, withColumns } from '../../plan/plan-builders.ts';
-import { nodesOf, withNewUids } from '../../plan/plan-walk.ts';
+import { someNode, withNewUids } from '../../plan/plan-walk.ts';
 import { isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { OuterValueDomain } from './domain.ts';
@@ -24,7 +25,6 @@ import {
   type FlatSubquery,
   flatSubquery,
   isEqualityCorrelation,
-  nullUnless,
   resultColumn,
 } from './flat-subquery.ts';
 import { Flattener, stripForExists } from './flattener.ts';
@@ -147,8 +147,7 @@ class JoinBuilder {
       return this.#unnestExists(right, conjuncts(comparison), use);
     if (use === 'rejected') return this.#unnestExists(right, [context.call('is not false', [comparison])], use);
     // The subquery runs twice, which must neither repeat warnings nor give other rows.
-    if (!isSafePlan(right) || [...nodesOf(right)].some(({ kind }) => UNREPEATABLE_PLAN_KINDS.has(kind)))
-      return undefined;
+    if (!isSafePlan(right) || someNode(right, ({ kind }) => UNREPEATABLE_PLAN_KINDS.has(kind))) return undefined;
     const copy = withNewUids(right, () => context.nextUid());
     const sides = correlationOf(comparison, right, this.#outerColumnUids);
     // "One side is NULL" is written as an inequality, which needs no domain.
@@ -187,19 +186,11 @@ class JoinBuilder {
     const correlations = flat.conditions.map((condition) => correlationOf(condition, flat.plan, this.#outerColumnUids));
     const at = correlations.findIndex((found) => found !== undefined && !isEqualityCorrelation(found));
     const inequality = correlations[at];
-    const keyed = this.#flattener.partitionByKeys(
-      flatSubquery(
-        flat.plan,
-        flat.conditions.filter((_, i) => i !== at),
-      ),
-    );
+    const others = flat.conditions.filter((_, i) => i !== at);
+    const keyed = this.#flattener.partitionByKeys(flatSubquery(flat.plan, others));
     if (keyed === undefined) return undefined;
-    const calls =
-      inequality === undefined
-        ? [aggregateCall('count', [], context)]
-        : (MIN_MAX_BY_OPERATOR[inequality.operator] ?? []).map((name) =>
-            aggregateCall(name, [inequality.inner], context),
-          );
+    const names = inequality === undefined ? ['count'] : (MIN_MAX_BY_OPERATOR[inequality.operator] ?? []);
+    const calls = names.map((name) => aggregateCall(name, inequality === undefined ? [] : [inequality.inner], context));
     const results = calls.map((call) => columnOf(resultColumn(call)));
     const tests = results.map(
       (result) => inequality?.withInner(result) ?? context.call('>', [result, integerConstant(0)]),

@@ -4,11 +4,12 @@
  * programming over subsets. It also chooses the build side of each inner join.
  */
 
+import { groupBy } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join } from '../../plan/plan-builders.ts';
 import { isPipeline } from '../../plan/plan-walk.ts';
-import { estimateRows, type JoinSide, joinSelectivity } from '../cardinality.ts';
+import { estimateRows, type JoinSide, joinSelectivity, sideOf } from '../cardinality.ts';
 import { equiKeys } from '../equi-keys.ts';
 
 /** A joined table, or the subquery of a semi or anti join. */
@@ -66,14 +67,10 @@ interface JoinSubtree {
 
 export function orderColumnarJoins(inputs: readonly JoinInput[], conditions: readonly JoinCondition[]): LogicalPlan {
   const edges = edgesOf(inputs, conditions);
-  let parts = inputs.map(
-    ({ plan, type }, i): JoinSubtree => ({
-      inputs: inputBit(i),
-      plan,
-      type,
-      rows: type === 'inner' ? estimateRows(plan) : 1,
-    }),
-  );
+  let parts = inputs.map(({ plan, type }, i): JoinSubtree => {
+    const rows = type === 'inner' ? estimateRows(plan) : 1;
+    return { inputs: inputBit(i), plan, type, rows };
+  });
   while (parts.length > MAX_EXHAUSTIVE_INPUTS) parts = joinSmallestPair(parts, edges);
   return new JoinOrderSearch(parts, edges).best().plan;
 }
@@ -88,8 +85,8 @@ function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinConditio
   const crossed = (plans: readonly LogicalPlan[]): LogicalPlan =>
     plans.reduce((left, right) => join('inner', left, right, []));
   const edges: JoinGraphEdge[] = [];
-  for (const needs of new Set(conditions.map((condition) => condition.needs))) {
-    const expressions = conditions.flatMap((condition) => (condition.needs === needs ? [condition.expression] : []));
+  for (const [needs, group] of groupBy(conditions, (condition) => condition.needs)) {
+    const expressions = group.map(({ expression }) => expression);
     const plans = plansOf(needs);
     const joined = join('inner', crossed(plans.slice(0, -1)), plans.at(-1) as LogicalPlan, expressions);
     const isEquality = plans.length === 2 && equiKeys(joined).left.length > 0;
@@ -106,10 +103,6 @@ function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinConditio
     edges.push({ needs: before | inputBit(i), expressions, selectivity, subquery: inputBit(i), isEquality });
   }
   return edges.map((edge) => withOtherJoins(edge, edges, inputs));
-}
-
-function sideOf(plan: LogicalPlan): JoinSide {
-  return { plan, rows: estimateRows(plan) };
 }
 
 /** Estimates an edge again if another one filters one of its tables, as a join of a calendar with itself does. */

@@ -5,8 +5,8 @@
  */
 
 import { type Expression, fieldTypes } from '../../../../engine/index.ts';
-import { columnUids, conjuncts, substituteColumns, uidsOf } from '../../plan/expressions.ts';
-import type { Apply, JoinType, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
+import { argumentsOf, columnUids, conjuncts, substituteColumns, uidsOf } from '../../plan/expressions.ts';
+import type { Apply, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
 import { join, select } from '../../plan/plan-builders.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions, nodesOf, withLeft } from '../../plan/plan-walk.ts';
 import { Flattener, stripForExists } from '../decorrelation/flattener.ts';
@@ -81,8 +81,7 @@ export function findMarkColumnUse(conditions: readonly Expression[], mark: numbe
   const [only] = users;
   if (users.length !== 1 || only === undefined) return undefined;
   if (only.kind === 'column') return { condition: only, negated: false };
-  if (only.kind !== 'call' || only.name !== 'not') return undefined;
-  return only.args[0]?.kind === 'column' ? { condition: only, negated: true } : undefined;
+  return argumentsOf(only, 'not')[0]?.kind === 'column' ? { condition: only, negated: true } : undefined;
 }
 
 function toJoin({ mode, left, right }: Apply, negated: boolean, context: OptimizerContext): LogicalPlan | undefined {
@@ -93,14 +92,11 @@ function toJoin({ mode, left, right }: Apply, negated: boolean, context: Optimiz
   if (inner === undefined) return undefined;
   if (mode.kind === 'exists') return join(negated ? 'anti' : 'semi', left, inner.plan, inner.conditions);
   const comparison = substituteColumns(mode.comparison, inner.values);
-  const type: JoinType = negated ? antiJoinTypeFor(comparison) : 'semi';
+  // NOT IN over columns that cannot be NULL is a plain anti join.
+  const antiType = comparison.type.nullable ? 'null-aware-anti' : 'anti';
+  const type = negated ? antiType : 'semi';
   const isEquality = comparison.kind === 'call' && comparison.name === '=';
   if (type === 'null-aware-anti' && (!isEquality || inner.conditions.length > 0 || inner.values.size > 0))
     return undefined;
   return join(type, left, inner.plan, [...conjuncts(comparison), ...inner.conditions]);
-}
-
-/** NOT IN over columns that cannot be NULL is a plain anti join. */
-function antiJoinTypeFor(comparison: Expression): JoinType {
-  return comparison.type.nullable ? 'null-aware-anti' : 'anti';
 }

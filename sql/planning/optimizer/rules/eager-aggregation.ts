@@ -7,7 +7,7 @@
 import { type AggregateDescriptor, type Expression, splitAggregate } from '../../../../engine/index.ts';
 import {
   columnOf,
-  columnUids,
+  columnUidsOfAll,
   coveredBy,
   isExecutionConstant,
   isVolatile,
@@ -17,6 +17,7 @@ import {
 } from '../../plan/expressions.ts';
 import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
 import { propagatesNullFrom } from '../../plan/null-rejection.ts';
+import { aggregation } from '../../plan/plan-builders.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
@@ -93,7 +94,7 @@ function pushdownTargets(
       others.some(({ name, args }) => !IDEMPOTENT_AGGREGATES.has(name) || args.some((arg) => readsAnyColumn(arg, own)))
     )
       return [];
-    const read = new Set(needed.flatMap((expression) => [...columnUids(expression)]));
+    const read = columnUidsOfAll(needed);
     const keys = input.columns.filter(({ uid }) => read.has(uid));
     const deeper = pushdownTargets(input, needed, calls);
     // Equal integers and dates are identical, so a group's key can stand for those of its rows.
@@ -113,24 +114,15 @@ function splitAroundJoin(plan: Aggregation, { input, keys }: PushdownTarget, con
     const halves = readsOnlyColumnsOf(own, call) ? splitAggregate(call.descriptor, context.resolveOptions) : undefined;
     if (halves === undefined) return call;
     const results = halves.partial.map((descriptor) => {
-      const column = {
-        uid: context.nextUid(),
-        type: { ...descriptor.type, nullable: true },
-        name: `partial ${descriptor.name}`,
-      };
+      const type = { ...descriptor.type, nullable: true };
+      const column = { uid: context.nextUid(), type, name: `partial ${descriptor.name}` };
       partials.push({ uid: column.uid, descriptor });
       columns.push(column);
       return columnOf(column);
     });
     return { uid: call.uid, descriptor: halves.final(results) };
   });
-  const partial: Aggregation = {
-    kind: 'aggregation',
-    child: input,
-    columns,
-    groupBy: keys.map(columnOf),
-    aggregates: partials,
-  };
+  const partial: Aggregation = { ...aggregation(input, keys.map(columnOf), columns), aggregates: partials };
   const replace = (node: LogicalPlan): LogicalPlan => {
     if (node === input) return partial;
     const rebuilt = node.kind === 'join' || node.kind === 'expand' ? mapChildren(node, replace) : node;

@@ -1,7 +1,7 @@
 /** Carries the comparisons of a column with constants over to a value that equals the column. */
 
 import type { Expression } from '../../../../engine/index.ts';
-import { isExecutionConstant, readsFallibleParameter, substituteColumns } from '../../plan/expressions.ts';
+import { argumentsOf, isExecutionConstant, readsFallibleParameter, substituteColumns } from '../../plan/expressions.ts';
 import type { DataSource } from '../../plan/logical-plan.ts';
 
 const COMPARISONS: ReadonlySet<string> = new Set(['=', '<>', '<', '<=', '>', '>=', 'in']);
@@ -45,7 +45,7 @@ export function hasOneValue({ conditions }: DataSource, column: Expression): boo
 export function contradictionOf({ conditions, figures }: DataSource): Expression | undefined {
   if (conditions.length < 2 || conditions.length > MAX_CONDITIONS) return undefined;
   for (const condition of conditions) {
-    const [column, value] = condition.kind === 'call' && condition.name === '=' ? condition.args : [];
+    const [column, value] = argumentsOf(condition, '=');
     if (column?.kind !== 'column' || value === undefined || !isPlainConstant(value, column)) continue;
     const others = conditions.filter((other) => other !== condition);
     const found = transitiveComparisons(others, column, value).find((implied) => figures.isFalse(implied));

@@ -3,39 +3,26 @@
  * implies a.x = 1 OR a.x = 3. The implied filter is pushed down, and the original condition stays in place.
  */
 
-import type { CallExpression, Expression } from '../../../../engine/index.ts';
+import type { Expression } from '../../../../engine/index.ts';
 import { conjuncts, isVolatile, readsAnyColumn, sameExpression } from '../../plan/expressions.ts';
 
 /**
- * Returns undefined if some branch has no condition on only the columns `own`. `others` are the columns of the other
- * side.
+ * Returns the implied filter, or none if some branch has no condition on only the columns `own`. `others` are the
+ * columns of the other side.
  */
-export function conditionImpliedByOr(
-  condition: Expression,
-  own: ReadonlySet<number>,
-  others: ReadonlySet<number>,
-): Expression | undefined {
-  if (condition.kind !== 'call' || condition.name !== 'or') return undefined;
-  const branches = condition.args.map(
-    (branch) => conditionImpliedByOr(branch, own, others) ?? impliedPartOf(branch, condition, own, others),
-  );
-  return branches.some((branch) => branch === undefined) ? undefined : { ...condition, args: branches as Expression[] };
-}
-
-function impliedPartOf(
-  branch: Expression,
-  like: CallExpression,
-  own: ReadonlySet<number>,
-  others: ReadonlySet<number>,
-): Expression | undefined {
-  const parts = conjuncts(branch).flatMap((part) => {
-    if (readsAnyColumn(part, own) && !readsAnyColumn(part, others) && !isVolatile(part)) return [part];
-    // The caller has tried the branch as a whole. Trying it again would double the work for each level of nested ORs.
-    const implied = part === branch ? undefined : conditionImpliedByOr(part, own, others);
-    return implied === undefined ? [] : [implied];
+export function impliedByOr(or: Expression, own: ReadonlySet<number>, others: ReadonlySet<number>): Expression[] {
+  if (or.kind !== 'call' || or.name !== 'or') return [];
+  const branches = or.args.flatMap((branch) => {
+    const nested = impliedByOr(branch, own, others);
+    if (nested.length > 0) return nested;
+    const parts = conjuncts(branch).flatMap((part) => {
+      if (readsAnyColumn(part, own) && !readsAnyColumn(part, others) && !isVolatile(part)) return [part];
+      // The branch has been tried as a whole. Trying it again would double the work for each level of nested ORs.
+      return part === branch ? [] : impliedByOr(part, own, others);
+    });
+    return parts.length === 0 ? [] : [parts.reduce((all, part) => ({ ...or, name: 'and', args: [all, part] }))];
   });
-  if (parts.length === 0) return undefined;
-  return parts.reduce((all, part) => ({ ...like, name: 'and', args: [all, part] }));
+  return branches.length < or.args.length ? [] : [{ ...or, args: branches }];
 }
 
 /** Removes duplicate OR conditions, which arise because pushdown runs more than once. */

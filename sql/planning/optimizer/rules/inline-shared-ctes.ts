@@ -7,7 +7,7 @@
 import { columnOf } from '../../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan } from '../../plan/logical-plan.ts';
 import { project } from '../../plan/plan-builders.ts';
-import { isDeterministicPlan, isSelectProjectJoin, mapChildren, nodesOf, withNewUids } from '../../plan/plan-walk.ts';
+import { isDeterministicPlan, isSelectProjectJoin, mapChildren, sourcesOf, withNewUids } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
@@ -27,15 +27,9 @@ export function inlineSharedCtes(plan: LogicalPlan, context: OptimizerContext): 
 }
 
 function isWorthCopying({ references, isKept }: CteDefinition, query: LogicalPlan): boolean {
-  if (
-    references < 2 ||
-    isKept === true ||
-    !isSelectProjectJoin(query) ||
-    !usesOnlyColumnar(query) ||
-    !isDeterministicPlan(query)
-  )
-    return false;
-  const tables = [...nodesOf(query)].flatMap((node) => (node.kind === 'data-source' ? [node.figures.rows] : []));
+  if (references < 2 || isKept === true) return false;
+  if (!isSelectProjectJoin(query) || !usesOnlyColumnar(query) || !isDeterministicPlan(query)) return false;
+  const tables = sourcesOf(query).map(({ figures }) => figures.rows);
   if (tables.length * references > MAX_INLINED_TABLES) return false;
   return estimateRows(pushDownPredicates(query)) >= LARGE_RESULT_FRACTION * tables.reduce((sum, rows) => sum + rows);
 }

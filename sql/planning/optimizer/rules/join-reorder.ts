@@ -6,7 +6,7 @@
  */
 
 import type { Expression } from '../../../../engine/index.ts';
-import { columnUids } from '../../plan/expressions.ts';
+import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { memoized } from '../../plan/memoize.ts';
@@ -15,7 +15,7 @@ import { mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { lookupCost, readCost } from '../cost.ts';
-import { HASH_BUILD_COST } from '../cost-units.ts';
+import { cheapest, HASH_BUILD_COST } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
@@ -32,8 +32,7 @@ export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
   const opened = withFlattenedInputs(plan);
   if (opened !== undefined) return reorderJoins(opened);
-  const group = new JoinGroup();
-  group.take(plan);
+  const group = new JoinGroup(plan);
   const joined = select(usesOnlyColumnar(plan) ? group.columnar() : group.ordered(), group.left);
   return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
 }
@@ -47,7 +46,6 @@ interface PartialJoinOrder {
 interface JoinExtension {
   readonly all: bigint;
   readonly join: JoinStep;
-  readonly isConnected: boolean;
   readonly cost: number;
 }
 
@@ -55,29 +53,24 @@ class JoinGroup {
   readonly inputs: JoinInput[] = [];
   hasMoreColumns = false;
   /** The conditions that reference fewer than two inputs, and so belong to no join. */
-  left: readonly Expression[] = [];
+  readonly left: readonly Expression[];
   readonly #expressions: Expression[] = [];
   readonly #filteringJoins: Join[] = [];
-  #conditions: readonly JoinCondition[] = [];
+  readonly #conditions: readonly JoinCondition[];
   /** The row estimate for each set of inputs, which is independent of their order. */
   readonly #rowsByInputSet = new Map<bigint, number>();
   /** The per-row index lookup cost, by input and set of conditions. */
   readonly #lookupCosts = new Map<string, number>();
 
-  take(plan: Join): void {
+  constructor(plan: Join) {
     this.#flattenJoins(plan);
     const places = new Map<number, bigint>();
     const addColumns = (columns: LogicalPlan['columns'], place: number): void => {
       for (const { uid } of columns) places.set(uid, 1n << BigInt(place));
     };
-    this.inputs.forEach(({ plan: input }, i) => {
-      addColumns(input.columns, i);
-    });
-    const needsOf = (expressions: readonly Expression[]): bigint => {
-      let needs = 0n;
-      for (const expression of expressions) for (const uid of columnUids(expression)) needs |= places.get(uid) ?? 0n;
-      return needs;
-    };
+    for (const [i, input] of this.inputs.entries()) addColumns(input.plan.columns, i);
+    const needsOf = (expressions: readonly Expression[]): bigint =>
+      [...columnUidsOfAll(expressions)].reduce((needs, uid) => needs | (places.get(uid) ?? 0n), 0n);
     for (const { type, right, conditions } of this.#filteringJoins) {
       const input = reorderJoins(right);
       const keys = type === 'semi' ? this.#distinctOnJoinKeys(input, conditions) : undefined;
@@ -106,12 +99,9 @@ class JoinGroup {
       const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
       // Values that are distinct in their own type may be equal after a cast, so the keys must be plain columns.
       if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
-      const uids = new Set(keys.flatMap((key) => [...columnUids(key)]));
-      const child = keep(
-        subquery,
-        subquery.columns.filter(({ uid }) => uids.has(uid)),
-      );
-      const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
+      const uids = columnUidsOfAll(keys);
+      const columns = subquery.columns.filter(({ uid }) => uids.has(uid));
+      const distinct: LogicalPlan = { kind: 'distinct', child: keep(subquery, columns), columns };
       const lookup = findLookup(join('inner', distinct, table, conditions));
       if (lookup === undefined || readCost(table) < readCost(distinct) * MIN_SCAN_TO_SUBQUERY_RATIO) continue;
       // Without an index into the subquery, the semi join reads all of it too.
@@ -155,7 +145,7 @@ class JoinGroup {
         const total = state.cost + cost;
         // The first order is always kept, so that there is a plan even if no cost is comparable.
         const known = states.get(all);
-        if (known === undefined || total < known.cost) states.set(all, partialOrderOf(step, total));
+        if (known === undefined || total < known.cost) states.set(all, { cost: total, make: () => joinOf(step) });
       }
     }
     return (states.get(whole) as PartialJoinOrder).make();
@@ -166,7 +156,7 @@ class JoinGroup {
     let [joined, { make }] = starts[0] as [bigint, PartialJoinOrder];
     let plan = make();
     for (let count = 1; count < this.inputs.length; count++) {
-      const next = this.#nextJoinSteps(plan, joined).reduce((best, step) => (step.cost < best.cost ? step : best));
+      const next = cheapest(this.#nextJoinSteps(plan, joined))!;
       plan = joinOf(next.join);
       joined = next.all;
     }
@@ -198,22 +188,11 @@ class JoinGroup {
       const rows = memoized(this.#rowsByInputSet, all, () => estimateRows(joinOf(step)));
       const perLookup = memoized(this.#lookupCosts, key, () => lookupCost(joinOf(step), 1));
       const cost = stepCost(step, rows, perLookup);
-      steps.push({ all, join: step, isConnected: conditions.length > 0, cost });
+      steps.push({ all, join: step, cost });
     }
-    const connected = steps.filter(({ isConnected }) => isConnected);
+    const connected = steps.filter((step) => step.join.conditions.length > 0);
     return connected.length > 0 ? connected : steps;
   }
-}
-
-function partialOrderOf(step: JoinStep, cost: number): PartialJoinOrder {
-  let plan: LogicalPlan | undefined;
-  return {
-    cost,
-    make: () => {
-      plan ??= joinOf(step);
-      return plan;
-    },
-  };
 }
 
 function joinOf({ type, left, right, conditions }: JoinStep): Join {

@@ -9,7 +9,7 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile, readsAnyColumn, substituteColumns, uidsOf } from '../../plan/expressions.ts';
 import type { Join, LogicalPlan, Projection } from '../../plan/logical-plan.ts';
 import { join, keep, project, select } from '../../plan/plan-builders.ts';
-import { hasSideEffects } from '../../plan/plan-walk.ts';
+import { computedColumns, expressionsOf, hasSideEffects } from '../../plan/plan-walk.ts';
 import { estimateRows } from '../cardinality.ts';
 
 /** A smaller input is cheap to read as a whole. */
@@ -59,19 +59,14 @@ class JoinFlattener {
 
   #flattenInput(node: LogicalPlan, above: readonly Expression[]): LogicalPlan {
     if (node.kind === 'projection') return this.#flattenProjection(node, above);
-    if (node.kind === 'selection') {
-      if (node.isFixed === true || node.conditions.some(isVolatile)) return node;
+    if (expressionsOf(node).some(isVolatile)) return node;
+    if (node.kind === 'selection' && node.isFixed !== true) {
       const child = this.open(node.child, above);
       if (child === node.child) return node;
       this.moved.push((rows) => select(rows, node.conditions));
       return child;
     }
-    if (
-      node.kind !== 'join' ||
-      node.conditions.some(isVolatile) ||
-      this.#readsAnyColumn(above, uidsOf(node.right.columns))
-    )
-      return node;
+    if (node.kind !== 'join' || this.#readsAnyColumn(above, uidsOf(node.right.columns))) return node;
     const left = this.open(node.left, above);
     this.moved.push((rows) => join('left', rows, node.right, node.conditions));
     return left;
@@ -94,7 +89,7 @@ class JoinFlattener {
     const { columns, expressions } = plan;
     const computed = uidsOf(columns.filter((_, i) => expressions[i]?.kind !== 'column'));
     if (expressions.some(isVolatile) || this.#readsAnyColumn(above, computed)) return plan;
-    this.#columnRenames.push(new Map(columns.map(({ uid }, i) => [uid, expressions[i] as Expression])));
+    this.#columnRenames.push(new Map(computedColumns(plan)));
     const child = this.open(plan.child, above);
     const own = uidsOf(columns);
     this.moved.push((rows) => {

@@ -3,7 +3,7 @@
 import { columnOf, hasSameUids } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import type { OptimizerRule } from '../../plan/optimizer-rules.ts';
-import { keep } from '../../plan/plan-builders.ts';
+import { keep, project } from '../../plan/plan-builders.ts';
 import { ctesOf, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { verifyRewrite } from '../plan-verifier.ts';
@@ -93,14 +93,13 @@ export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: R
 
 /** A common table expression that is read once is just a derived table. The others are prepared for estimates. */
 function inlineCtes(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
-  const isRead = plan.kind === 'cte-reference' && plan.definition.references === 1 && plan.definition.isKept !== true;
-  if (isRead && plan.definition.plan !== undefined) {
-    const source = inlineCtes(plan.definition.plan, context);
-    const expressions = source.columns.slice(0, plan.columns.length).map(columnOf);
-    return { kind: 'projection', child: source, columns: plan.columns, expressions };
+  if (plan.kind !== 'cte-reference') return mapChildren(plan, (child) => inlineCtes(child, context));
+  const { definition, columns } = plan;
+  if (definition.plan === undefined) return plan;
+  if (definition.references === 1 && definition.isKept !== true) {
+    const source = inlineCtes(definition.plan, context);
+    return project(source, columns, source.columns.slice(0, columns.length).map(columnOf));
   }
-  if (plan.kind === 'cte-reference' && plan.definition.plan !== undefined) {
-    plan.definition.estimated ??= pushDownPredicates(decorrelate(inlineCtes(plan.definition.plan, context), context));
-  }
-  return mapChildren(plan, (child) => inlineCtes(child, context));
+  definition.estimated ??= pushDownPredicates(decorrelate(inlineCtes(definition.plan, context), context));
+  return plan;
 }

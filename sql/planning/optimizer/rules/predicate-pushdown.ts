@@ -6,12 +6,15 @@
 import { type Expression, operandsOf } from '../../../../engine/index.ts';
 import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
+  argumentsOf,
   columnOf,
   conjuncts,
   connected,
+  isExecutionConstant,
   isNotNull,
   isVolatile,
   readsAnyColumn,
+  readsFallibleParameter,
   sameExpression,
   substituteColumns,
   uidsOf,
@@ -19,6 +22,7 @@ import {
 import type {
   Aggregation,
   Apply,
+  Distinct,
   Join,
   LogicalPlan,
   Projection,
@@ -27,16 +31,28 @@ import type {
 } from '../../plan/logical-plan.ts';
 import { rejectsNull } from '../../plan/null-rejection.ts';
 import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
-import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
+import { addedColumns, computedColumns, firstSource, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
-import { mayRejectAll } from './constant-conditions.ts';
 import { contradictionOf, transitiveComparisons } from './equal-values.ts';
-import { conditionImpliedByOr, withoutDuplicateOrs } from './implied-conditions.ts';
-import { simplifyOuterJoins } from './outer-join-simplification.ts';
+import { impliedByOr, withoutDuplicateOrs } from './implied-conditions.ts';
 import { keepsWholeGroups } from './whole-groups.ts';
+
+type Conditions = readonly Expression[];
+type ConditionTest = (condition: Expression) => boolean;
 
 export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
   return pushConditions(plan, []);
+}
+
+/** Pushes conditions into the input of a node, after replacing the node's columns by their expressions. */
+function pushSubstituted(plan: LogicalPlan, above: Conditions, byUid: ReadonlyMap<number, Expression>): LogicalPlan {
+  const conditions = above.map((condition) => substituteColumns(condition, byUid));
+  return pushConditions(plan, conditions);
+}
+
+/** Returns the test for conditions that can move to the side with the columns `own`. */
+function readsOnlySide(own: ReadonlySet<number>, other: ReadonlySet<number>): ConditionTest {
+  return (condition) => !isVolatile(condition) && !readsAnyColumn(condition, other) && readsAnyColumn(condition, own);
 }
 
 function pushConditions(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
@@ -52,8 +68,7 @@ function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): Log
       if (plan.isFixed === true) return mapChildren(plan, (child) => pushConditions(child, conditions));
       return pushConditions(plan.child, [...plan.conditions.flatMap(factorCommonConjuncts), ...conditions]);
     case 'data-source': {
-      const movable = conditions.filter((condition) => !isVolatile(condition));
-      const fixed = conditions.filter(isVolatile);
+      const [fixed, movable] = partitionItems(conditions, isVolatile);
       const all = withoutDuplicateOrs([...plan.conditions, ...movable]);
       const source = { ...plan, conditions: all };
       const contradiction = movable.length === 0 ? undefined : contradictionOf(source);
@@ -68,16 +83,12 @@ function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): Log
     case 'aggregation':
       return pushThroughAggregation(plan, conditions);
     case 'window':
-      return pushThroughWindow(plan, conditions);
+      // Conditions on the PARTITION BY expressions keep or drop whole partitions.
+      return pushMovable(plan, conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
     case 'sort':
       return mapChildren(plan, (child) => pushConditions(child, conditions));
-    case 'distinct': {
-      const [movable, fixed] = partitionItems(conditions, treatsEqualRowsAlike(plan));
-      return select(
-        mapChildren(plan, (child) => pushConditions(child, movable)),
-        fixed,
-      );
-    }
+    case 'distinct':
+      return pushMovable(plan, conditions, treatsEqualRowsAlike(plan));
     case 'set-operation':
       return pushIntoBranches(plan, conditions);
     default:
@@ -125,7 +136,7 @@ function isSmallAfterSubstitution(condition: Expression, byUid: ReadonlyMap<numb
 }
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
-  const byUid = new Map(plan.columns.map((column, i) => [column.uid, plan.expressions[i] as Expression]));
+  const byUid = new Map(computedColumns(plan));
   const staysHere = (value: Expression): boolean => (plan.isFixed === true ? value.kind === 'call' : isVolatile(value));
   const computed = uidsOf(plan.columns.filter((_, i) => staysHere(plan.expressions[i] as Expression)));
   const [movable, fixed] = partitionItems(
@@ -133,29 +144,17 @@ function pushThroughProjection(plan: Projection, conditions: readonly Expression
     (condition) =>
       !isVolatile(condition) && !readsAnyColumn(condition, computed) && isSmallAfterSubstitution(condition, byUid),
   );
-  const child = pushConditions(
-    plan.child,
-    movable.map((condition) => substituteColumns(condition, byUid)),
-  );
-  return select({ ...plan, child }, fixed);
+  return select({ ...plan, child: pushSubstituted(plan.child, movable, byUid) }, fixed);
 }
 
 /* ------------------------------------------------------------------ joins */
 
 function pushIntoJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
-  switch (plan.type) {
-    case 'inner':
-      return pushIntoInnerJoin(plan, conditions);
-    case 'left': {
-      const right = uidsOf(plan.right.columns);
-      if (conditions.some((condition) => rejectsNull(condition, right))) {
-        return pushIntoInnerJoin({ ...plan, type: 'inner' }, conditions);
-      }
-      return pushIntoLeftJoin(plan, conditions);
-    }
-    default:
-      return pushIntoSemiJoin(plan, conditions);
-  }
+  if (plan.type === 'inner') return pushIntoInnerJoin(plan, conditions);
+  if (plan.type !== 'left') return pushIntoSemiJoin(plan, conditions);
+  const right = uidsOf(plan.right.columns);
+  const becomesInner = conditions.some((condition) => rejectsNull(condition, right));
+  return becomesInner ? pushIntoInnerJoin(plan, conditions) : pushIntoLeftJoin(plan, conditions);
 }
 
 function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
@@ -171,8 +170,8 @@ function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): Logic
     if (isVolatile(condition)) above.push(condition);
     else if (usesLeft && usesRight) {
       between.push(condition);
-      toLeft.push(...impliedConditionsForSide(condition, left, right));
-      toRight.push(...impliedConditionsForSide(condition, right, left));
+      toLeft.push(...impliedByOr(condition, left, right));
+      toRight.push(...impliedByOr(condition, right, left));
     } else if (usesRight) toRight.push(condition);
     else toLeft.push(condition);
   }
@@ -193,35 +192,21 @@ function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): Logic
  */
 function withoutNullKeys(condition: Expression, between: readonly Expression[]): readonly Expression[] {
   if (condition.kind !== 'call' || (condition.name !== 'or' && condition.name !== 'is null')) return [condition];
-  const rejectedKey = (branch: Expression): Expression | undefined => {
-    const [key] = branch.kind === 'call' && branch.name === 'is null' ? branch.args : [];
-    return key?.kind === 'column' && between.some((other) => rejectsNull(other, new Set([key.index])))
-      ? key
-      : undefined;
-  };
+  const rejectedKeys = (branch: Expression): readonly Expression[] =>
+    argumentsOf(branch, 'is null').filter(
+      (key) => key.kind === 'column' && between.some((other) => rejectsNull(other, new Set([key.index]))),
+    );
   const branches = operandsOf('or', condition);
-  const keys = branches.flatMap((branch) => rejectedKey(branch) ?? []);
+  const keys = branches.flatMap(rejectedKeys);
   if (keys.length === 0) return [condition];
-  const kept = branches.filter((branch) => rejectedKey(branch) === undefined);
+  const kept = branches.filter((branch) => rejectedKeys(branch).length === 0);
   return kept.length === 0 ? [condition, ...keys.map(isNotNull)] : [connected('or', kept)];
-}
-
-function impliedConditionsForSide(
-  condition: Expression,
-  own: ReadonlySet<number>,
-  others: ReadonlySet<number>,
-): readonly Expression[] {
-  const found = conditionImpliedByOr(condition, own, others);
-  return found === undefined ? [] : [found];
 }
 
 function pushIntoLeftJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
   const right = uidsOf(plan.right.columns);
-  const [toLeft, above] = partitionItems(
-    conditions,
-    (condition) => !isVolatile(condition) && !readsAnyColumn(condition, right) && readsAnyColumn(condition, left),
-  );
+  const [toLeft, above] = partitionItems(conditions, readsOnlySide(left, right));
   const [toRight, on] = partitionItems(
     plan.conditions.flatMap((condition) => conjuncts(condition)),
     (condition) => !isVolatile(condition) && !readsAnyColumn(condition, left),
@@ -243,7 +228,7 @@ function transitiveConditions(
   if (filters.length === 0) return [];
   const own = uidsOf(target.columns);
   const carried = between.flatMap((condition) => {
-    const [one, other] = condition.kind === 'call' && condition.name === '=' ? condition.args : [];
+    const [one, other] = argumentsOf(condition, '=');
     if (one?.kind !== 'column' || other?.kind !== 'column' || own.has(one.index) === own.has(other.index)) return [];
     return own.has(one.index) ? transitiveComparisons(filters, other, one) : transitiveComparisons(filters, one, other);
   });
@@ -257,10 +242,7 @@ function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): Logica
   const [first, ...rest] = plan.conditions;
   const isNullAware = plan.type === 'null-aware-anti';
   const candidates = isNullAware ? rest : plan.conditions;
-  const [toRight, others] = partitionItems(
-    candidates,
-    (condition) => readsAnyColumn(condition, right) && !readsAnyColumn(condition, left) && !isVolatile(condition),
-  );
+  const [toRight, others] = partitionItems(candidates, readsOnlySide(right, left));
   const [toLeft, on] = partitionItems(
     others,
     (condition) => plan.type === 'semi' && !readsAnyColumn(condition, right) && !isVolatile(condition),
@@ -274,11 +256,8 @@ function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): Logica
 
 function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
-  const own = new Set(plan.columns.slice(plan.left.columns.length).map((column) => column.uid));
-  const [toLeft, above] = partitionItems(
-    conditions,
-    (condition) => !isVolatile(condition) && !readsAnyColumn(condition, own) && readsAnyColumn(condition, left),
-  );
+  const own = uidsOf(addedColumns(plan, plan.left));
+  const [toLeft, above] = partitionItems(conditions, readsOnlySide(left, own));
   const pushed = mapChildren(plan, (child) => pushConditions(child, child === plan.left ? toLeft : []));
   return select(pushed, above);
 }
@@ -286,11 +265,7 @@ function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalP
 /* ------------------------------------------------------------------ grouping and set operations */
 
 function pushThroughAggregation(plan: Aggregation, conditions: readonly Expression[]): LogicalPlan {
-  const byUid = new Map<number, Expression>();
-  plan.groupBy.forEach((expression, i) => {
-    const output = plan.columns[i];
-    if (output !== undefined && !isVolatile(expression)) byUid.set(output.uid, expression);
-  });
+  const byUid = new Map(computedColumns(plan).filter(([, group]) => !isVolatile(group)));
   const groups = new Set(byUid.keys());
   const all = uidsOf(plan.columns);
   const isWhole = keepsWholeGroups(plan.columns.filter(({ uid }) => groups.has(uid)).map(columnOf), all);
@@ -298,22 +273,20 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
     readsAnyColumn(condition, groups) && isWhole(condition) && isSmallAfterSubstitution(condition, byUid);
   const [movable, fixed] = partitionItems(conditions, isMovable);
   const aggregates = new Set([...all].filter((uid) => !groups.has(uid)));
-  const ofGroups = fixed.flatMap((condition) => impliedConditionsForSide(condition, groups, aggregates));
-  const child = pushConditions(
-    plan.child,
-    [...movable, ...ofGroups.filter(isMovable)].map((condition) => substituteColumns(condition, byUid)),
-  );
+  const ofGroups = fixed.flatMap((condition) => impliedByOr(condition, groups, aggregates));
+  const child = pushSubstituted(plan.child, [...movable, ...ofGroups.filter(isMovable)], byUid);
   return select({ ...plan, child }, fixed);
 }
 
-/** Pushes down conditions on the PARTITION BY expressions, because they keep or drop whole partitions. */
-function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]): LogicalPlan {
-  const [movable, fixed] = partitionItems(conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
-  return select({ ...plan, child: pushConditions(plan.child, movable) }, fixed);
+/** Pushes the movable conditions below a node that passes its input columns through. */
+function pushMovable(plan: Distinct | WindowPlan, conditions: Conditions, isMovable: ConditionTest): LogicalPlan {
+  const [movable, fixed] = partitionItems(conditions, isMovable);
+  const child = pushConditions(plan.child, movable);
+  return select(plan.kind === 'window' ? { ...plan, child } : mapChildren(plan, () => child), fixed);
 }
 
 /** Returns the test for an operator that compares whole rows. */
-function treatsEqualRowsAlike({ columns }: LogicalPlan): (condition: Expression) => boolean {
+function treatsEqualRowsAlike({ columns }: LogicalPlan): ConditionTest {
   return keepsWholeGroups(columns.map(columnOf), uidsOf(columns));
 }
 
@@ -325,10 +298,41 @@ function pushIntoBranches(plan: SetOperation, conditions: readonly Expression[])
   );
   const children = plan.children.map((child) => {
     const byUid = new Map(plan.columns.map((column, i) => [column.uid, columnOf(child.columns[i] ?? column)]));
-    return pushConditions(
-      child,
-      movable.map((condition) => substituteColumns(condition, byUid)),
-    );
+    return pushSubstituted(child, movable, byUid);
   });
   return select({ ...plan, children }, fixed);
+}
+
+/* ------------------------------------------------------------------ outer joins */
+
+// Converts the outer joins below a join to inner joins, if the conditions of that join reject their NULL rows.
+
+/** `conditions` must be true for every row of `plan` that counts. */
+function simplifyOuterJoins(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  if (plan.kind !== 'join' || conditions.length === 0) return plan;
+  const optional = plan.type === 'left' ? uidsOf(plan.right.columns) : undefined;
+  const isRejected = optional !== undefined && conditions.some((condition) => rejectsNull(condition, optional));
+  const type = isRejected ? 'inner' : plan.type;
+  const left = simplifyOuterJoins(plan.left, conditions);
+  const right = type === 'inner' ? simplifyOuterJoins(plan.right, conditions) : plan.right;
+  return type === plan.type && left === plan.left && right === plan.right ? plan : { ...plan, type, left, right };
+}
+
+/* ------------------------------------------------------------------ constant conditions */
+
+// Recognizes conditions that do not depend on the row, which are tested once before their input is read.
+
+/**
+ * Returns whether the condition is constant and may reject all rows of `plan`. One that is true for the current
+ * parameters, such as the `1 = 1` of generated SQL, is an ordinary filter, because it would only obstruct other rules.
+ */
+function mayRejectAll(condition: Expression, plan: LogicalPlan): boolean {
+  if (!isExecutionConstant(condition) || readsFallibleParameter(condition)) return false;
+  const source = firstSource(plan);
+  return source !== undefined && (readsSubquery(condition) || source.figures.isFalse(condition));
+}
+
+function readsSubquery(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.some(readsSubquery);
+  return expression.kind === 'parameter' && (expression.origin === 'subquery' || expression.isPredicate === true);
 }

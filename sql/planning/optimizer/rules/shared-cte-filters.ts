@@ -3,9 +3,10 @@
  * may omit only the rows that every reference rejects. The references keep their own conditions.
  */
 
+import { groupBy } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, connected, coveredBy, isVolatile, substituteColumns, uidsOf } from '../../plan/expressions.ts';
-import { type CteDefinition, type CteReference, childrenOf, type LogicalPlan } from '../../plan/logical-plan.ts';
+import { type CteReference, childrenOf, type LogicalPlan } from '../../plan/logical-plan.ts';
 import { hasSideEffects } from '../../plan/plan-walk.ts';
 
 interface FilteredReference {
@@ -15,9 +16,7 @@ interface FilteredReference {
 
 /** Sets `neededRows` of each definition whose references are all in `plan` and all have a filter directly above them. */
 export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
-  const found = new Map<CteDefinition, FilteredReference[]>();
-  collectFilteredReferences(plan, [], found);
-  for (const [definition, references] of found) {
+  for (const [definition, references] of groupBy(filteredReferences(plan), ({ reference }) => reference.definition)) {
     const { plan: query, isKept } = definition;
     // A subquery that the statement uses in several places repeats its reference.
     const count = new Set(references.map(({ reference }) => reference.columns[0]?.uid)).size;
@@ -28,15 +27,10 @@ export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
   return plan;
 }
 
-function collectFilteredReferences(
-  plan: LogicalPlan,
-  conditions: readonly Expression[],
-  into: Map<CteDefinition, FilteredReference[]>,
-): void {
-  if (plan.kind === 'cte-reference')
-    into.set(plan.definition, [...(into.get(plan.definition) ?? []), { reference: plan, conditions }]);
-  for (const child of childrenOf(plan))
-    collectFilteredReferences(child, plan.kind === 'selection' ? plan.conditions : [], into);
+function filteredReferences(plan: LogicalPlan, conditions: readonly Expression[] = []): FilteredReference[] {
+  if (plan.kind === 'cte-reference') return [{ reference: plan, conditions }];
+  if (plan.kind === 'selection') return filteredReferences(plan.child, plan.conditions);
+  return childrenOf(plan).flatMap((child) => filteredReferences(child));
 }
 
 /** Returns the conditions of a reference in terms of the columns of the query, or undefined if it has none. */

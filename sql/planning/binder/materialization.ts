@@ -1,7 +1,7 @@
 /**
- * Rounds the results of decimal division where MySQL does. MySQL keeps extra digits in a quotient until it stores the
- * value in a temporary table, which rounds it to its declared scale (see `engine/expression/computed-scale.ts`). Shoal
- * rounds wherever MySQL would use such a table, even if its own plan has none.
+ * Decides which derived tables are materialized before the outer query reads them. MySQL materializes all that it
+ * cannot merge. That is observable only if the query has side effects (variable assignments, SLEEP), so all others stay
+ * part of the outer plan.
  */
 
 import { type Expression, hasComputedScale, isOrderedIndex, roundedToDeclaredScale } from '../../../engine/index.ts';
@@ -10,9 +10,30 @@ import { columnOrigins } from '../plan/column-origins.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { AggregateCall, LogicalPlan } from '../plan/logical-plan.ts';
 import { project } from '../plan/plan-builders.ts';
+import { hasSideEffects } from '../plan/plan-walk.ts';
+import { COLLECTING_AGGREGATES } from '../plan/speculation.ts';
+import { containsNode } from './ast-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import type { BoundQuery } from './block.ts';
-import { isMergeable } from './materialized-derived-table.ts';
+import { callsFunctionWithEffects } from './subquery-effects.ts';
+
+export function isMaterializedQuery(query: ast.QueryExpression, bound: BoundQuery): boolean {
+  return (hasSideEffects(bound.plan) || callsFunctionWithEffects(bound.plan)) && !isMergeable(query);
+}
+
+const UNMERGEABLE_KINDS: readonly unknown[] = ['aggregate', 'window-function', 'variable-assignment', 'subquery'];
+
+function isMergeable({ body, limit }: ast.QueryExpression): boolean {
+  if (body.kind !== 'select' || limit !== undefined || body.from.length === 0 || body.distinct) return false;
+  if (body.groupBy !== undefined || body.having !== undefined || body.qualify !== undefined) return false;
+  return !containsNode(body.items, ({ kind }) => UNMERGEABLE_KINDS.includes(kind));
+}
+
+/* ------------------------------------------------------------------ rounding */
+
+// Rounds the results of decimal division where MySQL does. MySQL keeps extra digits in a quotient until it stores the
+// value in a temporary table, which rounds it to its declared scale (see `engine/expression/computed-scale.ts`). Shoal
+// rounds wherever MySQL would use such a table, even if its own plan has none.
 
 /** Rounds the columns of a derived table, view or common table expression that MySQL cannot merge into the outer query. */
 export function roundMaterialized(context: BindContext, query: ast.QueryExpression, bound: BoundQuery): BoundQuery {
@@ -26,14 +47,6 @@ export function roundMaterialized(context: BindContext, query: ast.QueryExpressi
   return { plan: project(bound.plan, columns, values), output };
 }
 
-/** MySQL cannot update these in a temporary table. It sorts the rows instead, and aggregates each group at full precision. */
-const SORTING_AGGREGATES: ReadonlySet<string> = new Set([
-  'group_concat',
-  'json_arrayagg',
-  'json_objectagg',
-  'st_collect',
-]);
-
 /** These keep their running value in a DECIMAL column of the temporary table. */
 const ROUNDING_AGGREGATES: ReadonlySet<string> = new Set(['sum', 'avg', 'min', 'max']);
 
@@ -44,7 +57,8 @@ export function roundGroupedArguments(
   calls: readonly AggregateCall[],
 ): readonly AggregateCall[] {
   if (groupBy.length === 0 || !calls.some(({ descriptor }) => descriptor.args.some(hasComputedScale))) return calls;
-  const sorts = calls.some(({ descriptor }) => descriptor.distinct || SORTING_AGGREGATES.has(descriptor.name));
+  // MySQL cannot update these in a temporary table. It sorts the rows instead, and aggregates each group at full precision.
+  const sorts = calls.some(({ descriptor }) => descriptor.distinct || COLLECTING_AGGREGATES.includes(descriptor.name));
   if (sorts || isIndexPrefix(child, groupBy)) return calls;
   return calls.map((call) => {
     const { descriptor } = call;
