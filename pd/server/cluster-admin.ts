@@ -31,6 +31,7 @@ import { type Coordinator, SCHEDULER_DEFINITIONS } from '../schedule/coordinator
 import { explainRegion, type SchedulingReason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
 import { changedRules } from '../schedule/rules/rule-changes.ts';
+import { groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
 import { shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
 import type { DurableState } from '../state/durable-state.ts';
@@ -197,8 +198,9 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   async #changeRules(question: RuleChangeRequest): Promise<void> {
-    if (question.isTrial === true) changedRules(this.#host.state().rules, question, this.#host.view());
-    else await this.#host.change((now) => ({ ...now, rules: changedRules(now.rules, question, this.#host.view()) }));
+    const change = { ...question, groups: question.groups?.map(groupOf), rules: question.rules?.map(ruleOf) };
+    if (question.isTrial === true) changedRules(this.#host.state().rules, change, this.#host.view());
+    else await this.#host.change((now) => ({ ...now, rules: changedRules(now.rules, change, this.#host.view()) }));
   }
 
   async #startOperator(operator: AdminOperator): Promise<void> {

@@ -65,6 +65,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
   #firstOrder: StatementOrder = 0;
   #statementStartBufferPosition = 0;
   #foreignKeyChecks: ForeignKeyChecks | undefined;
+  /** A separate object, because a session distinguishes a transaction from its readers by identity. */
+  #readerAtStartTs: Reader | undefined;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
     const snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
@@ -105,7 +107,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
   }
 
   currentReader(forUpdateTs: Ts): Reader {
-    if (forUpdateTs === this.startTs) return new UnionReader(this.snapshot, this.buffer);
+    if (forUpdateTs === this.startTs) return (this.#readerAtStartTs ??= new UnionReader(this.snapshot, this.buffer));
     return new UnionReader(new SnapshotReader(this.#context, forUpdateTs, this.#checkInterrupted), this.buffer);
   }
 

@@ -54,9 +54,9 @@ export async function rowsOfWrite(
     } else
       rows.push(committedRow({ ...change, oldValue: await readValue(reader, key, readTsOf((commitTs - 1n) as Ts)) }));
   }
-  for (const operation of toKeyOperations(operations)) {
+  for (const operation of toKeyOperations(operations.filter(({ key }) => key.startsWith(LOCK_FAMILY)))) {
     const key = plainUserKey(operation.key);
-    if (!operation.key.startsWith(LOCK_FAMILY) || !rangeContains(range, key)) continue;
+    if (!rangeContains(range, key)) continue;
     const lock = operation.kind === 'put' ? decodeLock(operation.value) : undefined;
     const known = locks.get(key);
     if (lock === undefined) {

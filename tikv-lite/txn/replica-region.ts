@@ -46,6 +46,7 @@ export interface ReplicaSource {
   readonly heedsLocks: boolean;
 }
 
+const LOCK_PAGE_SIZE = 256;
 const LATEST_READ_TS = readTsOf(MAX_TS);
 
 /** Returns the read timestamp of a call, or undefined if only the leader can serve it. */
@@ -131,7 +132,7 @@ export class ReplicaRegion implements CoprocessorRegion {
     // Like the leader, it returns the first blocking lock only if no pair precedes it.
     const scanUpToLock = async (): Promise<ScanPage | LockedRead> => {
       const blocks = (key: Key, lock: Lock): boolean => blocksRead(lock, key, at.ts, bypass);
-      const blocking = await findLockRecord(() => reader, range, reverse, blocks);
+      const blocking = await findLockRecord(() => reader, range, reverse, blocks, LOCK_PAGE_SIZE);
       if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
       const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
       return page ?? new LockedRead(lockInfo(blocking.key, blocking.lock));

@@ -226,19 +226,20 @@ export function findLockRecord(
   range: KeyRange,
   reverse: boolean,
   matches: (key: Key, lock: Lock) => boolean,
+  pageSize = SCAN_PAGE_SIZE,
 ): ValueOrPromise<LockedKey | undefined> {
   for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
     const from: KeyRange = rest;
-    const page = read().scan(familyRange(LOCK_FAMILY, from), SCAN_PAGE_SIZE, reverse);
+    const page = read().scan(familyRange(LOCK_FAMILY, from), pageSize, reverse);
     if (isPromise(page)) {
       return page.then((late) => {
-        const next = remainingRange(late, from, SCAN_PAGE_SIZE, reverse);
-        return findLockInPage(late, matches) ?? (next && findLockRecord(read, next, reverse, matches));
+        const next = remainingRange(late, from, pageSize, reverse);
+        return findLockInPage(late, matches) ?? (next && findLockRecord(read, next, reverse, matches, pageSize));
       });
     }
     const found = findLockInPage(page, matches);
     if (found !== undefined) return found;
-    rest = remainingRange(page, from, SCAN_PAGE_SIZE, reverse);
+    rest = remainingRange(page, from, pageSize, reverse);
   }
   return undefined;
 }

@@ -19,14 +19,12 @@ import {
   type RuleGroups,
 } from './placement-rule.ts';
 import { PlacementRuleIndex, ruleSignature } from './rule-book.ts';
-import { groupOf, ruleOf } from './rule-json.ts';
 
-/** A change as an administrator sends it. The groups and rules are JSON that has not been validated yet. */
 interface RuleChange {
   /** Each group replaces the group with the same id. */
-  readonly groups?: readonly unknown[] | undefined;
+  readonly groups?: readonly RuleGroup[] | undefined;
   /** Each rule replaces the rule with the same id. The other rules of its group are kept. */
-  readonly rules?: readonly unknown[] | undefined;
+  readonly rules?: readonly PlacementRule[] | undefined;
   /** The rules to delete. An entry without `id` deletes a whole group. */
   readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[] | undefined;
 }
@@ -38,8 +36,7 @@ const MAX_LISTED_LABEL_VALUES = 20;
 
 /** Throws PdError 'invalid-value'. */
 export function changedRules(groups: RuleGroups, change: RuleChange, view: ClusterView): RuleGroups {
-  const newGroups = change.groups?.map(groupOf) ?? [];
-  const newRules = change.rules?.map(ruleOf) ?? [];
+  const { groups: newGroups = [], rules: newRules = [] } = change;
   const next = new Map(groups);
   for (const { groupId, id } of change.dropped ?? []) dropRuleOrGroup(next, groupId, id);
   for (const group of newGroups) next.set(group.id, group);
