@@ -5,6 +5,7 @@
 
 import sortedBtree from 'sorted-btree';
 import type { Key, KeyRange } from '../../base/index.ts';
+import { nextKey } from '../../base/index.ts';
 
 const { default: BTree } = sortedBtree;
 
@@ -47,4 +48,19 @@ export function clipRange(range: KeyRange, region: KeyRange): KeyRange {
 /** Returns whether the range consists of its start key alone. */
 export function isSingleKey({ start, end }: KeyRange): boolean {
   return end?.length === start.length + 1 && end.endsWith('\0') && end.startsWith(start);
+}
+
+/** Returns whether all of a range lies in a region. */
+export function isWithin({ start, end }: KeyRange, region: KeyRange): boolean {
+  return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
+}
+
+/** Returns what is left to scan of `range` after a page, or undefined if the page has fewer than `limit` items. */
+export function rangeAfterPage(
+  range: KeyRange,
+  page: readonly { readonly key: Key }[],
+  limit: number,
+): KeyRange | undefined {
+  const last = page[limit - 1];
+  return last && { start: nextKey(last.key), end: range.end };
 }

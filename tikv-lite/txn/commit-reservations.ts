@@ -10,7 +10,7 @@ import { type Lock, pessimisticLockOf } from '../mvcc/lock.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
 import type { LatchTicket } from './latches.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { MAX_RESERVED_KEYS, type ReserveCommitRequest } from './region-service.ts';
 
 /** The client needs two round trips. If it dies, readers of its keys wait this long. */
@@ -24,16 +24,16 @@ interface Reservation {
 }
 
 export class CommitReservations {
-  readonly #dependencies: WriteContext;
+  readonly #context: LeaderContext;
   readonly #reservationsByStartTs = new Map<Ts, Reservation>();
 
-  constructor(parts: WriteContext) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /** See `RegionService.reserveCommit`. It never waits, because the deadlock detector does not see latches. */
   reserve({ keys, primary, startTs, lockTtlMs }: ReserveCommitRequest, epochVersion: number): Ts {
-    const { locks, rangeTable, latches, concurrency, timers } = this.#dependencies;
+    const { locks, rangeTable, latches, concurrency, timers } = this.#context;
     const isFree = (key: Key): boolean =>
       latches.isFree(key) && locks.written(key) === undefined && (locks.get(key)?.startTs ?? startTs) === startTs;
     if (
@@ -81,7 +81,7 @@ export class CommitReservations {
 
   /** Runs a prewrite with the max_ts of the reservation. The caller releases the ticket, unless this rejects. */
   async run<R>(reservation: Reservation, prewrite: (reader: MvccReader, maxTs: MaxTs) => R): Promise<R> {
-    const { locks, writes, concurrency } = this.#dependencies;
+    const { locks, writes, concurrency } = this.#context;
     const { ticket, guard } = reservation;
     const reserved = new MaxTs();
     reserved.advance((guard.minCommitTs - 1n) as Ts);
@@ -113,7 +113,7 @@ export class CommitReservations {
 
   /** Returns the keys that still had the guard, which a split or a reload of the lock table removes. */
   #removeMemoryLocks({ ticket, guard }: Reservation): readonly Key[] {
-    const { locks } = this.#dependencies;
+    const { locks } = this.#context;
     const guarded = ticket.keys.filter((key) => locks.written(key) === guard);
     for (const key of guarded) locks.withdraw(key);
     return guarded;
@@ -121,6 +121,6 @@ export class CommitReservations {
 
   #release(reservation: Reservation): void {
     this.#removeMemoryLocks(reservation);
-    this.#dependencies.writes.release(reservation.ticket);
+    this.#context.writes.release(reservation.ticket);
   }
 }

@@ -22,7 +22,7 @@ import { tsHigh, tsLow, writeUint32 } from '../mvcc/timestamp.ts';
 import { COMMIT_TS_OFFSET, isLockStatusAt, NEWEST_STATUS_OFFSET, STATUS_COMMIT_TS_OFFSET } from '../mvcc/version.ts';
 import { encodeWrite, forEachPut } from '../raftstore/command-codec.ts';
 import type { LatchTicket } from './latches.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import type { LargeCommitBatch, LargeCommitRequest } from './region-service.ts';
 import { sizeOfMutations } from './write-quota.ts';
 
@@ -34,13 +34,6 @@ const MAX_LARGE_COMMIT_BYTES = 24 << 20;
 
 const DATA_FAMILY_BYTE = DATA_FAMILY.charCodeAt(0);
 const STATUS_FAMILY_BYTE = STATUS_FAMILY.charCodeAt(0);
-
-export interface LargeCommitsDependencies extends WriteContext {
-  /** Throws RegionError unless the region serves, and returns whether it may choose a commit_ts. */
-  readonly isSynced: () => boolean;
-  /** Called in the step in which the last batch becomes visible. */
-  readonly committed: (request: PrewriteRequest, commitTs: Ts) => void;
-}
 
 /** A batch as a part of the Raft entry. */
 interface EncodedBatch {
@@ -60,17 +53,17 @@ interface EncodedCommit {
 }
 
 export class LargeCommits {
-  readonly #dependencies: LargeCommitsDependencies;
+  readonly #context: LeaderContext;
 
-  constructor(parts: LargeCommitsDependencies) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /** See `RegionFastPaths.commitLarge`. */
   async commit(request: LargeCommitRequest): Promise<Ts | undefined> {
-    const { kv, concurrency, writes, isSynced } = this.#dependencies;
+    const { kv, concurrency, writes } = this.#context;
     const maxBytes = Math.min(kv.maxGradualBytes?.() ?? 0, MAX_LARGE_COMMIT_BYTES + request.longestValue);
-    if (request.contentBytes >= maxBytes || !isSynced()) return undefined;
+    if (request.contentBytes >= maxBytes || !this.#isMaxTsSynced()) return undefined;
     const keys = ([] as Key[]).concat(...request.batches.map((batch) => batch.keys));
     if (keys.length === 0) return undefined;
     return concurrency.oneLargeCommitAtATime(() =>
@@ -78,8 +71,14 @@ export class LargeCommits {
     );
   }
 
+  /** Throws RegionError unless the region serves, and returns whether it may choose a commit_ts. */
+  #isMaxTsSynced(): boolean {
+    this.#context.read();
+    return this.#context.lifecycle.isSynced;
+  }
+
   async #commitLatched(request: LargeCommitRequest, maxBytes: number, ticket: LatchTicket): Promise<Ts | undefined> {
-    const { oracle, writes } = this.#dependencies;
+    const { oracle, writes } = this.#context;
     let encoded: EncodedCommit | undefined;
     let guard: Lock | undefined;
     try {
@@ -95,7 +94,7 @@ export class LargeCommits {
   }
 
   async #encode(whole: LargeCommitRequest, maxBytes: number, ticket: LatchTicket): Promise<EncodedCommit | undefined> {
-    const { concurrency, oracle, writes, timers } = this.#dependencies;
+    const { concurrency, oracle, writes, timers } = this.#context;
     const provisionalTs = await oracle.getTs();
     const batches: EncodedBatch[] = [];
     const growths: RecordCountDelta[] = [];
@@ -123,8 +122,8 @@ export class LargeCommits {
 
   /** Returns the guard with the final commit_ts, or undefined if the transaction cannot commit now. */
   #lockWithFinalCommitTs({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
-    const { concurrency, rangeTable, isSynced } = this.#dependencies;
-    if (!isSynced() || rangeTable.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
+    const { concurrency, rangeTable } = this.#context;
+    if (!this.#isMaxTsSynced() || rangeTable.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
     let commitTs = (concurrency.maxTs.current + 1n) as Ts;
     for (const least of [freshTs, guard.minCommitTs]) if (least > commitTs) commitTs = least;
     if (request.maxCommitTs !== NO_TS && commitTs > request.maxCommitTs) return undefined;
@@ -133,7 +132,7 @@ export class LargeCommits {
 
   /** Must be called in the step in which the commit_ts was chosen. */
   #write({ batches, growths, request }: EncodedCommit, guard: Lock, ticket: LatchTicket): Promise<void> {
-    const { locks, writes, committed } = this.#dependencies;
+    const { locks, writes, prewrites } = this.#context;
     const { keys } = ticket;
     const commitTs = guard.minCommitTs;
     for (const batch of batches) setCommitTs(batch, commitTs);
@@ -149,7 +148,7 @@ export class LargeCommits {
       undo: unguard,
       onApplied: () => {
         unguard();
-        committed(request, commitTs);
+        prewrites.committedInOnePhase(request, commitTs);
       },
     });
   }

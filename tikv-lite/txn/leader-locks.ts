@@ -17,7 +17,7 @@ import {
 import { type PessimisticLockAllRequest, pessimisticLockAll } from '../mvcc/commands/pessimistic-lock-all.ts';
 import { isPersistedLock, type Lock, lockInfo } from '../mvcc/lock.ts';
 import { type MvccReader, runCommand } from '../mvcc/reader.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { CHUNK_KEYS, toOkOrFailed } from './leader-writes.ts';
 import { MAX_WAIT_MS } from './lock-waits.ts';
 import { checkKey, checkKeys, tooManyWaitersError } from './region-checks.ts';
@@ -43,11 +43,11 @@ const BUSY = { kind: 'busy' } as const;
 const MUST_PERSIST_LOCK = { kind: 'persist' } as const;
 
 export class LeaderLocks {
-  readonly #context: WriteContext;
+  readonly #context: LeaderContext;
   /** While this is above 0, new pessimistic locks are persisted for the next leader. */
   #pendingLeaderTransfers = 0;
 
-  constructor(context: WriteContext) {
+  constructor(context: LeaderContext) {
     this.#context = context;
   }
 

@@ -8,27 +8,17 @@ import { rangeContains } from '../kv/key-tree.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
-import type { CommitReservations } from './commit-reservations.ts';
 import type { LatchTicket } from './latches.ts';
-import type { LeaderRangeLocks } from './leader-range-locks.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { MAX_PROPOSAL_BYTES } from './leader-writes.ts';
-import { afterValidation, type RangeWatches } from './range-watches.ts';
-import type { RegionLifecycle } from './region-lifecycle.ts';
+import { afterValidation } from './range-watches.ts';
 import type { PrewriteReply } from './region-service.ts';
 
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
 const MANY_MUTATIONS = 256;
 
-export interface LeaderPrewritesDependencies extends WriteContext {
-  readonly lifecycle: RegionLifecycle;
-  readonly ranges: LeaderRangeLocks;
-  readonly watches: RangeWatches;
-  readonly reservations: CommitReservations;
-}
-
 export class LeaderPrewrites {
-  readonly #dependencies: LeaderPrewritesDependencies;
+  readonly #context: LeaderContext;
   /**
    * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
    */
@@ -36,39 +26,39 @@ export class LeaderPrewrites {
   /** For each prewrite of a large transaction in flight, the function that ends its entry in the lock table. */
   readonly #largePrewriteCleanups = new WeakMap<Changes, () => void>();
 
-  constructor(parts: LeaderPrewritesDependencies) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
-    const reserved = this.#dependencies.reservations.claim(request);
+    const reserved = this.#context.reservations.claim(request);
     if (reserved !== undefined)
-      return this.#dependencies.reservations
+      return this.#context.reservations
         .run(reserved, (reader, maxTs) =>
           this.#prewriteAndPublish(reader, this.#withRetryChecks(request), keysOf(request), maxTs),
         )
         .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
     const { reads, startTs } = request;
     if (reads === undefined) return this.#prewrite(request, undefined);
-    return this.#dependencies.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
+    return this.#context.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
   }
 
   #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
-    if (promisesCommitTs && !this.#dependencies.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
+    if (promisesCommitTs && !this.#context.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
-      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#dependencies.maxTs) : request;
+      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#context.maxTs) : request;
       return this.#prewriteAndPublish(reader, this.#withRetryChecks(allowed), keys);
     };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
-      keysLookedAt(reader, this.#dependencies.maxTs, this.#withRetryChecks(request));
-    return this.#dependencies.writes.latched(keys, (ticket) =>
+      keysLookedAt(reader, this.#context.maxTs, this.#withRetryChecks(request));
+    return this.#context.writes.latched(keys, (ticket) =>
       chain(
         isLong
-          ? this.#dependencies.writes.runReadingAhead(ticket, keysToRead, step)
-          : this.#dependencies.writes.run(ticket, step),
+          ? this.#context.writes.runReadingAhead(ticket, keysToRead, step)
+          : this.#context.writes.run(ticket, step),
         (result) => this.#finishPrewrite(request, result, ticket),
       ),
     );
@@ -76,9 +66,9 @@ export class LeaderPrewrites {
 
   /** A prewrite of a pessimistic transaction that has already committed here is a duplicate, so it gets the checks of a retry. */
   #withRetryChecks(request: PrewriteRequest): PrewriteRequest {
-    const isDuplicate = request.forUpdateTs !== NO_TS && this.#dependencies.concurrency.committed.has(request.startTs);
+    const isDuplicate = request.forUpdateTs !== NO_TS && this.#context.concurrency.committed.has(request.startTs);
     const checked = isDuplicate ? { ...request, isRetryRequest: true } : request;
-    return this.#dependencies.hasShortcuts ? checked : { ...checked, readsEveryKey: true };
+    return this.#context.hasShortcuts ? checked : { ...checked, readsEveryKey: true };
   }
 
   /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
@@ -86,25 +76,24 @@ export class LeaderPrewrites {
     reader: MvccReader,
     request: PrewriteRequest,
     keys: readonly Key[],
-    maxTs = this.#dependencies.maxTs,
+    maxTs = this.#context.maxTs,
   ): PrewriteResult {
     let result = prewrite(reader, maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
       const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
-      result = prewrite(reader, this.#dependencies.maxTs, asTwoPhase);
+      result = prewrite(reader, this.#context.maxTs, asTwoPhase);
     }
     // A repeated request that finds its own locks or its own commit writes nothing, so no range lock is in its way.
     const writes = result.kind !== 'failed' && result.changes.operations.length > 0;
-    const conflict = writes ? this.#dependencies.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
+    const conflict = writes ? this.#context.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
     if (conflict !== undefined) return { kind: 'failed', errors: [{ kind: 'range-locked', ...conflict }] };
     if (result.kind === 'prewritten') {
-      for (const { key, lock } of result.changes.locks)
-        if (lock !== undefined) this.#dependencies.locks.publish(key, lock);
+      for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#context.locks.publish(key, lock);
       const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;
-      if (lock !== undefined && this.#dependencies.locks.stored.takes(lock))
-        this.#largePrewriteCleanups.set(result.changes, this.#dependencies.locks.arrive({ keys, lock }));
+      if (lock !== undefined && this.#context.locks.stored.takes(lock))
+        this.#largePrewriteCleanups.set(result.changes, this.#context.locks.arrive({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
-      this.#dependencies.locks.guard(keys, result.guard);
+      this.#context.locks.guard(keys, result.guard);
     } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
     return result;
   }
@@ -115,7 +104,7 @@ export class LeaderPrewrites {
     ticket: LatchTicket,
   ): ValueOrPromise<PrewriteReply> {
     if (result.kind === 'failed') {
-      this.#dependencies.writes.release(ticket);
+      this.#context.writes.release(ticket);
       return result;
     }
     const reply: PrewriteReply =
@@ -128,7 +117,7 @@ export class LeaderPrewrites {
     const undo = (isUndetermined: boolean): void => {
       this.unguarded.delete(request.startTs);
       this.#largePrewriteCleanups.get(result.changes)?.();
-      const { kv, locks } = this.#dependencies;
+      const { kv, locks } = this.#context;
       if (isGuarded) locks.unguard(keysOf(request), request.startTs);
       else if (!isUndetermined) {
         for (const { key, replaced } of result.changes.locks)
@@ -137,16 +126,16 @@ export class LeaderPrewrites {
     };
     const onApplied = (): void => {
       this.unguarded.delete(request.startTs);
-      if (isGuarded) this.#dependencies.locks.unguard(keysOf(request), request.startTs);
+      if (isGuarded) this.#context.locks.unguard(keysOf(request), request.startTs);
       if (result.kind === 'one-pc') this.committedInOnePhase(request, result.commitTs);
       else this.#largePrewriteCleanups.get(result.changes)?.();
     };
-    return chain(this.#dependencies.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
+    return chain(this.#context.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
   }
 
   committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
-    if (forUpdateTs !== NO_TS) this.#dependencies.concurrency.committed.add(startTs);
-    this.#dependencies.ranges.decided(startTs, commitTs);
+    if (forUpdateTs !== NO_TS) this.#context.concurrency.committed.add(startTs);
+    this.#context.rangeLocks.decided(startTs, commitTs);
   }
 }
 

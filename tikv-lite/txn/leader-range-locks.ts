@@ -11,7 +11,7 @@ import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { type AwaitedLock, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
@@ -32,11 +32,6 @@ const MAX_HELD_LOCKS = 1 << 19;
 const LOCKED_UNCHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
 const LOCKED_CHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
 
-export interface LeaderRangeLocksDependencies extends WriteContext {
-  /** Whether new locks must be written to the Raft log for the next leader. */
-  readonly isHandingOver: () => boolean;
-}
-
 interface Blocker extends Conflict {
   /** The lock on the key, if that is the obstacle. */
   readonly lock?: Lock | undefined;
@@ -46,17 +41,17 @@ interface Blocker extends Conflict {
 
 export class LeaderRangeLocks {
   readonly lifetime: RangeLockLifetime;
-  readonly #dependencies: LeaderRangeLocksDependencies;
+  readonly #context: LeaderContext;
   readonly #checks: RangeChecks;
 
-  constructor(parts: LeaderRangeLocksDependencies) {
-    this.#dependencies = parts;
-    this.#checks = new RangeChecks(parts);
-    this.lifetime = new RangeLockLifetime(parts);
+  constructor(context: LeaderContext) {
+    this.#context = context;
+    this.#checks = new RangeChecks(context);
+    this.lifetime = new RangeLockLifetime(context);
   }
 
   lock(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
-    const { rangeTable, waits } = this.#dependencies;
+    const { rangeTable, waits } = this.#context;
     const holder = rangeTable.holder(request.startTs);
     if (holder !== undefined && request.expires) this.lifetime.renew(holder);
     this.#checkRegionServesRequest(request);
@@ -70,14 +65,14 @@ export class LeaderRangeLocks {
   }
 
   #checkRegionServesRequest({ locks, intents }: RangeLockRequest): void {
-    const { kv, read } = this.#dependencies;
+    const { kv, read } = this.#context;
     for (const { range } of locks) checkRange(kv, range);
     checkKeys(kv, intents);
     read();
   }
 
   async #lockWithWait(whole: RangeLockRequest, waitMs: number, firstAwaited?: AwaitedLock): Promise<RangeLockReply> {
-    const { kv, rangeTable, waits } = this.#dependencies;
+    const { kv, rangeTable, waits } = this.#context;
     const { startTs } = whole;
     let request = whole;
     let awaited = firstAwaited;
@@ -121,7 +116,7 @@ export class LeaderRangeLocks {
 
   /** Lets the next waiter try, unless all of them would have to wait for this request now. */
   #leaveQueue(request: RangeLockRequest, { key, holderTs }: Blocker): void {
-    const { waits } = this.#dependencies;
+    const { waits } = this.#context;
     if (!request.isInstant && lockModeAt(request, key) === 'exclusive' && waits.areAllExclusive(key))
       waits.holderChanged(key, request.startTs);
     else waits.wakeNextOf(key, holderTs);
@@ -129,13 +124,13 @@ export class LeaderRangeLocks {
 
   /** Grants the locks below `key`, and returns a request for the rest. */
   #grantLocksBelow(request: RangeLockRequest, key: Key): RangeLockRequest {
-    if (request.locks.length === 0 || this.#hasTransactionEnded(request) || this.#dependencies.isHandingOver())
+    if (request.locks.length === 0 || this.#hasTransactionEnded(request) || this.#context.pessimistic.isHandingOver)
       return request;
     const rest: RangeLock[] = [];
     for (const { range, mode } of request.locks) {
       const end = endOf(range) < key ? range.end : key;
       if (range.start < key && !request.isInstant)
-        this.#dependencies.rangeTable.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
+        this.#context.rangeTable.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
       if (endOf(range) > key)
         rest.push({ range: { start: range.start < key ? key : range.start, end: range.end }, mode });
     }
@@ -144,9 +139,9 @@ export class LeaderRangeLocks {
 
   /** Returns the first obstacle in key order, apart from the locks of large transactions. */
   #blockerOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Blocker | undefined {
-    const { rangeTable, waits } = this.#dependencies;
+    const { rangeTable, waits } = this.#context;
     for (const wanted of locks) {
-      const held = this.#dependencies.locks.firstOfOthers(wanted.range, startTs);
+      const held = this.#context.locks.firstOfOthers(wanted.range, startTs);
       const granted = earlierBlocker(
         held && { ...held, holderTs: held.lock.startTs },
         rangeTable.firstConflict(wanted, startTs),
@@ -160,11 +155,11 @@ export class LeaderRangeLocks {
   }
 
   #holdsLock(key: Key, startTs: Ts): boolean {
-    return this.#dependencies.rangeTable.covers(key, startTs) || this.#dependencies.locks.get(key)?.startTs === startTs;
+    return this.#context.rangeTable.covers(key, startTs) || this.#context.locks.get(key)?.startTs === startTs;
   }
 
   #mayHitStoredLock({ locks, startTs }: RangeLockRequest): boolean {
-    const { stored } = this.#dependencies.locks;
+    const { stored } = this.#context.locks;
     return stored.size > 0 && locks.some(({ range }) => stored.mayHoldIn(range, startTs));
   }
 
@@ -172,7 +167,7 @@ export class LeaderRangeLocks {
   async #findBlockingStoredLock(
     request: RangeLockRequest,
   ): Promise<{ readonly guard: RangeLockHolder; readonly obstacle: Blocker | undefined }> {
-    const { locks, read } = this.#dependencies;
+    const { locks, read } = this.#context;
     const guard = this.#takeTemporaryGapLocks(request.startTs, request.locks);
     try {
       let obstacle: Blocker | undefined;
@@ -192,7 +187,7 @@ export class LeaderRangeLocks {
   /** Returns a separate holder that keeps other writers out of the ranges for the duration of one command. */
   #takeTemporaryGapLocks(startTs: Ts, ranges: readonly { readonly range: KeyRange }[]): RangeLockHolder {
     const guard = new RangeLockHolder(startTs);
-    for (const { range } of ranges) this.#dependencies.rangeTable.grant(guard, { range, mode: 'gap' });
+    for (const { range } of ranges) this.#context.rangeTable.grant(guard, { range, mode: 'gap' });
     return guard;
   }
 
@@ -206,25 +201,25 @@ export class LeaderRangeLocks {
     if (this.#hasTransactionEnded(request))
       return failedReply({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
     const holder = this.#holderOf(request);
-    for (const lock of locks) this.#dependencies.rangeTable.grant(holder, lock);
+    for (const lock of locks) this.#context.rangeTable.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);
-    const persisted = this.#dependencies.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
+    const persisted = this.#context.pessimistic.isHandingOver ? this.lifetime.persist(holder, request) : undefined;
     return chain(persisted, reply);
   }
 
   /** A request may arrive or be granted after its transaction has released its locks. */
   #hasTransactionEnded({ startTs, expires }: RangeLockRequest): boolean {
-    return expires && this.#dependencies.concurrency.endedRangeHolders.has(startTs);
+    return expires && this.#context.concurrency.endedRangeHolders.has(startTs);
   }
 
   #holderOf({ startTs, expires }: RangeLockRequest): RangeLockHolder {
-    const holder = this.#dependencies.rangeTable.enter(startTs);
+    const holder = this.#context.rangeTable.enter(startTs);
     if (expires) this.lifetime.renew(holder);
     return holder;
   }
 
   async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<OkOrFailed> {
-    const { kv, locks, concurrency, read } = this.#dependencies;
+    const { kv, locks, concurrency, read } = this.#context;
     concurrency.maxTs.advance(commitTs);
     checkKeys(kv, lockedKeys);
     read();
@@ -236,7 +231,7 @@ export class LeaderRangeLocks {
 
   /** The watch does not depend on the transaction's locks, which may have been lost or may expire meanwhile. */
   watch(startTs: Ts, reads: readonly RangeRead[]): RangeWatch {
-    const { kv, read } = this.#dependencies;
+    const { kv, read } = this.#context;
     const { version } = kv.epoch;
     const guard = this.#takeTemporaryGapLocks(startTs, reads);
     let wasUnchanged = false;
@@ -259,7 +254,7 @@ export class LeaderRangeLocks {
   }
 
   release({ startTs, commitTs, range, expires }: ReleaseRangesRequest): ValueOrPromise<void> {
-    const { kv, rangeTable, concurrency, read } = this.#dependencies;
+    const { kv, rangeTable, concurrency, read } = this.#context;
     checkRange(kv, range);
     // A new leader has to load the locks before it can release them.
     if (expires) read();
@@ -271,7 +266,7 @@ export class LeaderRangeLocks {
 
   /** Releases the locks of a transaction whose outcome is decided. Later writers commit after it. */
   decided(startTs: Ts, commitTs: Ts): void {
-    const { rangeTable, concurrency } = this.#dependencies;
+    const { rangeTable, concurrency } = this.#context;
     const holder = rangeTable.holder(startTs);
     if (holder === undefined) return;
     if (holder.locks.length > 0) concurrency.maxTs.advance(commitTs);

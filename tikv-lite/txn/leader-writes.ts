@@ -46,20 +46,6 @@ type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockRe
 /** A command that handles its keys independently, so that it can run on any part of them. */
 type KeysCommand = (reader: MvccReader, keys: readonly Key[]) => CommandResult;
 
-/** The context of the parts that use the write path. */
-export interface WriteContext extends LeaderContext {
-  readonly writes: LeaderWrites;
-}
-
-export interface LeaderWritesDependencies extends LeaderContext {
-  /** Called if the store fails with a proposal in flight. */
-  readonly storeFailed: (error: RegionError) => void;
-  /** Called if the outcome of a proposal is unknown, so that it may still be applied. */
-  readonly outcomeLost: () => void;
-  /** Called when no proposal is in flight any more. */
-  readonly allSettled: () => void;
-}
-
 /** Callbacks for the outcome of a command's proposal. */
 export interface WriteHooks {
   /** Called when the changes become visible, before the lock table is updated. */
@@ -80,12 +66,12 @@ export class LeaderWrites implements CommitTarget {
   readonly newest = new TableWriteTimes();
   readonly garbage = new GcSchedule();
   readonly counts = new RecordCounts();
-  readonly #dependencies: LeaderWritesDependencies;
+  readonly #context: LeaderContext;
   /** The number of proposals in flight. */
   #inFlight = 0;
 
-  constructor(parts: LeaderWritesDependencies) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /** Whether any proposal is in flight. */
@@ -95,18 +81,18 @@ export class LeaderWrites implements CommitTarget {
 
   /** Runs `work` with the latches of `keys`. `work` must release the ticket, unless it throws. */
   latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    const room = keys.length > BULK_COMMAND_KEYS ? this.#dependencies.kv.untilRoomForMany?.() : undefined;
+    const room = keys.length > BULK_COMMAND_KEYS ? this.#context.kv.untilRoomForMany?.() : undefined;
     return room === undefined ? this.#withLatches(keys, work) : room.then(() => this.#withLatches(keys, work));
   }
 
   #withLatches<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    const { kv, latches } = this.#dependencies;
+    const { kv, latches } = this.#context;
     checkKeys(kv, keys);
     return this.#runHoldingLatches(latches.acquire(keys), work);
   }
 
   #runHoldingLatches<R>(ticket: LatchTicket, work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    ticket.epochVersion = this.#dependencies.kv.epoch.version;
+    ticket.epochVersion = this.#context.kv.epoch.version;
     const guarded = (): ValueOrPromise<R> => {
       try {
         return work(ticket);
@@ -150,7 +136,7 @@ export class LeaderWrites implements CommitTarget {
   }
 
   async #readInSlices(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
-    const { read, timers } = this.#dependencies;
+    const { read, timers } = this.#context;
     const found = new Map<Key, Uint8Array | undefined>();
     for (let at = 0; at < keys.length; at += RECORDS_PER_YIELD) {
       if (at > 0) await yieldNow(timers);
@@ -172,7 +158,7 @@ export class LeaderWrites implements CommitTarget {
     newest?: NewestRecords,
     keys = ticket.keys,
   ): ValueOrPromise<R> {
-    const { locks, read } = this.#dependencies;
+    const { locks, read } = this.#context;
     const readNow = (): KvReader => {
       this.#checkEpoch(ticket);
       return read();
@@ -204,7 +190,7 @@ export class LeaderWrites implements CommitTarget {
    * busy.
    */
   async commandBetween(first: Key, last: Key, command: (reader: MvccReader) => Changes | undefined): Promise<boolean> {
-    const { kv, latches } = this.#dependencies;
+    const { kv, latches } = this.#context;
     await kv.untilRoomForMany?.();
     checkKeys(kv, [first, last]);
     const ticket = latches.acquireBetween(first, last);
@@ -237,7 +223,7 @@ export class LeaderWrites implements CommitTarget {
 
   /** Proposes changes. Once they are applied, it updates the lock table, releases the latches and wakes waiters. */
   write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks, options?: WriteOptions): ValueOrPromise<void> {
-    if (ticket.epochVersion !== this.#dependencies.kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
+    if (ticket.epochVersion !== this.#context.kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
     const onApplied = (): void => {
       hooks?.onApplied();
       this.applyLocks(changes);
@@ -249,20 +235,20 @@ export class LeaderWrites implements CommitTarget {
       return undefined;
     }
     this.#onWriteProposed(changes, ticket);
-    const { concurrency, waits } = this.#dependencies;
+    const { concurrency, waits } = this.#context;
     const deferred = concurrency.deferredCommits;
     if (options?.isDeferrable === true && deferred !== undefined && waits.waiting === 0 && mayDefer(changes))
       return this.#awaitProposal(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
     deferred?.flush();
     const ended =
       ticket.keys.length <= BULK_COMMAND_KEYS && changes.sizeBytes <= MAX_URGENT_WRITE_BYTES
-        ? this.#dependencies.timers.scheduler.beginUrgentWork()
+        ? this.#context.timers.scheduler.beginUrgentWork()
         : undefined;
     return this.#awaitProposal(this.#proposeAll(changes, ticket, onApplied), ticket, hooks, ended);
   }
 
   async proposeDeferred(version: number, operations: readonly WriteOperation[], onApplied: () => void): Promise<void> {
-    const { kv, read } = this.#dependencies;
+    const { kv, read } = this.#context;
     read();
     if (version !== kv.epoch.version) throw epochNotMatch(kv);
     await kv.propose(operations, onApplied);
@@ -270,7 +256,7 @@ export class LeaderWrites implements CommitTarget {
 
   /** Like `write`, for an entry that is applied in parts. The caller updates the lock table. */
   writeGradually(entry: EntryParts, summary: WriteSummary, ticket: LatchTicket, hooks: WriteHooks): Promise<void> {
-    const { kv } = this.#dependencies;
+    const { kv } = this.#context;
     if (ticket.epochVersion !== kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
     this.#onWriteProposed(summary, ticket);
     const propose = async (): Promise<void> => {
@@ -287,7 +273,7 @@ export class LeaderWrites implements CommitTarget {
   #rejectStaleEpoch(ticket: LatchTicket, hooks: WriteHooks | undefined): Promise<never> {
     hooks?.undo(false);
     this.release(ticket);
-    return Promise.reject(epochNotMatch(this.#dependencies.kv));
+    return Promise.reject(epochNotMatch(this.#context.kv));
   }
 
   #onWriteProposed({ newestTs }: WriteSummary, ticket: LatchTicket): void {
@@ -320,7 +306,7 @@ export class LeaderWrites implements CommitTarget {
 
   /** Applies only the lock table changes. */
   applyLocks(changes: Changes): void {
-    const { locks } = this.#dependencies;
+    const { locks } = this.#context;
     if (changes.storedLocks !== undefined) for (const group of changes.storedLocks) locks.applyStored(group);
     let haveStoredGone = false;
     for (const change of changes.locks) {
@@ -332,13 +318,13 @@ export class LeaderWrites implements CommitTarget {
 
   /** Shrinks the lock ranges of large transactions after their locks were removed or the region shrank. */
   lookForStored(): void {
-    const { kv, locks, read } = this.#dependencies;
+    const { kv, locks, read } = this.#context;
     if (locks.stored.size > 0) void locks.stored.shorten(read, () => kv.regionRange);
   }
 
   /** Releases the latches and wakes the requests that wait for the keys. */
   release(ticket: LatchTicket): void {
-    const { latches, waits } = this.#dependencies;
+    const { latches, waits } = this.#context;
     latches.release(ticket);
     if (waits.waiting > 0) for (const key of ticket.keys) waits.wake(key);
   }
@@ -355,25 +341,25 @@ export class LeaderWrites implements CommitTarget {
 
   #propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
     try {
-      return this.#dependencies.kv.propose(operations, onApplied);
+      return this.#context.kv.propose(operations, onApplied);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   #checkEpoch(ticket: LatchTicket): void {
-    const { kv } = this.#dependencies;
+    const { kv } = this.#context;
     if (ticket.epochVersion !== kv.epoch.version) throw epochNotMatch(kv);
   }
 
   #onUndetermined(error: unknown): void {
-    if (error instanceof RegionError && error.kind === 'store-failed') this.#dependencies.storeFailed(error);
-    else if (isUndetermined(error)) this.#dependencies.outcomeLost();
+    if (error instanceof RegionError && error.kind === 'store-failed') this.#context.lifecycle.storeFailed(error);
+    else if (isUndetermined(error)) this.#context.lifecycle.reload();
   }
 
   #onWriteFinished(): void {
     this.#inFlight--;
-    if (this.#inFlight === 0) this.#dependencies.allSettled();
+    if (this.#inFlight === 0) this.#context.lifecycle.loadIfNeeded();
   }
 }
 

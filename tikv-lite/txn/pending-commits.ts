@@ -6,20 +6,14 @@
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import type { Lock } from '../mvcc/lock.ts';
 import type { LeaderContext } from './leader-context.ts';
-import type { RegionLifecycle } from './region-lifecycle.ts';
-
-export interface PendingCommitsDependencies extends LeaderContext {
-  readonly lifecycle: RegionLifecycle;
-  readonly unguarded: ReadonlyMap<Ts, Ts>;
-}
 
 type PendingCommit = { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts };
 
 export class PendingCommits {
-  readonly #dependencies: PendingCommitsDependencies;
+  readonly #context: LeaderContext;
 
-  constructor(parts: PendingCommitsDependencies) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /**
@@ -27,20 +21,20 @@ export class PendingCommits {
    * writes in flight that may commit there are applied.
    */
   beforeReplicaRead(readTs: Ts): Promise<void> | undefined {
-    this.#dependencies.concurrency.maxTs.advance(readTs);
-    const { lifecycle } = this.#dependencies;
+    this.#context.concurrency.maxTs.advance(readTs);
+    const { lifecycle } = this.#context;
     const error = lifecycle.finalError();
     if (error !== undefined) return Promise.reject(error);
     if (!lifecycle.hasValidLocks) return lifecycle.untilServing().then(() => this.beforeReplicaRead(readTs));
     const key = this.#findKeyCommittingBy(readTs);
     return key === undefined
       ? undefined
-      : this.#dependencies.latches.whenReleased(key).then(() => this.beforeReplicaRead(readTs));
+      : this.#context.latches.whenReleased(key).then(() => this.beforeReplicaRead(readTs));
   }
 
   #findKeyCommittingBy(ts: Ts): Key | undefined {
-    for (const [key, lock] of this.#dependencies.locks.writtenEntries()) {
-      if (lock.startTs <= ts && lock.minCommitTs <= ts && !this.#dependencies.latches.isFree(key)) return key;
+    for (const [key, lock] of this.#context.locks.writtenEntries()) {
+      if (lock.startTs <= ts && lock.minCommitTs <= ts && !this.#context.latches.isFree(key)) return key;
     }
     return undefined;
   }
@@ -50,11 +44,11 @@ export class PendingCommits {
    * transactions in `except`. Returns 0 if it is unknown.
    */
   resolvedTs(freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
-    if (!this.#dependencies.lifecycle.hasValidLocks) return NO_TS;
-    this.#dependencies.concurrency.maxTs.advance(freshTs);
+    if (!this.#context.lifecycle.hasValidLocks) return NO_TS;
+    this.#context.concurrency.maxTs.advance(freshTs);
     const oldest = this.#earliestPendingCommit(except);
     let resolved = oldest !== undefined && oldest.earliestTs <= freshTs ? ((oldest.earliestTs - 1n) as Ts) : freshTs;
-    for (const commitTs of this.#dependencies.unguarded.values())
+    for (const commitTs of this.#context.prewrites.unguarded.values())
       if (commitTs <= resolved) resolved = (commitTs - 1n) as Ts;
     return resolved;
   }
@@ -66,21 +60,21 @@ export class PendingCommits {
 
   /** The start_ts of the transactions whose locks are stored only in the `l` family. */
   get largeTransactions(): readonly Ts[] {
-    return Array.from(this.#dependencies.locks.stored.transactions(), ({ startTs }) => startTs);
+    return Array.from(this.#context.locks.stored.transactions(), ({ startTs }) => startTs);
   }
 
   /** Returns the lock that could commit first, and its earliest commit timestamp. */
   #earliestPendingCommit(except?: ReadonlySet<Ts>): PendingCommit | undefined {
-    const { pushed } = this.#dependencies.concurrency;
+    const { pushed } = this.#context.concurrency;
     let oldest: PendingCommit | undefined;
     const consider = (lock: Pick<Lock, 'startTs' | 'primary'>, minCommitTs: Ts): void => {
       const atLeast = pushed.earliest(lock.startTs);
       const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;
       if (oldest === undefined || earliestTs < oldest.earliestTs) oldest = { lock, earliestTs };
     };
-    for (const transaction of this.#dependencies.locks.stored.transactions())
+    for (const transaction of this.#context.locks.stored.transactions())
       if (except?.has(transaction.startTs) !== true) consider(transaction, NO_TS);
-    for (const [, lock] of this.#dependencies.locks.writtenEntries()) consider(lock, lock.minCommitTs);
+    for (const [, lock] of this.#context.locks.writtenEntries()) consider(lock, lock.minCommitTs);
     return oldest;
   }
 }

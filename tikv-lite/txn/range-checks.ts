@@ -7,14 +7,14 @@
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import { searchChanges } from '../mvcc/range-changes.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { checkRange, epochNotMatch } from './region-checks.ts';
 
 export class RangeChecks {
-  readonly #dependencies: WriteContext;
+  readonly #context: LeaderContext;
 
-  constructor(parts: WriteContext) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /**
@@ -22,7 +22,7 @@ export class RangeChecks {
    * being searched, because reading it again is no more work.
    */
   mayHaveChanged(locks: readonly RangeLock[], readTs: Ts, ownTs: Ts, from = 0): ValueOrPromise<boolean> {
-    const { writes, read } = this.#dependencies;
+    const { writes, read } = this.#context;
     for (let i = from; i < locks.length; i++) {
       const { range } = locks[i]!;
       if (writes.newest.isUnchangedSince(range, readTs)) continue;
@@ -39,7 +39,7 @@ export class RangeChecks {
    * `isBrief`, a range that takes more than one step to search counts as changed.
    */
   async firstChanged(reads: readonly RangeRead[], ownTs: Ts, { isBrief = false } = {}): Promise<Key | undefined> {
-    const { kv, locks, read } = this.#dependencies;
+    const { kv, locks, read } = this.#context;
     const { version } = kv.epoch;
     for (const { range } of reads) checkRange(kv, range);
     read();
@@ -57,7 +57,7 @@ export class RangeChecks {
   }
 
   async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts, isBrief: boolean): Promise<boolean> {
-    const { writes, read, timers } = this.#dependencies;
+    const { writes, read, timers } = this.#context;
     if (writes.newest.isUnchangedSince(whole, sinceTs)) return false;
     for (let range = whole; ; await yieldNow(timers)) {
       const found = await searchChanges(read(), { range, sinceTs }, ownTs);

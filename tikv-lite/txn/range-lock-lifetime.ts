@@ -6,15 +6,8 @@
  * continues their expiry. A crash loses them, which the commit of their transaction makes up for (`range-checks.ts`).
  */
 
-import {
-  type Key,
-  type KeyRange,
-  type KvPair,
-  nextKey,
-  reportIfBug,
-  type TimerHandle,
-  type Ts,
-} from '../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, reportIfBug, type TimerHandle, type Ts } from '../../base/index.ts';
+import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { familyRange, RANGE_LOCK_FAMILY } from '../mvcc/keys.ts';
 import type { LeaderContext } from './leader-context.ts';
@@ -35,12 +28,12 @@ const ENTRIES_PER_RECORD = 256;
 const LOAD_PAGE_SIZE = 64;
 
 export class RangeLockLifetime {
-  readonly #dependencies: LeaderContext;
+  readonly #context: LeaderContext;
   #nextCheck: TimerHandle | undefined;
   #isClosed = false;
 
-  constructor(parts: LeaderContext) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /** Records that the holder's client is alive, and makes its locks expire once it is silent. */
@@ -51,7 +44,7 @@ export class RangeLockLifetime {
 
   /** Releases the locks of a holder. Returns a promise if their records have to be deleted. */
   release(holder: RangeLockHolder): Promise<void> | undefined {
-    const { rangeTable, waits } = this.#dependencies;
+    const { rangeTable, waits } = this.#context;
     rangeTable.release(holder);
     waits.wakeWaitersOf(holder.startTs);
     return this.#deleteRecords(holder);
@@ -64,7 +57,7 @@ export class RangeLockLifetime {
 
   /** Writes all locks of remote clients to the Raft log, in place of the records of earlier handovers. */
   async persistAll(): Promise<void> {
-    await Promise.all(this.#dependencies.rangeTable.holders().map((holder) => this.#rewriteRecords(holder)));
+    await Promise.all(this.#context.rangeTable.holders().map((holder) => this.#rewriteRecords(holder)));
   }
 
   async #rewriteRecords(holder: RangeLockHolder): Promise<void> {
@@ -94,10 +87,10 @@ export class RangeLockLifetime {
 
   /** Takes over the locks that earlier leaders have written. */
   async load(): Promise<void> {
-    const { kv, rangeTable } = this.#dependencies;
+    const { kv, rangeTable } = this.#context;
     // A merged region has a silence record from each part, and the shortest silence is the true one.
     const silences = new Map(rangeTable.holders().map((holder) => [holder, holder.quietChecks]));
-    for (let range = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); ; ) {
+    for (let range: KeyRange | undefined = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); range !== undefined; ) {
       const page = await kv.read().scan(range, LOAD_PAGE_SIZE, false);
       for (const pair of page) {
         const holder = this.#loadRecord(pair);
@@ -106,14 +99,12 @@ export class RangeLockLifetime {
         holder.quietChecks = silences.get(holder) ?? 0;
         this.#scheduleExpiryCheck();
       }
-      const last = page[LOAD_PAGE_SIZE - 1];
-      if (last === undefined) return;
-      range = { start: nextKey(last.key), end: range.end };
+      range = rangeAfterPage(range, page, LOAD_PAGE_SIZE);
     }
   }
 
   #loadRecord(pair: KvPair): RangeLockHolder {
-    const { kv, rangeTable, concurrency } = this.#dependencies;
+    const { kv, rangeTable, concurrency } = this.#context;
     const { startTs, locks, intents } = decodeRangeLocks(pair);
     const holder = rangeTable.enter(startTs);
     if (holder.records.includes(pair.key)) return holder;
@@ -128,7 +119,7 @@ export class RangeLockLifetime {
   /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
   inherit(holders: readonly RangeLockHolder[], range: KeyRange): void {
     for (const from of holders) {
-      const holder = this.#dependencies.rangeTable.adopt(from, range);
+      const holder = this.#context.rangeTable.adopt(from, range);
       if (holder === undefined) continue;
       holder.records.push(...from.records);
       if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();
@@ -137,7 +128,7 @@ export class RangeLockLifetime {
 
   /** Keeps only the locks in the region's new, smaller range. Returns copies of the holders as they were. */
   shrink(): readonly RangeLockHolder[] {
-    const { rangeTable, kv } = this.#dependencies;
+    const { rangeTable, kv } = this.#context;
     const copies = rangeTable.holders().map((holder) => {
       const copy = Object.assign(new RangeLockHolder(holder.startTs), holder, { locks: [...holder.locks] });
       rangeTable.release(holder);
@@ -165,22 +156,22 @@ export class RangeLockLifetime {
   /** After a split, some records of a holder lie in another region. */
   #recordKeysInRegion({ records }: RangeLockHolder): readonly Key[] {
     if (records.length === 0) return records;
-    const { start, end } = familyRange(RANGE_LOCK_FAMILY, this.#dependencies.kv.regionRange);
-    return records.filter((key) => key >= start && (end === undefined || key < end));
+    const range = familyRange(RANGE_LOCK_FAMILY, this.#context.kv.regionRange);
+    return records.filter((key) => rangeContains(range, key));
   }
 
   async #propose(operations: readonly WriteOperation[]): Promise<void> {
-    await this.#dependencies.kv.propose(operations);
+    await this.#context.kv.propose(operations);
   }
 
   #scheduleExpiryCheck(): void {
     if (!this.#isClosed)
-      this.#nextCheck ??= this.#dependencies.timers.after(EXPIRY_CHECK_INTERVAL_MS, () => this.#checkLockExpiry());
+      this.#nextCheck ??= this.#context.timers.after(EXPIRY_CHECK_INTERVAL_MS, () => this.#checkLockExpiry());
   }
 
   #checkLockExpiry(): void {
     this.#nextCheck = undefined;
-    for (const holder of this.#dependencies.rangeTable.holders()) {
+    for (const holder of this.#context.rangeTable.holders()) {
       if (holder.quietChecks === undefined) continue;
       if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs)) this.drop(holder);
       else this.#scheduleExpiryCheck();
@@ -189,7 +180,7 @@ export class RangeLockLifetime {
 
   /** A holder without locks is left when the records of a finished transaction were loaded. */
   #hasTransactionEnded(startTs: Ts): boolean {
-    const { rangeTable, concurrency } = this.#dependencies;
+    const { rangeTable, concurrency } = this.#context;
     const holder = rangeTable.holder(startTs);
     return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);
   }

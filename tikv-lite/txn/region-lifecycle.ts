@@ -4,16 +4,13 @@
  * leadership ends.
  */
 
-import { isPromise, type Key, MAX_TS, type Ts } from '../../base/index.ts';
-import { rangeContains } from '../kv/key-tree.ts';
+import { isPromise, type Key, type KeyRange, MAX_TS, type Ts } from '../../base/index.ts';
+import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, type Lock } from '../mvcc/lock.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
-import type { CommitReservations } from './commit-reservations.ts';
-import type { LeaderLocks } from './leader-locks.ts';
-import type { LeaderRangeLocks } from './leader-range-locks.ts';
-import type { WriteContext } from './leader-writes.ts';
+import type { LeaderContext } from './leader-context.ts';
 import type { RangeLockHolder } from './range-lock-table.ts';
 import { epochNotMatch, notServing } from './region-checks.ts';
 
@@ -25,15 +22,8 @@ export interface InheritedLocks {
   readonly ranges: readonly RangeLockHolder[];
 }
 
-export interface RegionLifecycleDependencies extends WriteContext {
-  readonly ranges: LeaderRangeLocks;
-  readonly pessimistic: LeaderLocks;
-  readonly reservations: CommitReservations;
-  readonly settled: (() => void) | undefined;
-}
-
 export class RegionLifecycle {
-  readonly #dependencies: RegionLifecycleDependencies;
+  readonly #context: LeaderContext;
   /** False while the lock table may differ from the `l` family: nothing is served. */
   #areLocksLoaded = false;
   /** False until max_ts covers the reads of earlier leaders. One-phase and async commits are rejected until then. */
@@ -52,8 +42,8 @@ export class RegionLifecycle {
    */
   #failure: RegionError | undefined;
 
-  constructor(parts: RegionLifecycleDependencies) {
-    this.#dependencies = parts;
+  constructor(context: LeaderContext) {
+    this.#context = context;
   }
 
   /** Whether the lock table matches the applied state. */
@@ -72,15 +62,15 @@ export class RegionLifecycle {
 
   /** Returns the reason why the region will never serve again, if there is one. */
   finalError(): RegionError | undefined {
-    return this.#stopReason ?? this.#failure ?? (this.#isClosed ? notServing(this.#dependencies.kv) : undefined);
+    return this.#stopReason ?? this.#failure ?? (this.#isClosed ? notServing(this.#context.kv) : undefined);
   }
 
   /** The applied state, once the lock table matches it. */
   read(): KvReader {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#stopReason !== undefined) throw this.#stopReason;
-    if (!this.#areLocksLoaded) throw notServing(this.#dependencies.kv);
-    return this.#dependencies.kv.read();
+    if (!this.#areLocksLoaded) throw notServing(this.#context.kv);
+    return this.#context.kv.read();
   }
 
   /** A term of leadership begins: loads the locks of the `l` family and fetches a timestamp; serves when both are done. */
@@ -112,9 +102,9 @@ export class RegionLifecycle {
   close(reason?: RegionError): void {
     this.#isClosed = true;
     this.#stopReason ??= reason;
-    this.#dependencies.waits.close(reason);
-    this.#dependencies.ranges.lifetime.close();
-    this.#dependencies.reservations.close();
+    this.#context.waits.close(reason);
+    this.#context.rangeLocks.lifetime.close();
+    this.#context.reservations.close();
     this.#announceServing();
   }
 
@@ -129,35 +119,35 @@ export class RegionLifecycle {
   reload(): void {
     if (!this.#areLocksLoaded) return;
     this.#areLocksLoaded = false;
-    this.#dependencies.waits.close();
-    this.#dependencies.locks.clearPessimistic();
-    if (!this.#dependencies.writes.areInFlight) this.loadIfNeeded();
+    this.#context.waits.close();
+    this.#context.locks.clearPessimistic();
+    if (!this.#context.writes.areInFlight) this.loadIfNeeded();
   }
 
   /** Drops the state outside the new, smaller range, and returns the locks that the other parts of the split inherit. */
   shrink(): InheritedLocks {
-    const keys = this.#dependencies.locks.retain(this.#dependencies.kv.regionRange);
-    const ranges = this.#dependencies.ranges.lifetime.shrink();
-    this.#dependencies.writes.lookForStored();
-    this.#dependencies.waits.closeOutside(this.#dependencies.kv.regionRange, epochNotMatch(this.#dependencies.kv));
+    const keys = this.#context.locks.retain(this.#context.kv.regionRange);
+    const ranges = this.#context.rangeLocks.lifetime.shrink();
+    this.#context.writes.lookForStored();
+    this.#context.waits.closeOutside(this.#context.kv.regionRange, epochNotMatch(this.#context.kv));
     return { keys, ranges };
   }
 
   /** The locks that the target of a merge inherits. Pessimistic locks reach it through the Raft log instead. */
   get mergedLocks(): InheritedLocks {
-    return { keys: [], ranges: this.#dependencies.rangeTable.holders() };
+    return { keys: [], ranges: this.#context.rangeTable.holders() };
   }
 
   /** Takes over the in-memory locks in this region's range from its split parent, or from the source of a merge. */
   inherit({ keys, ranges }: InheritedLocks): void {
     for (const [key, lock] of keys)
-      if (rangeContains(this.#dependencies.kv.regionRange, key)) this.#dependencies.locks.apply({ key, lock });
-    this.#dependencies.ranges.lifetime.inherit(ranges, this.#dependencies.kv.regionRange);
+      if (rangeContains(this.#context.kv.regionRange, key)) this.#context.locks.apply({ key, lock });
+    this.#context.rangeLocks.lifetime.inherit(ranges, this.#context.kv.regionRange);
   }
 
   /** Drops inherited locks, because another store has led the region in between. */
   disinherit(): void {
-    this.#dependencies.locks.clear();
+    this.#context.locks.clear();
   }
 
   /** After a merge, reloads the locks from the `l` family and syncs max_ts to cover the reads of the other region. */
@@ -165,32 +155,32 @@ export class RegionLifecycle {
     this.#areLocksLoaded = false;
     this.#isMaxTsSynced = false;
     this.#syncMaxTs();
-    if (!this.#dependencies.writes.areInFlight) this.loadIfNeeded();
+    if (!this.#context.writes.areInFlight) this.loadIfNeeded();
   }
 
   /** Writes the in-memory locks to the Raft log, for the next leader. */
   async persistLocks(): Promise<void> {
-    await Promise.all([this.#dependencies.pessimistic.persist(), this.#dependencies.ranges.lifetime.persistAll()]);
+    await Promise.all([this.#context.pessimistic.persist(), this.#context.rangeLocks.lifetime.persistAll()]);
   }
 
   /** Starts to load the lock table, unless it is loaded. */
   loadIfNeeded(): void {
     if (this.#isClosed || this.#areLocksLoaded) return;
     const load = ++this.#lockLoadSequence;
-    this.#dependencies.locks.clearRecorded();
+    this.#context.locks.clearRecorded();
     this.#loadLocks().then(
       () => {
         if (load !== this.#lockLoadSequence) return;
-        this.#dependencies.locks.retain(this.#dependencies.kv.regionRange);
-        this.#dependencies.writes.garbage.forget();
-        this.#dependencies.writes.counts.forget();
+        this.#context.locks.retain(this.#context.kv.regionRange);
+        this.#context.writes.garbage.forget();
+        this.#context.writes.counts.forget();
         this.#areLocksLoaded = true;
         this.#announceServing();
       },
       (error: unknown) => {
         if (load !== this.#lockLoadSequence) return;
         const mayLeadAgain = error instanceof RegionError && error.kind !== 'store-failed';
-        if (mayLeadAgain) this.#dependencies.timers.after(RELOAD_PAUSE_MS, () => this.loadIfNeeded());
+        if (mayLeadAgain) this.#context.timers.after(RELOAD_PAUSE_MS, () => this.loadIfNeeded());
         else this.close();
       },
     );
@@ -198,41 +188,37 @@ export class RegionLifecycle {
 
   async #loadLocks(): Promise<void> {
     // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
-    await this.#dependencies.kv.confirmLeadership?.();
-    await this.#dependencies.ranges.lifetime.load();
-    let range = familyRange(LOCK_FAMILY, this.#dependencies.kv.regionRange);
-    for (;;) {
-      const page = await this.#dependencies.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
-      for (const { key, value } of page)
-        this.#dependencies.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
-      const last = page[LOCK_LOAD_PAGE_SIZE - 1];
-      if (last === undefined) return;
-      range = { start: `${last.key}\0` as Key, end: range.end };
+    await this.#context.kv.confirmLeadership?.();
+    await this.#context.rangeLocks.lifetime.load();
+    for (let range: KeyRange | undefined = familyRange(LOCK_FAMILY, this.#context.range); range !== undefined; ) {
+      const page = await this.#context.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
+      for (const { key, value } of page) this.#context.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
+      range = rangeAfterPage(range, page, LOCK_LOAD_PAGE_SIZE);
     }
   }
 
   #syncMaxTs(): void {
-    this.#dependencies.writes.newest.inherit(MAX_TS);
+    this.#context.writes.newest.inherit(MAX_TS);
     if (this.#isClosed) return;
     const sync = ++this.#maxTsSyncSequence;
     const synced = (ts: Ts): void => {
       if (sync !== this.#maxTsSyncSequence) return;
-      this.#dependencies.concurrency.maxTs.advance(ts);
+      this.#context.concurrency.maxTs.advance(ts);
       // Without this bound every table counts as recently written, so lock requests read each key.
-      if (this.#dependencies.hasShortcuts) this.#dependencies.writes.newest.inherit(ts);
+      if (this.#context.hasShortcuts) this.#context.writes.newest.inherit(ts);
       this.#isMaxTsSynced = true;
       this.#announceServing();
     };
     const again = (): void => {
-      if (sync === this.#maxTsSyncSequence) this.#dependencies.timers.after(RELOAD_PAUSE_MS, () => this.#syncMaxTs());
+      if (sync === this.#maxTsSyncSequence) this.#context.timers.after(RELOAD_PAUSE_MS, () => this.#syncMaxTs());
     };
-    const ts = this.#dependencies.oracle.getTs();
+    const ts = this.#context.oracle.getTs();
     if (isPromise(ts)) ts.then(synced, again);
     else synced(ts);
   }
 
   #announceServing(): void {
     for (const waiter of this.#servingWaiters.splice(0)) waiter();
-    if (!this.isStarting) this.#dependencies.settled?.();
+    if (!this.isStarting) this.#context.settled?.();
   }
 }
