@@ -67,6 +67,6 @@ export {
   withoutColumnarNode,
 } from './server/columnar-nodes.ts';
 export { LocalTimestampOracle } from './server/local-oracle.ts';
-export { LocalPdClient } from './server/local-pd-client.ts';
+export { localPdClient } from './server/local-pd-client.ts';
 export { PlacementDriver } from './server/placement-driver.ts';
 export { verifyStandaloneDirectory } from './server/verify-standalone.ts';

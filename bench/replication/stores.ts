@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MIN_KEY, pause, realEnv, type StoreId } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
-import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
+import { localPdClient, type PdClient, PlacementDriver } from '../../pd/index.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { DirectStores } from '../../test/tikv-lite/server/direct-stores.ts';
 import {
@@ -59,7 +59,7 @@ export async function openReplicatedStores(wire: Wire): Promise<ReplicatedStores
   const nodes: StoreNode[] = [];
   const closers: (() => Promise<void> | void)[] = [];
   for (let at = 0; at < STORES; at++) {
-    const pd = new LocalPdClient(driver);
+    const pd = localPdClient(driver);
     const [port = 0] = await freePorts(1);
     const transport = wire === 'direct' ? direct : new GrpcStoreTransport({ clock, timers, pd });
     const address = `127.0.0.1:${port}`;
@@ -76,7 +76,7 @@ export async function openReplicatedStores(wire: Wire): Promise<ReplicatedStores
       await node.close();
     });
   }
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   const stores = wire === 'direct' ? direct : new GrpcStoreClient({ pd, clock, timers });
   const storage = openClusterStorage({ pd, stores, clock, timers, random });
   return {
@@ -93,7 +93,7 @@ export async function openReplicatedStores(wire: Wire): Promise<ReplicatedStores
   };
 }
 
-async function threeVoters(pd: LocalPdClient, nodes: readonly StoreNode[]): Promise<RegionKv> {
+async function threeVoters(pd: PdClient, nodes: readonly StoreNode[]): Promise<RegionKv> {
   for (;;) {
     const found = await pd.getRegion(MIN_KEY);
     const voters = found?.region.peers.filter(({ role }) => role === 'voter') ?? [];

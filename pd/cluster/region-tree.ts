@@ -137,12 +137,7 @@ export class RegionTree {
 
   /** True if the known regions cover the whole key space. */
   get isWhole(): boolean {
-    let reached: Key | undefined = MIN_KEY;
-    for (const { region } of this.values()) {
-      if (region.range.start !== reached) return false;
-      reached = region.range.end;
-    }
-    return reached === undefined;
+    return coversKeyRange(this.values(), { start: MIN_KEY });
   }
 
   *values(): IterableIterator<RegionInfo> {
@@ -226,4 +221,14 @@ function isStale(info: RegionInfo, known: RegionInfo): boolean {
   const { epoch } = info.region;
   const newest = known.region.epoch;
   return info.term < known.term || epoch.version < newest.version || epoch.confVer < newest.confVer;
+}
+
+/** Returns whether regions in key order cover a range without gaps. */
+export function coversKeyRange(infos: Iterable<RegionInfo>, { start, end }: KeyRange): boolean {
+  let reached: Key | undefined = start;
+  for (const { region } of infos) {
+    if (reached === undefined || region.range.start > reached) return false;
+    reached = region.range.end;
+  }
+  return reached === undefined || !isBelowEnd(reached, end);
 }

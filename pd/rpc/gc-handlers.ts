@@ -43,11 +43,8 @@ export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): P
       await driver.deleteGcBarrier(barrierId);
       return barrier === undefined ? {} : { deletedBarrierInfo: barrierToProto(barrier, nowMs()) };
     },
-  };
-}
 
-export function serviceSafePointHandlers(driver: PlacementDriver, nowMs: () => number): PdUnaryHandlers {
-  return {
+    // The service safe point API.
     getGCSafePoint: () => ({
       safePoint: driver.gcState.gcSafePoint,
     }),

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/index.ts';
 import { type GrpcServer, type Handlers, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
-import { gcStateHandlers, serviceSafePointHandlers } from './gc-handlers.ts';
+import { gcStateHandlers } from './gc-handlers.ts';
 import {
   lookUpHandlers,
   regionChangeHandlers,
@@ -30,7 +30,6 @@ export function leaderHandlers(
       ...regionChangeHandlers(driver),
       ...(isTikvOnly && tikvOnlySplitHandlers(driver)),
       ...gcStateHandlers(driver, nowMs),
-      ...serviceSafePointHandlers(driver, nowMs),
     }),
     loadGlobalConfig: ({ names }) =>
       pdpb.LoadGlobalConfigResponse.create({

@@ -1,8 +1,9 @@
 /** The pdpb.PD handlers for regions: heartbeats, lookups, splits, scattering and operators. */
 
-import { type Key, keyFromBytes, type RegionId, type StoreId } from '../../base/index.ts';
+import { keyFromBytes, type RegionId, type StoreId } from '../../base/index.ts';
 import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { coversKeyRange } from '../cluster/region-tree.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { OperatorState } from '../schedule/operator.ts';
 import type { InstructionListener, PlacementDriver } from '../server/placement-driver.ts';
@@ -162,23 +163,14 @@ function scanRanges(driver: PlacementDriver, request: pdpb.BatchScanRegionsReque
     const left = request.limit > 0 ? request.limit - infos.length : 0;
     if (request.limit > 0 && left <= 0) break;
     const found = driver.scanRegions(range, left);
-    if (request.containAllKeyRange && !coversKeyRange(found, range.start, range.end, left)) {
+    // A result that has reached the limit need only be without gaps.
+    const { end } = found[left - 1]?.region.range ?? range;
+    if (request.containAllKeyRange && !coversKeyRange(found, { start: range.start, end })) {
       throw new PdError('regions-have-gaps', 'the regions do not cover the whole range at the moment');
     }
     infos.push(...found.filter(({ region }) => infos.at(-1)?.region.regionId !== region.regionId));
   }
   return infos;
-}
-
-/** Returns whether the regions cover `start` to `end` without gaps, or as much of it as the limit allowed. */
-function coversKeyRange(infos: readonly RegionInfo[], start: Key, end: Key | undefined, limit: number): boolean {
-  let reached: Key | undefined = start;
-  for (const { region } of infos) {
-    if (reached === undefined || region.range.start > reached) return false;
-    reached = region.range.end;
-  }
-  const isCut = limit > 0 && infos.length === limit;
-  return isCut || reached === undefined || (end !== undefined && reached >= end);
 }
 
 const NO_PEER = { id: 0n, storeId: 0n, role: 0 as const, isWitness: false };

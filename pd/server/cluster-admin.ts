@@ -16,14 +16,12 @@ import type {
 } from '../client/pd-admin.ts';
 import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
-import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { peerState } from '../cluster/region-info.ts';
 import { knownStore } from '../cluster/store-rules.ts';
 import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
-import type { StoreDescriptor } from '../protocol/meta.ts';
 import { hexKeysOf, type Recovery, type RecoveryDependencies } from '../recovery/recovery.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
@@ -39,6 +37,7 @@ import { plansFor, regionOf } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { TopicNotifier } from './notice-board.ts';
+import type { PlacementDriver } from './placement-driver.ts';
 import { listRuleGroups, placementStates, rangeOfHex } from './rule-admin.ts';
 import type { TroubleLog } from './trouble-log.ts';
 
@@ -48,14 +47,9 @@ export interface ClusterAdminDependencies extends Pick<RecoveryDependencies, 'st
   readonly recovery: Recovery;
   readonly notices: TopicNotifier;
   readonly troubles: TroubleLog;
-  /** Returns all stores, including tombstones. */
-  stores(): readonly StoreDescriptor[];
-  removeStore(storeId: StoreId): Promise<void>;
-  keepStore(storeId: StoreId): Promise<void>;
+  readonly driver: Pick<PlacementDriver, 'getAllStores' | 'removeStore' | 'keepStore' | 'gcState'>;
   raiseTimestamps(toMs: number): Promise<void>;
   prepareIds(count: number): Promise<void>;
-  /** Returns the GC state without expired barriers. */
-  gcState(): FullGcState;
   memberVersions(): readonly ProcessVersion[];
 }
 
@@ -145,9 +139,9 @@ export class ClusterAdmin implements PdAdmin {
   async #applyCommand(question: AdminRequest): Promise<void> {
     switch (question.kind) {
       case 'remove-store':
-        return await this.#host.removeStore(question.storeId as StoreId);
+        return await this.#host.driver.removeStore(question.storeId as StoreId);
       case 'keep-store':
-        return await this.#host.keepStore(question.storeId as StoreId);
+        return await this.#host.driver.keepStore(question.storeId as StoreId);
       case 'recover':
         return await this.#host.recovery.begin(question.storeIds as readonly StoreId[]);
       case 'raise-timestamps':
@@ -217,7 +211,7 @@ export class ClusterAdmin implements PdAdmin {
 
   #stores(): readonly StoreResponse[] {
     const view = this.#host.view();
-    return this.#host.stores().map((store) => {
+    return this.#host.driver.getAllStores({ includeTombstones: true }).map((store) => {
       const { storeId, address, statusAddress, version, labels, startedAtMs, lastHeartbeatMs } = store;
       const seen = view.stores.get(storeId);
       const load = view.regions.loadOf(storeId);
@@ -265,7 +259,7 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #safePoints(): SafePointResponse {
-    const gc = this.#host.gcState();
+    const gc = this.#host.driver.gcState;
     return {
       gcSafePoint: String(gc.gcSafePoint),
       txnSafePoint: String(gc.txnSafePoint),

@@ -516,6 +516,7 @@ export class PlacementDriver {
     return this.#coordinator.operators.find(regionId);
   }
 
+  /** The GC state without expired barriers. */
   get gcState(): FullGcState {
     const gc = this.#barrierClock.corrected(this.#state.gc);
     return { ...gc, barriers: liveBarriers(gc, this.#env.clock.nowMs()) };
@@ -591,10 +592,7 @@ export class PlacementDriver {
         this.#checkBootstrapped();
         return this.#view();
       },
-      stores: () => this.getAllStores({ includeTombstones: true }),
-      removeStore: (storeId: StoreId) => this.removeStore(storeId),
-      keepStore: (storeId: StoreId) => this.keepStore(storeId),
-      gcState: () => this.gcState,
+      driver: this,
       memberVersions: () => this.#memberVersions(),
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
       prepareIds: (count) => withRetryableWriteErrors(() => this.#ids.prepare(count)),

@@ -5,14 +5,14 @@ import { test } from 'node:test';
 import { NO_TS, type Ts } from '../../base/index.ts';
 import type { BinlogNode } from '../../binlog/index.ts';
 import { startGcBarrierRenewal } from '../../cli/roles/binlog-members.ts';
-import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
+import { localPdClient, PlacementDriver } from '../../pd/index.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
 
 test('a starting binlog node holds back garbage collection only once it knows which changes it needs', async () => {
   const world = new SimulatedWorld(1);
   const env = world.machine('pd');
   const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   await world.settle(pd.advanceTxnSafePoint(100n as Ts));
   const warnings: unknown[] = [];
   const logger = { warn: (fields: unknown) => warnings.push(fields) };

@@ -12,7 +12,7 @@ import {
   realEnv,
   type StoreId,
 } from '../../base/index.ts';
-import { LocalPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
+import { localPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
 import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
@@ -54,7 +54,7 @@ test('PD enables the features of a new version only when all stores support them
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
 
   await world.settle(driver.putStore(store(1, NEW_STORE)));
-  const client = new ClusterFeatures(new LocalPdClient(driver));
+  const client = new ClusterFeatures(localPdClient(driver));
   assert.equal(await world.settle(client.isActive('stored-feature-version')), false);
   assert.equal(client.has('ingest'), true);
   assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 1);

@@ -8,7 +8,7 @@
 
 import { BASELINE_FEATURE_VERSION, type Env, type Logger, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import {
-  LocalPdClient,
+  localPdClient,
   type PdClient,
   PdError,
   PlacementDriver,
@@ -115,7 +115,7 @@ async function openLockedDirectory(
     schedule: { ...schedule, maxReplicas: 1 },
     clusterId: identity === undefined ? undefined : BigInt(identity.clusterId),
   });
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   let node: StoreNode | undefined;
   const close = async (): Promise<void> => {
     await node?.close();

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, type RegionId, realEnv, type StoreId, type Ts } from '../../../base/index.ts';
 import { etcdserverpb, GrpcChannel, GrpcServer, health, pdpb } from '../../../base/rpc/index.ts';
-import { LocalPdClient, type PdError, PlacementDriver, type RegionInstruction } from '../../../pd/index.ts';
+import { localPdClient, type PdError, PlacementDriver, type RegionInstruction } from '../../../pd/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
 import { addPdService } from '../support/lone-pd-service.ts';
@@ -53,7 +53,7 @@ function failsWith(kind: PdError['kind']) {
 
 test('the gRPC client matches the local client for bootstrap, ids, stores, regions, splits and safe points', async (context) => {
   const { client, driver } = await serve(context);
-  const local = new LocalPdClient(driver());
+  const local = localPdClient(driver());
   assert.equal(client.clusterId, local.clusterId);
   assert.equal(await client.isBootstrapped(), false);
   await assert.rejects(client.getAllStores(), failsWith('not-bootstrapped'));

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, RegionId, StoreId, Ts } from '../../../base/index.ts';
-import { LocalPdClient, PdError, type PdErrorKind, PlacementDriver } from '../../../pd/index.ts';
+import { localPdClient, type PdClient, PdError, type PdErrorKind, PlacementDriver } from '../../../pd/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
 
-async function opened(world: SimulatedWorld, machine: SimulatedMachine): Promise<LocalPdClient> {
-  return new LocalPdClient(await world.settle(PlacementDriver.open({ env: machine, directory: '/pd' })));
+async function opened(world: SimulatedWorld, machine: SimulatedMachine): Promise<PdClient> {
+  return localPdClient(await world.settle(PlacementDriver.open({ env: machine, directory: '/pd' })));
 }
 
 async function bootstrapped(seed: number) {

@@ -14,7 +14,8 @@ import type {
   StoreTraffic,
 } from '../../../pd/index.ts';
 import {
-  LocalPdClient,
+  localPdClient,
+  type PdClient,
   type PeerChange,
   type PeerDescriptor,
   PlacementDriver,
@@ -39,7 +40,7 @@ interface SyntheticRegion {
 export class SyntheticCluster {
   readonly world: SimulatedWorld;
   readonly driver: PlacementDriver;
-  readonly #client: LocalPdClient;
+  readonly #client: PdClient;
   readonly #regions = new Map<number, SyntheticRegion>();
   readonly #deadSince = new Map<number, number>();
   #storeIds: number[] = [];
@@ -61,7 +62,7 @@ export class SyntheticCluster {
     this.world = world;
     this.#env = env;
     this.driver = driver;
-    this.#client = new LocalPdClient(driver);
+    this.#client = localPdClient(driver);
     this.#client.onInstruction((instruction) => this.#later(() => this.#obey(instruction)));
   }
 

@@ -1,7 +1,7 @@
 /** The PD machines of a simulated cluster: either a standalone PD or a replicated group. */
 
 import { defined } from '../../../base/index.ts';
-import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
+import { localPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
 import type { ReplicatedPd } from '../../../pd/rpc/index.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import { type DriverComponents, DriverProcess, SOUND_DRIVER } from '../drivers/driver-process.ts';
@@ -84,7 +84,7 @@ export class PdProcesses {
   /** The scheduling configuration for the next start; initially the defaults. */
   schedule: Schedule = {};
   #clusterId: bigint | undefined;
-  readonly #connections = new WeakMap<PlacementDriver, Map<RemotePd, LocalPdClient>>();
+  readonly #connections = new WeakMap<PlacementDriver, Map<RemotePd, PdClient>>();
 
   constructor({ world, fabric, order, count, hasNodes = false, components, traced }: PdProcessesOptions) {
     this.order = order;
@@ -142,7 +142,7 @@ export class PdProcesses {
     if (connections === undefined) this.#connections.set(driver, (connections = new Map()));
     let connection = connections.get(remote);
     if (connection === undefined) {
-      connection = new LocalPdClient(driver);
+      connection = localPdClient(driver);
       connection.onInstruction((instruction) => remote.instruct(host, instruction));
       connections.set(remote, connection);
     }

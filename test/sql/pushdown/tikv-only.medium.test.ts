@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { LocalPdClient } from '../../../pd/index.ts';
+import { localPdClient } from '../../../pd/index.ts';
 import { openSql } from '../../../sql/index.ts';
 import { clusterViewOf } from '../../../tikv-lite/index.ts';
 import { openNetworkedCluster } from '../../tikv-lite/server/network.ts';
@@ -13,7 +13,7 @@ import type { Client } from './tikv/session.ts';
 
 test('queries have the same outcome with and without pushdown to TiKV', async (context) => {
   const { storage, driver } = await openNetworkedCluster(context, 1, { isTikvOnly: true });
-  const cluster = clusterViewOf(new LocalPdClient(driver));
+  const cluster = clusterViewOf(localPdClient(driver));
   const settings = { version: '0.1.0', systemTimeZone: 'UTC', variables: { shoal_verify_plans: 1 } };
   const layer = await openSql({ env: realEnv, storage, cluster, ...settings });
   let connections = 0;

@@ -13,7 +13,7 @@ import {
   type StoreId,
   type Ts,
 } from '../../../base/index.ts';
-import { LocalPdClient, type PdClient, PlacementDriver, withFeatureVersion } from '../../../pd/index.ts';
+import { localPdClient, type PdClient, PlacementDriver, withFeatureVersion } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/client/cluster-storage.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/client/storage.ts';
 import { RegionFeeds, type RegionFeedsOptions } from '../../../tikv-lite/feed/region-feeds.ts';
@@ -184,7 +184,7 @@ export class Stores {
   }
 
   get pd(): PdClient {
-    return new LocalPdClient(defined(this.#driver, 'a placement driver'));
+    return localPdClient(defined(this.#driver, 'a placement driver'));
   }
 
   async start(storeId: StoreId): Promise<void> {

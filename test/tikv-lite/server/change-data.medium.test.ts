@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { keyOf, NO_TS, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import { cdcpb, kvrpcpb } from '../../../base/rpc/index.ts';
-import { LocalPdClient } from '../../../pd/index.ts';
+import { localPdClient } from '../../../pd/index.ts';
 import { openGrpcFeed } from '../../../tikv-lite/server/index.ts';
 import { Folding } from '../feed/folding.ts';
 import { type NetworkedCluster, openNetworkedCluster } from './network.ts';
@@ -33,7 +33,7 @@ test('a change feed over gRPC delivers the commits of a cluster and resumes afte
   const { storage, driver, nodes } = cluster;
   const { clock, timers } = realEnv;
   await write(cluster, { row1: 'a', row2: '' });
-  const feed = openGrpcFeed({ pd: new LocalPdClient(driver), clock, timers, storage });
+  const feed = openGrpcFeed({ pd: localPdClient(driver), clock, timers, storage });
   const folding = new Folding(feed);
   context.after(() => folding.subscription.close());
   await folding.subscription.reach(await storage.currentTs());
@@ -67,7 +67,7 @@ test('a change feed over gRPC delivers a large transaction with values, old valu
   const directory = await mkdtemp(join(tmpdir(), 'shoal-feed-'));
   context.after(() => rm(directory, { recursive: true, force: true }));
   const files = new TemporaryFiles(disk, { directory, quotaBytes: 1 << 30 });
-  const feed = openGrpcFeed({ pd: new LocalPdClient(driver), clock, timers, storage });
+  const feed = openGrpcFeed({ pd: localPdClient(driver), clock, timers, storage });
   const folding = new Folding(feed, NO_TS, 'row', files);
   context.after(() => folding.subscription.close());
   await write(cluster, { row17: '', row18: 'old' });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, pause, realEnv } from '../../../base/index.ts';
 import { RpcError, tikvpb } from '../../../base/rpc/index.ts';
-import { LocalPdClient } from '../../../pd/index.ts';
+import { localPdClient } from '../../../pd/index.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
 import { openNetworkedCluster } from './network.ts';
@@ -22,7 +22,7 @@ test('calls to an unreachable store go through another store until the direct co
   const cut = context.mock.method(leader.server.guard, 'checkCall', (call: { header(name: string): unknown }) =>
     call.header('shoal-cluster-id') === undefined ? new RpcError('unavailable', 'cut off') : undefined,
   );
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   const stores = new GrpcStoreClient({ pd: { getStore: (storeId) => pd.getStore(storeId) }, clock, timers });
   const storage = openClusterStorage({ pd, stores, clock, timers, random });
   const read = async (): Promise<string> => Buffer.from((await storage.getLatest(keyOf('k'))) ?? []).toString();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LocalPdClient, type PdClient, PlacementDriver, type StoreDescriptor } from '../../../pd/index.ts';
+import { localPdClient, type PdClient, PlacementDriver, type StoreDescriptor } from '../../../pd/index.ts';
 import type { Bootstrap } from '../../../tikv-lite/raftstore/open-store.ts';
 import { type JoinOptions, joinCluster, joined } from '../../../tikv-lite/server/join-cluster.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
@@ -14,7 +14,7 @@ function described(host: string): Omit<StoreDescriptor, 'storeId'> {
 
 function joinOptions(machine: SimulatedMachine, host: string, driver: PlacementDriver): JoinOptions {
   const { disk, timers } = machine;
-  return { disk, timers, directory, pd: new LocalPdClient(driver), store: described(host) };
+  return { disk, timers, directory, pd: localPdClient(driver), store: described(host) };
 }
 
 async function aDriver(world: SimulatedWorld): Promise<PlacementDriver> {

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type StoreId } from '../../../base/index.ts';
-import { type DataLossReport, LocalPdClient, PlacementDriver, type RecoveryRecord } from '../../../pd/index.ts';
+import {
+  type DataLossReport,
+  localPdClient,
+  type PdClient,
+  PlacementDriver,
+  type RecoveryRecord,
+} from '../../../pd/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
@@ -26,7 +32,7 @@ class Machines {
   #driver: PlacementDriver | undefined;
 
   private constructor(seed: number, stores: number) {
-    const clientOf = (): LocalPdClient => new LocalPdClient(this.driver);
+    const clientOf = (): PdClient => localPdClient(this.driver);
     this.cluster = new Cluster({
       seed,
       stores,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { GrpcChannel, GrpcServer, IdentityGuard } from '../../../base/rpc/index.ts';
-import { LocalPdClient, PlacementDriver } from '../../../pd/index.ts';
+import { localPdClient, PlacementDriver } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import {
   addChangeDataService,
@@ -45,7 +45,7 @@ export async function openNetworkedCluster(
   const driver = await PlacementDriver.open({ env: realEnv, directory: join(directory, 'pd') });
   const nodes: NetworkedNode[] = [];
   for (let at = 0; at < count; at++) nodes.push(await openNode(driver, join(directory, `store-${at}`), isTikvOnly));
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   const stores = new GrpcStoreClient({ pd, clock, timers });
   const storage = openClusterStorage({ pd, stores, clock, timers, random, isTikv: isTikvOnly });
   context.after(async () => {
@@ -60,7 +60,7 @@ export async function openNetworkedCluster(
 
 async function openNode(driver: PlacementDriver, directory: string, isTikvOnly: boolean): Promise<NetworkedNode> {
   const { clock, timers } = realEnv;
-  const pd = new LocalPdClient(driver);
+  const pd = localPdClient(driver);
   const transport = new GrpcStoreTransport({ clock, timers, pd });
   const [port = 0] = await freePorts(1);
   const address = `127.0.0.1:${port}`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type RegionId, type StoreId } from '../../../base/index.ts';
-import { LocalPdClient, PlacementDriver, type Region } from '../../../pd/index.ts';
+import { localPdClient, PlacementDriver, type Region } from '../../../pd/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
@@ -16,7 +16,7 @@ async function start(seed: number) {
     stores: 3,
     observers: (storeId) => {
       const { clock, timers } = cluster.node(storeId).machine;
-      const pd = new LocalPdClient(driver ?? assert.fail('the placement driver comes first'));
+      const pd = localPdClient(driver ?? assert.fail('the placement driver comes first'));
       const figures = async () => ({
         capacityBytes: 2 ** 40,
         availableBytes: 2 ** 39,

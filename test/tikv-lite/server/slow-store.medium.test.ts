@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, type Key, MIN_KEY, type StoreId } from '../../../base/index.ts';
-import { LocalPdClient, PlacementDriver } from '../../../pd/index.ts';
+import { localPdClient, PlacementDriver } from '../../../pd/index.ts';
 import { MemoryEngine, openStoreNode, type StoreNode, type StoreTransport } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
@@ -30,7 +30,7 @@ async function openStores(world: SimulatedWorld, driver: PlacementDriver): Promi
   };
   for (let at = 1; at <= 3; at++) {
     const machine = world.machine(`store-${at}`);
-    const pd = new LocalPdClient(driver);
+    const pd = localPdClient(driver);
     const openEngine = () => Promise.resolve(new MemoryEngine());
     const address = `store-${at}:20160`;
     const options = { directory: '/store', pd, transport, address, cacheBytes: 0, openEngine };

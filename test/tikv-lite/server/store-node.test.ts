@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { LocalPdClient, type PdClient, PdError, PlacementDriver } from '../../../pd/index.ts';
+import { localPdClient, type PdClient, PdError, PlacementDriver } from '../../../pd/index.ts';
 import { openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
@@ -33,17 +33,15 @@ function machineOf(world: SimulatedWorld, host: string): (pd: PdClient) => Promi
 function storeMachine(world: SimulatedWorld, host: string): (driver: PlacementDriver) => Promise<StoreNode> {
   const open = machineOf(world, host);
   return async (driver) => {
-    const node = await open(new LocalPdClient(driver));
+    const node = await open(localPdClient(driver));
     await world.settle(node.registered);
     return node;
   };
 }
 
 /** A PD client on which store registration fails. */
-class DeafPd extends LocalPdClient {
-  override putStore(): Promise<void> {
-    return Promise.reject(new PdError('unavailable', 'nobody listens'));
-  }
+function deafPd(driver: PlacementDriver): PdClient {
+  return { ...localPdClient(driver), putStore: () => Promise.reject(new PdError('unavailable', 'nobody listens')) };
 }
 
 test('the first store bootstraps the cluster, and keeps its id and data across a restart', async () => {
@@ -60,7 +58,7 @@ test('the first store bootstraps the cluster, and keeps its id and data across a
   const stores = new DirectStores();
   stores.nodes.set(first.storeId, first);
   const { clock, timers, random } = world.machine('client');
-  const storage = openClusterStorage({ pd: new LocalPdClient(driver), stores, clock, timers, random });
+  const storage = openClusterStorage({ pd: localPdClient(driver), stores, clock, timers, random });
   const transaction = storage.begin(await world.settle(Promise.resolve(storage.currentTs())), {
     mode: 'optimistic',
     maxMemoryBytes: 1 << 20,
@@ -82,11 +80,11 @@ test('a restarted store leads its regions before PD responds', async () => {
   const world = new SimulatedWorld(4);
   const driver = await openDriver(world, 'pd');
   const open = machineOf(world, 'store');
-  const first = await open(new LocalPdClient(driver));
+  const first = await open(localPdClient(driver));
   await world.settle(first.registered);
   await world.settle(first.close());
 
-  const second = await open(new DeafPd(driver));
+  const second = await open(deafPd(driver));
   let isRegistered = false;
   void second.registered.then(() => {
     isRegistered = true;

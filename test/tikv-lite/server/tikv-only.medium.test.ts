@@ -12,7 +12,7 @@ import {
   realEnv,
   type Ts,
 } from '../../../base/index.ts';
-import { LocalPdClient } from '../../../pd/index.ts';
+import { localPdClient } from '../../../pd/index.ts';
 import { openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { RegionError } from '../../../tikv-lite/raftstore/region-kv.ts';
 import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
@@ -37,7 +37,7 @@ function watched({ driver, stores }: NetworkedCluster, onReply: (method: string,
     close: () => Promise.resolve(),
   };
   const { clock, timers, random } = realEnv;
-  return openClusterStorage({ pd: new LocalPdClient(driver), stores: client, clock, timers, random, isTikv: true });
+  return openClusterStorage({ pd: localPdClient(driver), stores: client, clock, timers, random, isTikv: true });
 }
 
 test('no scan response exceeds 4 MiB, even if the rows suddenly get wider', async (context) => {
