@@ -132,22 +132,27 @@ async function splitAt(pd: PdClient, keys: readonly Key[]): Promise<SplitResult>
   return { regionIds, newRegions: regionIds.length - existing };
 }
 
+/** Returns the regions that overlap a range of user keys, in key order. */
+export async function fetchRegions(
+  pd: Pick<PdClient, 'scanRegions'>,
+  range: KeyRange,
+): Promise<readonly RegionStatus[]> {
+  const found: RegionStatus[] = [];
+  const { start, end } = regionRangeOf(range);
+  for (let from: Key | undefined = start; from !== undefined; ) {
+    const page: readonly RegionWithLeader[] = await pd.scanRegions({ start: from, end }, REGIONS_PER_PAGE);
+    for (const one of page) {
+      found.push({ ...one, keys: userRangeOf(one.region.range), statistics: one.statistics ?? NO_STATISTICS });
+    }
+    from = page.length < REGIONS_PER_PAGE ? undefined : page.at(-1)?.region.range.end;
+  }
+  return found;
+}
+
 /** Returns the view of a cluster as PD reports it. */
 export function clusterViewOf(pd: PdClient): ClusterView {
-  const regions = async (range: KeyRange): Promise<readonly RegionStatus[]> => {
-    const found: RegionStatus[] = [];
-    const { start, end } = regionRangeOf(range);
-    for (let from: Key | undefined = start; from !== undefined; ) {
-      const page: readonly RegionWithLeader[] = await pd.scanRegions({ start: from, end }, REGIONS_PER_PAGE);
-      for (const one of page) {
-        found.push({ ...one, keys: userRangeOf(one.region.range), statistics: one.statistics ?? NO_STATISTICS });
-      }
-      from = page.length < REGIONS_PER_PAGE ? undefined : page.at(-1)?.region.range.end;
-    }
-    return found;
-  };
   return {
-    regions,
+    regions: (range) => fetchRegions(pd, range),
     stores: async () => {
       const [stores, conditions] = await Promise.all([pd.getAllStores(), fetchStoreConditions(pd)]);
       return await Promise.all(

@@ -7,33 +7,20 @@
  */
 
 import type { KeyRange, Ts } from '../../base/index.ts';
-import { clipRange } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { backOffOrThrow } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
+import { forEachRangePart } from './range-batches.ts';
 import { scanAndResolveLocks } from './settle-locks.ts';
 
 /** The locks of a dead transaction have expired long before this. */
 const LOCK_TIMEOUT_MS = 3 * MANAGED_LOCK_TTL_MS;
 
-export async function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
-  let { start } = range;
-  const backOff = newBackOff(context);
-  for (;;) {
-    const region = await context.router.locate(start);
-    const part = clipRange({ start, end: range.end }, region.range);
-    try {
-      if (context.isTikv) await waitUntilUnlocked(context, region, part);
-      await region.destroyRange(part);
-    } catch (error) {
-      await backOffOrThrow(context.router, region, error, backOff);
-      continue;
-    }
-    const { end } = part;
-    if (end === undefined || (range.end !== undefined && end >= range.end)) return;
-    start = end;
-  }
+export function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
+  return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+    if (context.isTikv) await waitUntilUnlocked(context, region, part);
+    await region.destroyRange(part);
+  });
 }
 
 /** Throws TransactionError 'unavailable' if a live transaction keeps its locks for too long. */

@@ -5,7 +5,7 @@ import { PdError } from '../../pd/index.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
-import type { RegionService } from '../txn/region-service.ts';
+import type { OkOrFailed, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { describeFailure } from './outage-causes.ts';
 import type { RegionRouter } from './region-router.ts';
@@ -128,4 +128,8 @@ export function keyFailure(error: KeyError): TransactionError {
     default:
       return new TransactionError('aborted', error.kind);
   }
+}
+
+export function throwIfFailed(done: OkOrFailed): void {
+  if (done.kind === 'failed') throw keyFailure(done.error);
 }

@@ -13,8 +13,8 @@ import type { TxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff, type BackOffOptions } from './back-off.ts';
-import { isRetryable, keyFailure, mayTryAgain, regionFailure } from './failures.ts';
-import { groupByRegion, inParallel } from './region-groups.ts';
+import { isRetryable, keyFailure, regionFailure, throwIfFailed } from './failures.ts';
+import { groupByRegion, inParallel, withRegionOf } from './region-groups.ts';
 import type { RegionRouter } from './region-router.ts';
 
 export type Resolution =
@@ -166,8 +166,7 @@ export class LockResolver {
     }
     this.#cacheDecision(lock.startTs, commitTs);
     for (const [region, keys] of await groupByRegion(this.#context.router, [primary.key, ...secondaries])) {
-      const done = await this.#call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs }));
-      if (done.kind === 'failed') throw keyFailure(done.error);
+      throwIfFailed(await this.#call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs })));
     }
     return 'resolved';
   }
@@ -189,8 +188,7 @@ export class LockResolver {
       const next = await this.#call(region, () => region.scanLocks(range, RESOLVE_BATCH_KEYS, startTs, startTs, true));
       for (const other of next) if (other.startTs === startTs && other.kind !== 'pessimistic') keys.add(other.key);
     }
-    const done = await this.#call(region, () => region.resolveLock({ keys: [...keys], startTs, commitTs }));
-    if (done.kind === 'failed') throw keyFailure(done.error);
+    throwIfFailed(await this.#call(region, () => region.resolveLock({ keys: [...keys], startTs, commitTs })));
   }
 
   async #rollBackPessimisticLock(lock: LockInfo): Promise<void> {
@@ -201,19 +199,9 @@ export class LockResolver {
   }
 
   /** Calls the region of a key, retrying for a limited time. */
-  async #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
-    const { timers, random } = this.#context;
-    const backOff = new BackOff({ timers, random, limitMs: MAX_BACK_OFF_MS });
-    for (;;) {
-      const region = await this.#context.router.locate(key);
-      try {
-        return await step(region);
-      } catch (error) {
-        if (!isRetryable(error)) throw error;
-        this.#context.router.failed(region, error);
-        if (!(await mayTryAgain(error, backOff))) throw error;
-      }
-    }
+  #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
+    const { router, timers, random } = this.#context;
+    return withRegionOf(router, key, new BackOff({ timers, random, limitMs: MAX_BACK_OFF_MS }), step);
   }
 
   /** Updates the region cache after a failure and leaves the retry to the caller. */

@@ -21,7 +21,7 @@ import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { lockingKeys, type Mutations } from './commit/mutations.ts';
-import { backOffOrThrow, keyFailure } from './failures.ts';
+import { backOffOrThrow, keyFailure, throwIfFailed } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
 import { RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
@@ -78,13 +78,12 @@ export class ClientPreparedTransactions implements PreparedTransactions {
       // An earlier attempt or another process may have committed the primary, with another timestamp.
       const commitTs = await this.#outcome(locks);
       if (commitTs !== undefined) return commitTs;
-      if (done.kind === 'failed') throw keyFailure(done.error);
+      throwIfFailed(done);
     }
   }
 
   async rollBack({ primary, startTs }: PreparedLocks): Promise<void> {
-    const done = await this.#withRegionOf(primary, (region) => region.batchRollback({ keys: [primary], startTs }));
-    if (done.kind === 'failed') throw keyFailure(done.error);
+    throwIfFailed(await this.#withRegionOf(primary, (region) => region.batchRollback({ keys: [primary], startTs })));
   }
 
   async release({ startTs, ranges }: PreparedLocks, commitTs: Ts): Promise<void> {
@@ -104,10 +103,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     const page = await region.scanLocks(part, RESOLVE_BATCH_KEYS, startTs, startTs, true);
     // TiKV also returns the locks of older transactions.
     const keys = page.filter((lock) => lock.startTs === startTs && lock.kind !== 'pessimistic').map(({ key }) => key);
-    if (keys.length > 0) {
-      const done = await region.resolveLock({ keys, startTs, commitTs });
-      if (done.kind === 'failed') throw keyFailure(done.error);
-    }
+    if (keys.length > 0) throwIfFailed(await region.resolveLock({ keys, startTs, commitTs }));
     const last = page[RESOLVE_BATCH_KEYS - 1];
     if (last === undefined) return goesOn ? regionEnd : undefined;
     await yieldNow(this.#context.timers);

@@ -53,6 +53,12 @@ export async function forEachRangeBatch<T extends HasRange>(
   }
 }
 
-export function isWithin({ start, end }: KeyRange, region: KeyRange): boolean {
-  return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
+/** Like `forEachRangeBatch`, for one range. */
+export function forEachRangePart(
+  context: ClientContext,
+  range: KeyRange,
+  backOff: BackOff,
+  step: (region: RegionService, part: KeyRange) => ValueOrPromise<unknown>,
+): Promise<void> {
+  return forEachRangeBatch(context, [{ range }], backOff, (region, [part]) => step(region, part!.range));
 }

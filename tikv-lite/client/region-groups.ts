@@ -4,7 +4,7 @@ import { isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from 
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
-import { backOffAfterError, isRetryable, type RetryableError } from './failures.ts';
+import { backOffAfterError, isRetryable, mayTryAgain, type RetryableError } from './failures.ts';
 import type { RegionRouter } from './region-router.ts';
 
 /** The maximum number of keys in one remote request. */
@@ -133,4 +133,23 @@ export async function runYielding(
   }
   await Promise.all(underWay);
   if (failure !== undefined) throw failure.error;
+}
+
+/** Runs an idempotent step on the region of a key. Throws the step's last error when no retry helps or the backoff has ended. */
+export async function withRegionOf<T>(
+  router: RegionRouter,
+  key: Key,
+  backOff: BackOff,
+  step: (region: RegionService) => ValueOrPromise<T>,
+): Promise<T> {
+  for (;;) {
+    const region = await router.locate(key);
+    try {
+      return await step(region);
+    } catch (error) {
+      if (!isRetryable(error)) throw error;
+      router.failed(region, error);
+      if (!(await mayTryAgain(error, backOff))) throw error;
+    }
+  }
 }

@@ -21,7 +21,7 @@ import {
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { SourcePage } from '../coprocessor/compile-dag.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
-import { clipRange, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, isWithin, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
@@ -32,7 +32,6 @@ import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtReg
 import { backOffAfterError, backOffOrThrow, isRetryable, type RetryableError, regionFailure } from './failures.ts';
 import { LocalDagStream } from './local-dag-stream.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
-import { isWithin } from './range-batches.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
   BatchTooLargeError,

@@ -2,7 +2,7 @@
 
 import type { KeyRange, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
-import { regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
+import { fetchRegions } from '../client/cluster-view.ts';
 import type { ChangeFeed } from './change-feed.ts';
 import { type FeedStores, type RegionWithLeaderStore, Subscription } from './subscription.ts';
 
@@ -11,19 +11,12 @@ export interface ClusterFeedDependencies extends Omit<FeedStores, 'regionsIn' | 
   readonly timers: Timers;
 }
 
-const REGIONS_PER_LOOKUP = 1024;
-
 export function feedOfCluster({ pd, timers, ...others }: ClusterFeedDependencies): ChangeFeed {
   const regionsIn = async (wanted: KeyRange): Promise<readonly RegionWithLeaderStore[]> => {
-    const found: RegionWithLeaderStore[] = [];
-    for (let rest = regionRangeOf(wanted); ; ) {
-      const regions = await pd.scanRegions(rest, REGIONS_PER_LOOKUP);
-      for (const { region, leader } of regions)
-        if (leader !== undefined) found.push({ region, range: userRangeOf(region.range), storeId: leader.storeId });
-      const end = regions.at(-1)?.region.range.end;
-      if (regions.length < REGIONS_PER_LOOKUP || end === undefined) return found;
-      rest = { start: end, end: rest.end };
-    }
+    const regions = await fetchRegions(pd, wanted);
+    return regions.flatMap(({ region, keys, leader }) =>
+      leader === undefined ? [] : [{ region, range: keys, storeId: leader.storeId }],
+    );
   };
   const gcSafePoint = async () => (await pd.getGcState()).gcSafePoint;
   const stores: FeedStores = { ...others, regionsIn, gcSafePoint };

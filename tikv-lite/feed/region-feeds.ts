@@ -23,7 +23,7 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import { endOf } from '../kv/key-tree.ts';
+import { isWithin } from '../kv/key-tree.ts';
 import type { KvEngine, KvReader, KvSnapshot, WriteOperation } from '../kv/kv-engine.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
 import { RegionError, type RegionKv, type RegionObserver, type RegionReplica } from '../raftstore/region-kv.ts';
@@ -453,8 +453,7 @@ async function* changesOf(entries: readonly Uint8Array[]): AsyncGenerator<readon
 }
 
 function matchesEpoch(replica: RegionReplica, { epochVersion, range }: FeedRegistration): boolean {
-  const { start, end } = replica.regionRange;
-  return replica.epoch.version === epochVersion && range.start >= start && endOf(range) <= endOf({ start, end });
+  return replica.epoch.version === epochVersion && isWithin(range, replica.regionRange);
 }
 
 /** Returns the error that tells the subscriber how to retry. */

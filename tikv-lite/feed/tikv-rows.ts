@@ -1,7 +1,7 @@
 /** Produces the rows that TiKV's change feed sends for an applied Raft entry and for an incremental scan. */
 
-import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
-import { rangeContains } from '../kv/key-tree.ts';
+import { type Key, type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
+import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { toKeyOperations } from '../kv/sorted-batch.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
@@ -73,13 +73,11 @@ export async function rowsOfWrite(
 }
 
 async function* lockPages(view: KvReader, range: KeyRange): AsyncGenerator<readonly (readonly [Key, Lock])[]> {
-  for (let rest = familyRange(LOCK_FAMILY, range); ; ) {
+  for (let rest: KeyRange | undefined = familyRange(LOCK_FAMILY, range); rest !== undefined; ) {
     const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     const locks = page.map(({ key, value }) => [plainUserKey(key), decodeLock(value)] as const);
     yield locks.filter(([, lock]) => changesValue(lock));
-    const last = page[SCAN_PAGE_SIZE - 1];
-    if (last === undefined) return;
-    rest = { start: nextKey(last.key), end: rest.end };
+    rest = rangeAfterPage(rest, page, SCAN_PAGE_SIZE);
   }
 }
 

@@ -13,6 +13,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { rangeAfterPage } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, historyRange, plainUserKey } from '../mvcc/keys.ts';
 import { tsHigh, tsLow } from '../mvcc/timestamp.ts';
@@ -44,8 +45,8 @@ async function* versionsInRange(
   const high = tsHigh(after);
   const low = tsLow(after);
   const history = new VersionHistoryCursor(view, familyRange(HISTORY_FAMILY, range));
-  let found: CommittedChange[] = [];
-  for (let rest = familyRange(DATA_FAMILY, range); ; ) {
+  for (let rest: KeyRange | undefined = familyRange(DATA_FAMILY, range); rest !== undefined; ) {
+    let found: CommittedChange[] = [];
     const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     for (const { key: dataKey, value: newest } of page) {
       if (!isVersion(newest) || !isCommittedAfter(newest, high, low)) continue;
@@ -61,11 +62,8 @@ async function* versionsInRange(
         found = [];
       }
     }
-    const last = page[SCAN_PAGE_SIZE - 1];
+    rest = rangeAfterPage(rest, page, SCAN_PAGE_SIZE);
     yield found;
-    if (last === undefined) return;
-    found = [];
-    rest = { start: `${last.key}\0` as Key, end: rest.end };
   }
 }
 

@@ -17,7 +17,7 @@ import { deadlock, type GrpcChannel, type GrpcServer, type MessageStream, RpcErr
 import type { DeadlockClient, DeadlockRequest, WaitForEdge } from '../txn/deadlock-service.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import { waitChainToProto, waitForEntry } from './convert/key-error.ts';
-import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 
 interface PendingRequest {
   resolve(waitChain: readonly Ts[] | undefined): void;
@@ -66,8 +66,7 @@ export class GrpcDeadlockClient implements DeadlockClient {
   }
 
   async #open(storeId: StoreId): Promise<DetectorStream> {
-    const address = await addressOfStore(this.#options, storeId);
-    const channel = channelToStore(this.#options, { address, storeId });
+    const channel = channelToStore(this.#options, await liveStore(this.#options, storeId));
     const stream = channel.client(deadlock.DeadlockDefinition).detect();
     const questions: PendingRequest[] = [];
     stream.onMessage(({ waitChain }) => {

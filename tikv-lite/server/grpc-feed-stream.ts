@@ -23,7 +23,7 @@ import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { rangeToProto } from './convert/basics.ts';
 import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
-import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 import type { StoreNode } from './store-node.ts';
 
 export interface GrpcFeedOptions extends StoreConnections {
@@ -151,7 +151,7 @@ class GrpcFeedStream implements FeedStream {
   }
 
   async #open(options: StoreConnections, storeId: StoreId): Promise<void> {
-    const address = await addressOfStore(options, storeId);
+    const { address } = await liveStore(options, storeId);
     if (this.#isClosed) return;
     this.#channel = channelToStore(options, { address, storeId });
     const client = this.#channel.client(cdcpb.ChangeDataDefinition);

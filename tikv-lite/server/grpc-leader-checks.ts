@@ -8,7 +8,7 @@ import { type GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
 import type { LeaderCheckClient, LeaderCheckReply, LeaderClaim } from '../txn/leader-check.ts';
 import { claimToProto } from './convert/leader-claim.ts';
 import { LEADER_CHECK_TIMEOUT_MS } from './limits.ts';
-import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 
 export class GrpcLeaderCheckClient implements LeaderCheckClient {
   readonly #options: StoreConnections;
@@ -43,7 +43,7 @@ export class GrpcLeaderCheckClient implements LeaderCheckClient {
   }
 
   async #open(storeId: StoreId): Promise<GrpcChannel> {
-    const address = await addressOfStore(this.#options, storeId);
+    const { address } = await liveStore(this.#options, storeId);
     if (this.#isClosed) throw new Error('the client is closed');
     const known = this.#channels.get(storeId);
     if (known !== undefined) return known;

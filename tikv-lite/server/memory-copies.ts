@@ -1,6 +1,7 @@
 /** Copies the data of a store between memory and a directory. */
 
-import { type Env, type Key, type KvPair, nextKey, physicalMsOf, type Ts } from '../../base/index.ts';
+import { type Env, type Key, type KeyRange, physicalMsOf, type Ts } from '../../base/index.ts';
+import { rangeAfterPage } from '../kv/key-tree.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { MemoryEngine } from '../kv/memory-engine.ts';
 import { LOCAL_RANGE } from '../raftstore/region.ts';
@@ -57,14 +58,11 @@ export async function copyToDirectory(env: Env, data: MemoryEngine, directory: s
 
 /** Copies everything except the store's local metadata. */
 async function copyData(from: KvReader, to: KvEngine): Promise<void> {
-  let page: readonly KvPair[];
-  let start = LOCAL_RANGE.end as Key;
-  do {
-    page = await from.scan({ start }, COPY_PAGE_SIZE, false);
+  for (let rest: KeyRange | undefined = { start: LOCAL_RANGE.end as Key }; rest !== undefined; ) {
+    const page = await from.scan(rest, COPY_PAGE_SIZE, false);
     // Copy the values, because a LevelDB page may be one large buffer.
     const operations = page.map(({ key, value }): WriteOperation => ({ kind: 'put', key, value: Buffer.from(value) }));
     await to.write(operations, { sync: false });
-    const last = page.at(-1);
-    if (last !== undefined) start = nextKey(last.key);
-  } while (page.length === COPY_PAGE_SIZE);
+    rest = rangeAfterPage(rest, page, COPY_PAGE_SIZE);
+  }
 }

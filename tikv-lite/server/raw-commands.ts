@@ -3,14 +3,21 @@
  * the full requested number of pairs, because clients take a shorter result for the end of the region.
  */
 
-import { type KeyRange, type KvPair, keyFromBytes, type Logger } from '../../base/index.ts';
+import { type KvPair, keyFromBytes, type Logger } from '../../base/index.ts';
 import { kvrpcpb } from '../../base/rpc/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { RawRegion } from '../raw/raw-region.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { Latches } from '../txn/latches.ts';
 import { type CommandWrapper, commandWrapper } from './command-support.ts';
-import { contextFromProto, keysFromBytes, NO_BYTES, pairToProto } from './convert/basics.ts';
+import {
+  contextFromProto,
+  keysFromBytes,
+  NO_BYTES,
+  pairFromProto,
+  pairToProto,
+  scanRangeFromProto,
+} from './convert/basics.ts';
 
 /** The request cannot be served as it is. */
 class RefusedRequest extends Error {
@@ -74,7 +81,7 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
     rawBatchPut: refusable(kvrpcpb.RawBatchPutResponse, async (request: kvrpcpb.RawBatchPutRequest) => {
       const { pairs, ttl, ttls, forCas } = request;
       for (const at of pairs.keys()) refuseTtl(ttls[ttls.length === 1 ? 0 : at] ?? ttl);
-      const writes = pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
+      const writes = pairs.map(pairFromProto);
       await (await regionOf(request)).put(writes, { forCas });
       return { error: '' };
     }),
@@ -90,7 +97,7 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
     }),
 
     rawScan: answering(kvrpcpb.RawScanResponse, async (request: kvrpcpb.RawScanRequest) => {
-      const range = rawScanRange(request.startKey, request.endKey, request.reverse);
+      const range = scanRangeFromProto(request, request.reverse);
       const pairs = await (await regionOf(request)).scan(range, request.limit, request.reverse);
       return { kvs: toProto(pairs, request.keyOnly) };
     }),
@@ -98,9 +105,8 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
     rawBatchScan: answering(kvrpcpb.RawBatchScanResponse, async (request: kvrpcpb.RawBatchScanRequest) => {
       const region = await regionOf(request);
       const kvs: kvrpcpb.KvPair[] = [];
-      for (const { startKey, endKey } of request.ranges) {
-        const range = rawScanRange(startKey, endKey, request.reverse);
-        const pairs = await region.scan(range, request.eachLimit, request.reverse);
+      for (const range of request.ranges) {
+        const pairs = await region.scan(scanRangeFromProto(range, request.reverse), request.eachLimit, request.reverse);
         for (const pair of toProto(pairs, request.keyOnly)) kvs.push(pair);
       }
       return { kvs };
@@ -139,11 +145,6 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
       return { error: '', checksum, totalKvs: BigInt(keys), totalBytes: BigInt(bytes) };
     }),
   };
-}
-
-/** A reversed scan begins below its start key and ends with its end key. */
-function rawScanRange(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): KeyRange {
-  return reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
 }
 
 function toProto(pairs: readonly KvPair[], isKeyOnly: boolean): kvrpcpb.KvPair[] {

@@ -4,7 +4,7 @@ import { DiskError, type Key, type KeyRange, keyFromBytes, keyToBytes, type Stor
 import { debugpb, RpcError, rpcErrorOf } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
-import { type ClusterView, type CompactionFailure, clusterViewOf } from '../client/cluster-view.ts';
+import { type ClusterView, type CompactionFailure, fetchRegions } from '../client/cluster-view.ts';
 import { compactKeys } from '../raftstore/compact-keys.ts';
 import type { Store } from '../raftstore/store.ts';
 import { runCompaction } from './compaction.ts';
@@ -61,12 +61,11 @@ async function compactOnStore(
 
 /** Returns `ClusterView.compact` for a cluster. The stores work at the same time. */
 export function remoteCompaction(connections: Connections): NonNullable<ClusterView['compact']> {
-  const cluster = clusterViewOf(connections.pd);
   return async (ranges, checkInterrupted) => {
     const storeIds = new Set<StoreId>();
     for (const range of ranges) {
       checkInterrupted();
-      for (const { region } of await cluster.regions(range))
+      for (const { region } of await fetchRegions(connections.pd, range))
         for (const { storeId } of region.peers) storeIds.add(storeId);
     }
     const compactions = [...storeIds].map((storeId) => compactOnStore(connections, storeId, ranges, checkInterrupted));

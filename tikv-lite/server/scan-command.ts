@@ -6,12 +6,11 @@
 
 import { type Key, type KeyRange, keyToBytes, type Ts } from '../../base/index.ts';
 import type { kvrpcpb } from '../../base/rpc/index.ts';
-import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { clipRange } from '../kv/key-tree.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
-import { bypassedLocksOf, contextFromProto, NO_BYTES, rangeToProto } from './convert/basics.ts';
+import { bypassedLocksOf, contextFromProto, NO_BYTES, rangeToProto, scanRangeFromProto } from './convert/basics.ts';
 
 /** The number of keys examined in one step, so that a scan over many deleted keys does not block the store. */
 const MAX_PAGE_KEYS = 1024;
@@ -45,10 +44,9 @@ export async function scanForClient(
 
 /** Clips the far end of the scan to the region. The near end must be inside it. */
 function requestedRange(request: kvrpcpb.ScanRequest, region: KeyRange): KeyRange {
-  const { startKey, endKey, reverse } = request;
-  const range = reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
+  const range = scanRangeFromProto(request, request.reverse);
   const { start, end } = clipRange(range, region);
-  return reverse ? { start, end: range.end ?? region.end } : { start: range.start, end };
+  return request.reverse ? { start, end: range.end ?? region.end } : { start: range.start, end };
 }
 
 /** Returns the part of the range after `key` in scan order, or undefined if it is empty. */

@@ -67,12 +67,8 @@ export function channelToStore(
   return new GrpcChannel({ address, clock, security, expects: { clusterId: pd.clusterId, storeId }, ...options });
 }
 
-/** Returns the host:port of a store. Rejects if it is a tombstone or unknown, or if PD does not respond. */
-export async function addressOfStore(options: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<string> {
-  return (await liveStore(options, storeId)).address;
-}
-
-async function liveStore({ pd }: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<StoreDescriptor> {
+/** Asks PD for a store. Rejects if it is a tombstone or unknown, or if PD does not respond. */
+export async function liveStore({ pd }: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<StoreDescriptor> {
   const store = await pd.getStore(storeId);
   if (store === undefined || store.state === 'tombstone') throw new Error(`store ${storeId} has no address`);
   return store;

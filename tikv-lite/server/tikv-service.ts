@@ -87,7 +87,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   const owners = new TxnOwners(timers);
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
-  const own = txnCommands({ kv, store, logger });
+  const own = txnCommands(kv, store, logger);
   const txn = withTracing(
     options.tracer,
     server.isTikvOnly ? tikvOnlyCommands({ ...own, coprocessor: tikvOnlyCoprocessor(kv, logger) }) : own,

@@ -16,7 +16,7 @@ import {
 import { coprocessor, kvrpcpb } from '../../base/rpc/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
-import { clipRange } from '../kv/key-tree.ts';
+import { clipRange, rangeAfterPage } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
@@ -48,14 +48,8 @@ const LOCKS_PER_PAGE = 256;
 
 export type TxnCommands = ReturnType<typeof txnCommands>;
 
-interface TxnCommandDependencies {
-  readonly kv: KvService;
-  readonly store: RegionsOfStore;
-  readonly logger: Logger | undefined;
-}
-
 /** Returns the handlers, keyed by the case names of BatchCommands. */
-export function txnCommands({ kv, store, logger }: TxnCommandDependencies) {
+export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger | undefined) {
   const answering = commandWrapper(logger);
   return {
     get: answering(kvrpcpb.GetResponse, async (request: kvrpcpb.GetRequest) => {
@@ -304,12 +298,10 @@ async function* lockPages(
   context: RequestContext,
   startTs: Ts,
 ): AsyncGenerator<readonly LockInfo[]> {
-  let range = region;
-  for (;;) {
-    const locks = await kv.handle(context, 'scanLocks', [range, LOCKS_PER_PAGE, startTs, startTs]);
+  for (let range: KeyRange | undefined = region; range !== undefined; ) {
+    const locks: readonly LockInfo[] = await kv.handle(context, 'scanLocks', [range, LOCKS_PER_PAGE, startTs, startTs]);
     const own = locks.filter((lock) => lock.startTs === startTs);
     if (own.length > 0) yield own;
-    if (locks.length < LOCKS_PER_PAGE) return;
-    range = { start: `${locks.at(-1)!.key}\0` as Key, end: region.end };
+    range = rangeAfterPage(range, locks, LOCKS_PER_PAGE);
   }
 }

@@ -9,6 +9,7 @@
 
 import { type KvPair, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
+import { sizeOfMutations } from '../../txn/write-quota.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
 import { ingestPairs } from '../bulk-write.ts';
 import { newBackOff } from '../client-context.ts';
@@ -93,8 +94,7 @@ async function commitNewKeys(committing: CommittingTransaction, mutations: ManyM
     const end = mutations.endOfPiece(at, NEW_KEYS_PER_CHUNK, ONE_PC_MAX_BYTES / 4);
     const piece = mutations.slice(at, end);
     at = end;
-    let sizeBytes = 0;
-    for (const { key, value } of piece) sizeBytes += key.length + (value?.length ?? 0);
+    const sizeBytes = sizeOfMutations({ mutations: piece });
     if (piece.length > 0) ({ commitTs } = await commitMutations({ ...committing, sizeBytes }, piece));
     await yieldNow(committing.context.timers);
   }

@@ -26,10 +26,10 @@ import type { RangeRead } from '../../mvcc/range-lock.ts';
 import type { OkOrFailed, PrewriteReply, RegionService } from '../../txn/region-service.ts';
 import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '../back-off.ts';
 import { newBackOff } from '../client-context.ts';
-import { backOffOrThrow, isRetryable, keyFailure, mayHaveWritten, mayTryAgain, regionFailure } from '../failures.ts';
+import { backOffOrThrow, keyFailure, mayHaveWritten, regionFailure } from '../failures.ts';
 import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
-import { forEachRegion, inKeyBatches, inParallel, runYielding } from '../region-groups.ts';
+import { forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
 import { type PreparedLocks, TransactionError } from '../storage.ts';
 import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
 import { lockingKeys, type ManyMutations } from './mutations.ts';
@@ -355,22 +355,13 @@ export class TwoPhaseCommit implements HeartBeatSender {
    * neither.
    */
   async #resolveOutcome(cause: unknown): Promise<Ts | undefined> {
-    const { startTs } = this.#state.committing;
-    const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
-    for (;;) {
-      let region: RegionService | undefined;
-      try {
-        region = await this.#state.context.router.locate(this.#state.primary);
-        const done = await region.batchRollback({ keys: [this.#state.primary], startTs });
-        if (done.kind === 'ok') return undefined;
-        if (done.error.kind === 'committed') return done.error.commitTs;
-        throw undeterminedCommitError(cause);
-      } catch (error) {
-        if (!isRetryable(error)) throw undeterminedCommitError(cause);
-        if (region !== undefined) this.#state.context.router.failed(region, error);
-        if (!(await mayTryAgain(error, backOff))) throw undeterminedCommitError(cause);
-      }
-    }
+    const { context, committing, primary } = this.#state;
+    const done = await withRegionOf(context.router, primary, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region) =>
+      region.batchRollback({ keys: [primary], startTs: committing.startTs }),
+    ).catch(reportIfBug);
+    if (done?.kind === 'ok') return undefined;
+    if (done?.error.kind === 'committed') return done.error.commitTs;
+    throw new TransactionError('undetermined', `the outcome of the commit is not known: ${messageOf(cause)}`);
   }
 
   async #rollBack(): Promise<void> {
@@ -454,8 +445,4 @@ function endOfBatch(
     if (roomBytes < 0 || (below !== undefined && key >= below)) break;
   }
   return Math.max(end, from + 1);
-}
-
-function undeterminedCommitError(cause: unknown): TransactionError {
-  return new TransactionError('undetermined', `the outcome of the commit is not known: ${messageOf(cause)}`);
 }

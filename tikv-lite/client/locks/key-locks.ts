@@ -170,7 +170,10 @@ export class KeyLocks implements LockPrefetcher {
         const region = await this.#waiter.until(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
-          const met = await this.#lockBatch(region, run, locking, mayHold);
+          const met = await this.#lockBatch(region, run, locking, mayHold).catch((error: unknown) => {
+            if (!isRetryable(error)) throw regionFailure(error);
+            return key;
+          });
           if (!this.#context.router.prefersBatches) await this.#transaction.yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
@@ -189,24 +192,9 @@ export class KeyLocks implements LockPrefetcher {
 
   /**
    * Locks all keys of the batch or none. On failure it returns the key to request individually. Keys that a request
-   * without a response may have locked are added to `mayHold`.
+   * without a response may have locked are added to `mayHold`. Throws the errors of the region and of the store.
    */
   async #lockBatch(
-    region: RegionService,
-    keys: readonly Key[],
-    locking: LockOperation,
-    mayHold: Set<Key>,
-  ): Promise<Key | undefined> {
-    try {
-      return await this.#lockAllOrNone(region, keys, locking, mayHold);
-    } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      return keys[0];
-    }
-  }
-
-  /** Like `#lockBatch`, but throws the errors of the region and of the store. */
-  async #lockAllOrNone(
     region: RegionService,
     keys: readonly Key[],
     locking: LockOperation,
@@ -531,7 +519,7 @@ export class KeyLocks implements LockPrefetcher {
     const lock = (part: readonly Key[]): ValueOrPromise<void> =>
       this.#waiter.until(
         forEachRegion(this.#context, part, backOff, (region, group) =>
-          this.#lockAllOrNone(region, group, locking, mayHold),
+          this.#lockBatch(region, group, locking, mayHold),
         ),
       );
     try {

@@ -17,7 +17,7 @@ import {
   type ValueOrPromise,
   within,
 } from '../../../base/index.ts';
-import { endOf, rangeContains } from '../../kv/key-tree.ts';
+import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
 import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
 import type { RangeLockReply, RangeLockRequest, RegionService } from '../../txn/region-service.ts';
 import type { RangesScan } from '../../txn/scan-ranges.ts';
@@ -25,7 +25,7 @@ import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
 import { newBackOff } from '../client-context.ts';
 import { keyFailure, regionFailure } from '../failures.ts';
 import type { HeartBeatSender, TransactionStart } from '../heart-beats.ts';
-import { forEachRangeBatch, isWithin, splitAtRegion } from '../range-batches.ts';
+import { forEachRangePart, splitAtRegion } from '../range-batches.ts';
 import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 import { type RangeLockOptions, TransactionError } from '../storage.ts';
 import { RangeWaits } from '../tikv-locks/range-waits.ts';
@@ -364,9 +364,7 @@ export class RangeLocks {
   ): Promise<void> {
     const { context } = this.#dependencies;
     await inParallel([...this.#requestedRanges.values()].filter(includes), PARALLEL_REGIONS, (range) =>
-      forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
-        step(region, part!.range),
-      ).catch(reportIfBug),
+      forEachRangePart(context, range, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), step).catch(reportIfBug),
     );
   }
 }

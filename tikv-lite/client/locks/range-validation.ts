@@ -11,11 +11,11 @@ import { groupBy, type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '.
 import { endOf } from '../../kv/key-tree.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
-import type { OkOrFailed, RegionService } from '../../txn/region-service.ts';
+import type { RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { keyFailure, regionFailure } from '../failures.ts';
+import { regionFailure, throwIfFailed } from '../failures.ts';
 import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
-import { forEachRangeBatch } from '../range-batches.ts';
+import { forEachRangeBatch, forEachRangePart } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
 import { TransactionError } from '../storage.ts';
 
@@ -47,10 +47,11 @@ export async function validateReads(
     return forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) =>
       throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
     );
-  await inParallel(reads, PARALLEL_READS, (read) =>
-    forEachRangeBatch(context, [read], newBackOff(context), (region, [part]) =>
-      compareReads(validation, region, part!, commitTs),
-    ),
+  await inParallel(reads, PARALLEL_READS, ({ range, sinceTs }) =>
+    forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+      for (let { start } = part; start < endOf(part); )
+        start = await comparePages(validation, region, { range: { start, end: part.end }, sinceTs }, commitTs);
+    }),
   );
 }
 
@@ -75,21 +76,6 @@ export async function validateLocks(
   await forEachRegion(context, [...locked.keys()], newBackOff(context), check).catch((error: unknown) => {
     throw regionFailure(error);
   });
-}
-
-function throwIfFailed(done: OkOrFailed): void {
-  if (done.kind === 'failed') throw keyFailure(done.error);
-}
-
-async function compareReads(
-  validation: ValidationContext,
-  region: RegionService,
-  read: RangeRead,
-  commitTs: Ts,
-): Promise<void> {
-  const { range, sinceTs } = read;
-  for (let { start } = range; start < endOf(range); )
-    start = await comparePages(validation, region, { range: { start, end: range.end }, sinceTs }, commitTs);
 }
 
 /** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */

@@ -7,12 +7,11 @@
 import { type Key, type KeyRange, MAX_TS, NO_TS, nextKey, type Ts } from '../../../base/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
-import type { RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, regionFailure } from '../failures.ts';
 import { readUnlockedPage } from '../locks/range-validation.ts';
 import type { Membuffer } from '../membuffer.ts';
-import { forEachRangeBatch } from '../range-batches.ts';
+import { forEachRangePart } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
 import { SnapshotReader } from '../snapshot.ts';
 import { type Checkpoint, TransactionError, type TransactionForeignKeyChecks } from '../storage.ts';
@@ -163,7 +162,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
   /** Makes sure that no other transaction has prewritten a key in the range. */
   #requireNoChildRowLocks(range: KeyRange): Promise<void> {
     const { context, startTs } = this.#dependencies;
-    const check = async (region: RegionService, part: KeyRange): Promise<void> => {
+    return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
       for (let { start } = part; start < endOf(part); ) {
         const locks = await region.scanLocks({ start, end: part.end }, LOCKS_PER_PAGE, MAX_TS);
         for (const lock of locks)
@@ -172,14 +171,13 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
         const last = locks[LOCKS_PER_PAGE - 1];
         start = last === undefined ? endOf(part) : nextKey(last.key);
       }
-    };
-    return forEachRangeBatch(context, [{ range }], newBackOff(context), (region, [part]) => check(region, part!.range));
+    });
   }
 
   #refuseChildren(range: KeyRange, ts: Ts): Promise<void> {
     const { context, startTs } = this.#dependencies;
-    return forEachRangeBatch(context, [{ range }], newBackOff(context), async (region, [part]) => {
-      for (let rest = part?.range; rest !== undefined && rest.start < endOf(rest); ) {
+    return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+      for (let rest: KeyRange | undefined = part; rest !== undefined && rest.start < endOf(rest); ) {
         const page = await readUnlockedPage(context, startTs, region, rest, ts);
         const child = page.pairs.find(({ key }) => !this.#isWritten(key));
         if (child !== undefined) throw childRowAddedError(child.key);

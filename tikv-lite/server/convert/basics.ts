@@ -10,7 +10,14 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { endToProto, epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
+import {
+  endToProto,
+  epochFromProto,
+  epochToProto,
+  peerOrNone,
+  peerToProto,
+  rangeFromProto,
+} from '../../../pd/rpc/index.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);
@@ -102,4 +109,9 @@ export function pairToProto(pair: KvPair): kvrpcpb.KvPair {
 
 export function pairFromProto(pair: kvrpcpb.KvPair): KvPair {
   return { key: keyFromBytes(pair.key), value: pair.value };
+}
+
+/** A reversed scan begins below its start key and ends with its end key. */
+export function scanRangeFromProto({ startKey, endKey }: kvrpcpb.KeyRange, reverse: boolean): KeyRange {
+  return reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
 }

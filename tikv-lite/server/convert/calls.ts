@@ -23,11 +23,11 @@ import {
 } from '../../coprocessor/wire/messages.ts';
 import type { PessimisticLockAllRequest } from '../../mvcc/commands/pessimistic-lock-all.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
-import { type BypassedLocks, LockedRead, type PointRead, type ReadTs } from '../../mvcc/read.ts';
+import { LockedRead, type PointRead, type ReadTs } from '../../mvcc/read.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
 import type { Failed, OkOrFailed } from '../../txn/region-service.ts';
-import { contextToProto, NO_BYTES, pairFromProto, rangeToProto } from './basics.ts';
+import { type CallFlags, contextToProto, NO_BYTES, pairFromProto, rangeToProto } from './basics.ts';
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
@@ -46,18 +46,19 @@ type RequestValue<C extends CommandName> = Extract<WireRequest, { $case: C }>['v
 type ResponseValue<C extends CommandName> = Extract<WireResponse, { $case: C }>['value'];
 
 interface WireCall<M extends RegionMethod> {
-  request(context: RequestContext, args: RegionArguments<M>): WireRequest;
+  /** The request has no context yet. */
+  request(args: RegionArguments<M>): WireRequest;
   reply(response: WireResponse, args: RegionArguments<M>, regionId: RegionId): RegionReply<M>;
 }
 
 /** Ties a method to a case of BatchCommands. */
 function defineWireCall<M extends RegionMethod, C extends CommandName>(
   $case: C,
-  encode: (context: RequestContext, ...args: RegionArguments<M>) => RequestValue<C>,
+  encode: (...args: RegionArguments<M>) => RequestValue<C>,
   decode: (reply: ResponseValue<C>, args: RegionArguments<M>, regionId: RegionId) => RegionReply<M>,
 ): WireCall<M> {
   return {
-    request: (context, args) => ({ $case, value: encode(context, ...args) }) as WireRequest,
+    request: (args) => ({ $case, value: encode(...args) }) as WireRequest,
     reply(response, args, regionId) {
       if (response.$case !== $case)
         throw new RegionError('server-is-busy', regionId, `${$case} was answered as ${response.$case}`);
@@ -86,19 +87,23 @@ function storeBusyError(reason: string, regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, `the store could not answer: ${reason}`);
 }
 
-const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
-  get: defineWireCall<'get', 'get'>('get', getToProto, getReplyFromProto),
-  getLatest: defineWireCall<'getLatest', 'get'>('get', getToProto, getReplyFromProto),
+/** The arguments that travel in the context of a request. */
+const CONTEXT_FLAGS: { readonly [M in RegionMethod]?: (args: RegionArguments<M>) => CallFlags } = {
+  get: ([_key, _at, bypass]) => ({ resolvedLocks: bypass }),
+  batchGet: ([_keys, _at, bypass]) => ({ resolvedLocks: bypass }),
+  scan: ([_range, _at, _limit, _reverse, bypass]) => ({ resolvedLocks: bypass }),
+  scanRanges: ([{ bypass }]) => ({ resolvedLocks: bypass }),
+  coprocessor: ([{ bypass }]) => ({ resolvedLocks: bypass }),
+  prewrite: ([{ isRetryRequest }]) => ({ isRetryRequest }),
+};
 
-  batchGet: defineWireCall<'batchGet', 'batchGet'>(
+const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
+  get: defineWireCall('get', getToProto, getReplyFromProto),
+  getLatest: defineWireCall('get', getToProto, getReplyFromProto),
+
+  batchGet: defineWireCall(
     'batchGet',
-    (context, keys, at, bypass) => ({
-      context: contextToProto(context, { resolvedLocks: bypass }),
-      keys: keys.map(keyToBytes),
-      version: at.ts,
-      needCommitTs: false,
-      singlePage: true,
-    }),
+    (keys, at) => ({ keys: keys.map(keyToBytes), version: at.ts, needCommitTs: false, singlePage: true }),
     ({ pairs, error, unread }, [keys], regionId) => {
       if (error !== undefined) {
         // TiKV reads none of the keys if one has an in-memory lock, which a commit holds while it is being written.
@@ -115,32 +120,28 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  scan: defineWireCall<'scan', 'scan'>('scan', scanToProto, scanPageFromProto),
+  scan: defineWireCall('scan', scanToProto, scanPageFromProto),
 
-  scanRanges: defineWireCall<'scanRanges', 'scanRanges'>('scanRanges', scanRangesToProto, pagesFromProto),
+  scanRanges: defineWireCall('scanRanges', scanRangesToProto, pagesFromProto),
 
-  prewrite: defineWireCall<'prewrite', 'prewrite'>(
-    'prewrite',
-    prewriteToProto,
-    ({ errors, minCommitTs, onePcCommitTs }) => {
-      if (errors.length > 0) return { kind: 'failed', errors: errors.map(keyErrorFromProto) };
-      if (onePcCommitTs > 0n) return { kind: 'one-pc', commitTs: onePcCommitTs as Ts };
-      return { kind: 'prewritten', minCommitTs: minCommitTs as Ts };
-    },
-  ),
+  prewrite: defineWireCall('prewrite', prewriteToProto, ({ errors, minCommitTs, onePcCommitTs }) => {
+    if (errors.length > 0) return { kind: 'failed', errors: errors.map(keyErrorFromProto) };
+    if (onePcCommitTs > 0n) return { kind: 'one-pc', commitTs: onePcCommitTs as Ts };
+    return { kind: 'prewritten', minCommitTs: minCommitTs as Ts };
+  }),
 
-  flush: defineWireCall<'flush', 'flush'>('flush', flushToProto, ({ errors }) =>
+  flush: defineWireCall('flush', flushToProto, ({ errors }) =>
     errors.length > 0 ? { kind: 'failed', errors: errors.map(keyErrorFromProto) } : { kind: 'ok' },
   ),
 
-  ingest: defineWireCall<'ingest', 'ingest'>('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
+  ingest: defineWireCall('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
     if (error !== '') throw new RegionError('invalid-change', regionId, error);
     return rejected.map((key) => keyFromBytes(key));
   }),
 
-  bufferBatchGet: defineWireCall<'bufferBatchGet', 'bufferBatchGet'>(
+  bufferBatchGet: defineWireCall(
     'bufferBatchGet',
-    (context, keys, startTs) => ({ context: contextToProto(context), keys: keys.map(keyToBytes), version: startTs }),
+    (keys, startTs) => ({ keys: keys.map(keyToBytes), version: startTs }),
     ({ pairs, error }, _args, regionId) => {
       const wrong = error ?? pairs.find((pair) => pair.error !== undefined)?.error;
       if (wrong !== undefined) throw keyErrorToException(wrong, regionId);
@@ -148,10 +149,9 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  commit: defineWireCall<'commit', 'commit'>(
+  commit: defineWireCall(
     'commit',
-    (context, { keys, startTs, commitTs, isSecondary }) => ({
-      context: contextToProto(context),
+    ({ keys, startTs, commitTs, isSecondary }) => ({
       startVersion: startTs,
       keys: keys.map(keyToBytes),
       commitVersion: commitTs,
@@ -163,35 +163,24 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     outcomeFromProto,
   ),
 
-  batchRollback: defineWireCall<'batchRollback', 'batchRollback'>(
+  batchRollback: defineWireCall(
     'batchRollback',
-    (context, { keys, startTs }) => ({
-      context: contextToProto(context),
-      startVersion: startTs,
-      keys: keys.map(keyToBytes),
-      isTxnFile: false,
-    }),
+    ({ keys, startTs }) => ({ startVersion: startTs, keys: keys.map(keyToBytes), isTxnFile: false }),
     outcomeFromProto,
   ),
 
-  cleanup: defineWireCall<'cleanup', 'cleanup'>(
+  cleanup: defineWireCall(
     'cleanup',
-    (context, { key, startTs, currentTs }) => ({
-      context: contextToProto(context),
-      key: keyToBytes(key),
-      startVersion: startTs,
-      currentTs,
-    }),
+    ({ key, startTs, currentTs }) => ({ key: keyToBytes(key), startVersion: startTs, currentTs }),
     (reply, [{ key }]) => {
       if (reply.commitVersion === 0n) return outcomeFromProto(reply);
       return { kind: 'failed', error: { kind: 'committed', key, commitTs: reply.commitVersion as Ts } };
     },
   ),
 
-  checkTxnStatus: defineWireCall<'checkTxnStatus', 'checkTxnStatus'>(
+  checkTxnStatus: defineWireCall(
     'checkTxnStatus',
-    (context, request) => ({
-      context: contextToProto(context),
+    (request) => ({
       primaryKey: keyToBytes(request.primary),
       lockTs: request.lockTs,
       callerStartTs: request.callerStartTs,
@@ -208,13 +197,9 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
         : failedReplyFromProto(reply.error),
   ),
 
-  checkSecondaryLocks: defineWireCall<'checkSecondaryLocks', 'checkSecondaryLocks'>(
+  checkSecondaryLocks: defineWireCall(
     'checkSecondaryLocks',
-    (context, { keys, startTs }) => ({
-      context: contextToProto(context),
-      keys: keys.map(keyToBytes),
-      startVersion: startTs,
-    }),
+    ({ keys, startTs }) => ({ keys: keys.map(keyToBytes), startVersion: startTs }),
     ({ locks, commitTs, error }, [{ keys }], regionId) => {
       if (error !== undefined) throw keyErrorToException(error, regionId);
       if (commitTs > 0n) return { kind: 'committed', commitTs: commitTs as Ts };
@@ -223,10 +208,9 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  resolveLock: defineWireCall<'resolveLock', 'resolveLock'>(
+  resolveLock: defineWireCall(
     'resolveLock',
-    (context, { keys, startTs, commitTs }) => ({
-      context: contextToProto(context),
+    ({ keys, startTs, commitTs }) => ({
       startVersion: startTs,
       commitVersion: commitTs,
       txnInfos: [],
@@ -237,50 +221,27 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     outcomeFromProto,
   ),
 
-  pessimisticLock: defineWireCall<'pessimisticLock', 'pessimisticLock'>(
-    'pessimisticLock',
-    lockToProto,
-    lockReplyFromProto,
+  pessimisticLock: defineWireCall('pessimisticLock', lockToProto, lockReplyFromProto),
+
+  pessimisticLockAll: defineWireCall('pessimisticLock', lockAllToProto, ({ errors }) =>
+    outcomeFromProto({ error: errors[0] }),
   ),
 
-  pessimisticLockAll: defineWireCall<'pessimisticLockAll', 'pessimisticLock'>(
-    'pessimisticLock',
-    lockAllToProto,
-    ({ errors }) => outcomeFromProto({ error: errors[0] }),
-  ),
-
-  pessimisticRollback: defineWireCall<'pessimisticRollback', 'pessimisticRollback'>(
+  pessimisticRollback: defineWireCall(
     'pessimisticRollback',
-    (context, { keys, startTs, forUpdateTs }) => ({
-      context: contextToProto(context),
-      startVersion: startTs,
-      forUpdateTs,
-      keys: keys.map(keyToBytes),
-    }),
+    ({ keys, startTs, forUpdateTs }) => ({ startVersion: startTs, forUpdateTs, keys: keys.map(keyToBytes) }),
     () => undefined,
   ),
 
-  lockRanges: defineWireCall<'lockRanges', 'lockRanges'>(
-    'lockRanges',
-    lockRangesToProto,
-    ({ error, mayHaveChanged }) =>
-      error === undefined ? { kind: 'locked', mayHaveChanged } : failedReplyFromProto(error),
+  lockRanges: defineWireCall('lockRanges', lockRangesToProto, ({ error, mayHaveChanged }) =>
+    error === undefined ? { kind: 'locked', mayHaveChanged } : failedReplyFromProto(error),
   ),
-  checkRanges: defineWireCall<'checkRanges', 'checkRanges'>('checkRanges', checkRangesToProto, outcomeFromProto),
-  reserveCommit: defineWireCall<'reserveCommit', 'reserveCommit'>(
-    'reserveCommit',
-    reserveCommitToProto,
-    ({ minCommitTs }) => minCommitTs as Ts,
-  ),
-  releaseRanges: defineWireCall<'releaseRanges', 'releaseRanges'>(
-    'releaseRanges',
-    releaseRangesToProto,
-    () => undefined,
-  ),
-  txnHeartBeat: defineWireCall<'txnHeartBeat', 'txnHeartBeat'>(
+  checkRanges: defineWireCall('checkRanges', checkRangesToProto, outcomeFromProto),
+  reserveCommit: defineWireCall('reserveCommit', reserveCommitToProto, ({ minCommitTs }) => minCommitTs as Ts),
+  releaseRanges: defineWireCall('releaseRanges', releaseRangesToProto, () => undefined),
+  txnHeartBeat: defineWireCall(
     'txnHeartBeat',
-    (context, { primary, startTs, adviseTtlMs, minCommitTs }) => ({
-      context: contextToProto(context),
+    ({ primary, startTs, adviseTtlMs, minCommitTs }) => ({
       primaryLock: keyToBytes(primary),
       startVersion: startTs,
       adviseLockTtl: BigInt(adviseTtlMs),
@@ -291,10 +252,9 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
       error === undefined ? { kind: 'ok', ttlMs: Number(lockTtl) } : failedReplyFromProto(error),
   ),
 
-  scanLocks: defineWireCall<'scanLocks', 'scanLock'>(
+  scanLocks: defineWireCall(
     'scanLock',
-    (context, range, limit, maxTs, startTs) => ({
-      context: contextToProto(context),
+    (range, limit, maxTs, startTs) => ({
       maxVersion: maxTs,
       startKey: keyToBytes(range.start),
       limit,
@@ -308,21 +268,18 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  collectGarbage: defineWireCall<'collectGarbage', 'gc'>(
+  collectGarbage: defineWireCall(
     'gc',
-    (context, safePoint, cursor) => ({ context: contextToProto(context), safePoint, cursor: keyToBytes(cursor) }),
+    (safePoint, cursor) => ({ safePoint, cursor: keyToBytes(cursor) }),
     ({ next, isComplete, removedRecords }) => ({
       next: isComplete ? undefined : keyFromBytes(next),
       removedRecords: Number(removedRecords),
     }),
   ),
 
-  coprocessor: defineWireCall<'coprocessor', 'coprocessor'>(
+  coprocessor: defineWireCall(
     'coprocessor',
-    (context, request) => ({
-      ...(request.translated ? tikvRequestToProto(request, request.translated) : coprocessorToProto(request)),
-      context: contextToProto(context, { resolvedLocks: request.bypass }),
-    }),
+    (request) => (request.translated ? tikvRequestToProto(request, request.translated) : coprocessorToProto(request)),
     (reply, [request]) => {
       if (reply.locked !== undefined) return new LockedRead(lockInfoFromProto(reply.locked));
       const { translated } = request;
@@ -330,9 +287,9 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  destroyRange: defineWireCall<'destroyRange', 'deleteRange'>(
+  destroyRange: defineWireCall(
     'deleteRange',
-    (context, range) => ({ context: contextToProto(context), notifyOnly: false, ...rangeToProto(range) }),
+    (range) => ({ notifyOnly: false, ...rangeToProto(range) }),
     ({ error }, _args, regionId) => {
       if (error !== '') throw storeBusyError(error, regionId);
     },
@@ -349,12 +306,11 @@ export function toWireRequest<M extends RegionMethod>(
   args: RegionArguments<M>,
   { timeoutMs = 0, clusterId = 0n }: { readonly timeoutMs?: number; readonly clusterId?: bigint | undefined } = {},
 ): WireRequest {
-  const request = (WIRE_CALLS[method] as WireCall<M>).request(context, args);
-  const { context: sent } = request.value as { readonly context?: kvrpcpb.Context | undefined };
-  if (sent !== undefined) {
-    sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
-    sent.clusterId = clusterId;
-  }
+  const sent = contextToProto(context, CONTEXT_FLAGS[method]?.(args));
+  sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
+  sent.clusterId = clusterId;
+  const request = (WIRE_CALLS[method] as WireCall<M>).request(args);
+  (request.value as { context?: kvrpcpb.Context | undefined }).context = sent;
   return request;
 }
 
@@ -369,13 +325,8 @@ export function fromWireResponse<M extends RegionMethod>(
 }
 
 /** Without `at`, the request reads the latest version. */
-function getToProto(context: RequestContext, key: Key, at?: ReadTs, bypass?: BypassedLocks): kvrpcpb.GetRequest {
-  return {
-    context: contextToProto(context, { resolvedLocks: bypass }),
-    key: keyToBytes(key),
-    version: at?.ts ?? MAX_TS,
-    needCommitTs: false,
-  };
+function getToProto(key: Key, at?: ReadTs): kvrpcpb.GetRequest {
+  return { key: keyToBytes(key), version: at?.ts ?? MAX_TS, needCommitTs: false };
 }
 
 /** As in client-go, an empty value means absent: no transaction writes one, and not every store sets `not_found`. */
@@ -388,16 +339,8 @@ function getReplyFromProto(
   return notFound || value.length === 0 ? undefined : value;
 }
 
-function scanToProto(
-  context: RequestContext,
-  { start, end }: KeyRange,
-  at: ReadTs,
-  limit: number,
-  reverse: boolean,
-  bypass: BypassedLocks,
-): kvrpcpb.ScanRequest {
+function scanToProto({ start, end }: KeyRange, at: ReadTs, limit: number, reverse: boolean): kvrpcpb.ScanRequest {
   return {
-    context: contextToProto(context, { resolvedLocks: bypass }),
     startKey: reverse ? endToProto(end) : keyToBytes(start),
     limit,
     version: at.ts,
@@ -438,13 +381,12 @@ function scanPageFromProto(
 }
 
 function lockToProto(
-  context: RequestContext,
   { key, ...request }: RegionArguments<'pessimisticLock'>[0],
   waitMs: number,
 ): kvrpcpb.PessimisticLockRequest {
   const { WakeUpModeForceLock, WakeUpModeNormal } = kvrpcpb.PessimisticLockWakeUpMode;
   return {
-    ...lockAllToProto(context, { ...request, keys: [key] }),
+    ...lockAllToProto({ ...request, keys: [key] }),
     waitTimeout: waitMs <= 0 ? NO_WAIT : BigInt(Math.ceil(waitMs)),
     returnValues: request.returnValues === true,
     checkExistence: request.checkExistence === true || request.shouldNotExist === true,
@@ -454,10 +396,9 @@ function lockToProto(
   };
 }
 
-function lockAllToProto(context: RequestContext, request: PessimisticLockAllRequest): kvrpcpb.PessimisticLockRequest {
+function lockAllToProto(request: PessimisticLockAllRequest): kvrpcpb.PessimisticLockRequest {
   const assertion = request.shouldNotExist === true ? kvrpcpb.Assertion.NotExist : kvrpcpb.Assertion.None;
   return {
-    context: contextToProto(context),
     mutations: request.keys.map((key) => ({
       op: kvrpcpb.Op.PessimisticLock,
       key: keyToBytes(key),

@@ -3,22 +3,18 @@
  * pair would cost more CPU than storing the pair.
  */
 
-import { ByteReader, ByteWriter, type KvPair, reportIfDecoderBug, type Ts } from '../../../base/index.ts';
+import { ByteReader, ByteWriter, bytesOfPairs, type KvPair, reportIfDecoderBug, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import type { IngestRequest } from '../../mvcc/commands/ingest.ts';
-import type { RequestContext } from '../../txn/kv-service.ts';
-import { contextToProto } from './basics.ts';
 
 /** The longest encoding of a key's length and a value's length. */
 const LENGTH_PREFIXES_BYTES = 10;
 
-export function ingestToProto(context: RequestContext, request: IngestRequest): kvrpcpb.IngestRequest {
-  let bytes = 0;
-  for (const { key, value } of request.pairs) bytes += key.length + value.length + LENGTH_PREFIXES_BYTES;
-  const writer = new ByteWriter(bytes);
+export function ingestToProto(request: IngestRequest): kvrpcpb.IngestRequest {
+  const writer = new ByteWriter(bytesOfPairs(request.pairs) + request.pairs.length * LENGTH_PREFIXES_BYTES);
   for (const { key, value } of request.pairs) writer.key(key).sizedBytes(value);
   const { asOf, areDistinct } = request;
-  return { context: contextToProto(context), pairs: writer.written, asOf, areDistinct };
+  return { pairs: writer.written, asOf, areDistinct };
 }
 
 /** Returns the reason if the request is invalid. The values are views of the request, which ingestion copies. */

@@ -6,8 +6,7 @@ import { copyOutOfFrame } from '../../../pd/rpc/index.ts';
 import type { FlushRequest } from '../../mvcc/commands/flush.ts';
 import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../mvcc/lock.ts';
-import type { RequestContext } from '../../txn/kv-service.ts';
-import { clampToUint32, contextToProto, keysFromBytes, NO_BYTES, ttlToProto } from './basics.ts';
+import { clampToUint32, keysFromBytes, NO_BYTES, ttlToProto } from './basics.ts';
 import { rangeReadFromProto, rangeReadToProto } from './range-locks.ts';
 
 const MUTATION_OPS_TO_PROTO: Readonly<Record<MutationOp, kvrpcpb.Op>> = {
@@ -83,9 +82,8 @@ export function flushFromProto(request: kvrpcpb.FlushRequest): FlushRequest | st
   };
 }
 
-export function flushToProto(context: RequestContext, request: FlushRequest): kvrpcpb.FlushRequest {
+export function flushToProto(request: FlushRequest): kvrpcpb.FlushRequest {
   return {
-    context: contextToProto(context),
     mutations: request.mutations.map(mutationToProto),
     primaryKey: keyToBytes(request.primary),
     startTs: request.startTs,
@@ -96,14 +94,13 @@ export function flushToProto(context: RequestContext, request: FlushRequest): kv
   };
 }
 
-export function prewriteToProto(context: RequestContext, request: PrewriteRequest): kvrpcpb.PrewriteRequest {
+export function prewriteToProto(request: PrewriteRequest): kvrpcpb.PrewriteRequest {
   const { mutations, secondaries } = request;
   const forUpdateTsConstraints: kvrpcpb.PrewriteRequest_ForUpdateTSConstraint[] = [];
   for (const [index, { expectedForUpdateTs }] of mutations.entries()) {
     if (expectedForUpdateTs !== undefined) forUpdateTsConstraints.push({ index, expectedForUpdateTs });
   }
   return {
-    context: contextToProto(context, { isRetryRequest: request.isRetryRequest }),
     mutations: mutations.map(mutationToProto),
     primaryLock: keyToBytes(request.primary),
     startVersion: request.startTs,

@@ -4,7 +4,6 @@ import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
-import type { RequestContext } from '../../txn/kv-service.ts';
 import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
 import type {
   CheckRangesRequest,
@@ -12,7 +11,7 @@ import type {
   ReleaseRangesRequest,
   ReserveCommitRequest,
 } from '../../txn/region-service.ts';
-import { contextToProto, keysFromBytes, rangeToProto } from './basics.ts';
+import { keysFromBytes, rangeToProto } from './basics.ts';
 
 export function modeToProto(mode: RangeLockMode): kvrpcpb.RangeLock_Mode {
   return RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode;
@@ -31,13 +30,8 @@ export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeR
   return { range: rangeFromProto(startKey, endKey), sinceTs: sinceTs as Ts };
 }
 
-export function lockRangesToProto(
-  context: RequestContext,
-  request: RangeLockRequest,
-  waitMs: number,
-): kvrpcpb.LockRangesRequest {
+export function lockRangesToProto(request: RangeLockRequest, waitMs: number): kvrpcpb.LockRangesRequest {
   return {
-    context: contextToProto(context),
     startVersion: request.startTs,
     locks: request.locks.map(({ range, mode }) => ({
       mode: modeToProto(mode),
@@ -66,9 +60,8 @@ export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLo
   };
 }
 
-export function checkRangesToProto(context: RequestContext, request: CheckRangesRequest): kvrpcpb.CheckRangesRequest {
+export function checkRangesToProto(request: CheckRangesRequest): kvrpcpb.CheckRangesRequest {
   return {
-    context: contextToProto(context),
     startVersion: request.startTs,
     commitVersion: request.commitTs,
     reads: request.reads.map(rangeReadToProto),
@@ -85,11 +78,8 @@ export function checkRangesFromProto(request: kvrpcpb.CheckRangesRequest): Check
   };
 }
 
-export function releaseRangesToProto(
-  context: RequestContext,
-  { startTs, commitTs, range }: ReleaseRangesRequest,
-): kvrpcpb.ReleaseRangesRequest {
-  return { context: contextToProto(context), startVersion: startTs, commitVersion: commitTs, ...rangeToProto(range) };
+export function releaseRangesToProto({ startTs, commitTs, range }: ReleaseRangesRequest): kvrpcpb.ReleaseRangesRequest {
+  return { startVersion: startTs, commitVersion: commitTs, ...rangeToProto(range) };
 }
 
 export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): ReleaseRangesRequest {
@@ -101,12 +91,8 @@ export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): R
   };
 }
 
-export function reserveCommitToProto(
-  context: RequestContext,
-  request: ReserveCommitRequest,
-): kvrpcpb.ReserveCommitRequest {
+export function reserveCommitToProto(request: ReserveCommitRequest): kvrpcpb.ReserveCommitRequest {
   return {
-    context: contextToProto(context),
     startVersion: request.startTs,
     primaryLock: keyToBytes(request.primary),
     keys: request.keys.map(keyToBytes),

@@ -4,14 +4,12 @@ import type { Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { readTsOf } from '../../mvcc/read.ts';
-import type { RequestContext } from '../../txn/kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
-import { bypassedLocksOf, contextToProto, pairFromProto, pairToProto, rangeToProto } from './basics.ts';
+import { bypassedLocksOf, pairFromProto, pairToProto, rangeToProto } from './basics.ts';
 import { modeFromProto, modeToProto } from './range-locks.ts';
 
-export function scanRangesToProto(context: RequestContext, request: ScanRangesRequest): kvrpcpb.ScanRangesRequest {
+export function scanRangesToProto(request: ScanRangesRequest): kvrpcpb.ScanRangesRequest {
   return {
-    context: contextToProto(context, { resolvedLocks: request.bypass }),
     ranges: request.ranges.map(rangeToProto),
     version: request.at.ts,
     limit: request.limit,
