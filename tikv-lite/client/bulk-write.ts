@@ -11,6 +11,7 @@ import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { backOffOrThrow, isRetryable, regionFailure } from './failures.ts';
+import { endOfBatch } from './region-groups.ts';
 import type { BulkWrite, BulkWriteOptions, CommitTsUpperBound, Storage, Transaction } from './storage.ts';
 
 /** A transaction of this size commits in one phase, and is cheap to repeat after a conflict. */
@@ -99,7 +100,7 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
   for (let at = 0; at < pairs.length; ) {
     context.garbage.require(asOf);
     const region: RegionService = await context.router.locate(pairs[at]!.key);
-    const end = ingestBatchEndIndex(region, pairs, at);
+    const end = endOfBatch(pairs, at, region.range.end, { keys: pairs.length, bytes: MAX_INGEST_BYTES });
     try {
       left.push(...(await region.ingest({ ...request, pairs: pairs.slice(at, end) })));
       at = end;
@@ -124,18 +125,4 @@ async function tryIngestInOneRequest(context: ClientContext, pairs: FixedWidthPa
   }
   context.garbage.require(asOf);
   return true;
-}
-
-/**
- * Returns the end of the pairs that lie within the region and fit into a request. It includes at least one, so that a
- * wrong region returns a region error.
- */
-function ingestBatchEndIndex({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
-  let end = from;
-  for (let bytes = 0; end < pairs.length; end++) {
-    const { key, value } = pairs[end]!;
-    bytes += key.length + value.length;
-    if (bytes > MAX_INGEST_BYTES || (range.end !== undefined && key >= range.end)) break;
-  }
-  return Math.max(end, from + 1);
 }

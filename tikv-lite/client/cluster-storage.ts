@@ -1,8 +1,8 @@
 /** `Storage` over the stores of a cluster: regions are located through PD and called over the network. */
 
-import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { PeriodicTask, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
-import type { OwnStore, StoreClient } from '../txn/kv-service.ts';
+import type { OwnStore } from '../txn/kv-service.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
 import { ClusterFeatures } from './cluster-features.ts';
@@ -13,19 +13,14 @@ import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
 import { ReaderGcBarrier } from './reader-barrier.ts';
-import { RegionCache } from './region-cache.ts';
+import { RegionCache, type RegionCacheOptions } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
 import { TikvStores } from './tikv-stores.ts';
 
-export interface ClusterStorageOptions {
-  readonly pd: PdClient;
-  readonly stores: StoreClient;
+export interface ClusterStorageOptions extends Omit<RegionCacheOptions, 'causes' | 'isNear'> {
   /** The store in this process, if it is a node. */
   readonly ownStore?: OwnStore | undefined;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
   /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv?: boolean | undefined;
   /** Transactions commit the order of their changes, which a binlog needs on TiKV (`order-records.ts`). */

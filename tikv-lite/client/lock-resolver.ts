@@ -14,6 +14,7 @@ import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff, type BackOffOptions } from './back-off.ts';
 import { isRetryable, keyFailure, regionFailure, throwIfFailed } from './failures.ts';
+import { dropLocks } from './locks/release-locks.ts';
 import { groupByRegion, inParallel, withRegionOf } from './region-groups.ts';
 import type { RegionRouter } from './region-router.ts';
 
@@ -127,13 +128,12 @@ export class LockResolver {
   async #applyTxnStatus(lock: LockInfo, status: TxnStatus, currentTs: Ts, callerTs: Ts): Promise<Resolution> {
     switch (status.kind) {
       case 'committed':
-        this.#cacheDecision(lock.startTs, status.commitTs);
-        await this.#commitOrRollBackLock(lock, status.commitTs);
+      case 'rolled-back': {
+        const commitTs = status.kind === 'committed' ? status.commitTs : NO_TS;
+        this.#cacheDecision(lock.startTs, commitTs);
+        await this.#commitOrRollBackLock(lock, commitTs);
         return 'resolved';
-      case 'rolled-back':
-        this.#cacheDecision(lock.startTs, NO_TS);
-        await this.#commitOrRollBackLock(lock, NO_TS);
-        return 'resolved';
+      }
       case 'nothing':
         await this.#rollBackPessimisticLock(lock);
         return 'resolved';
@@ -192,10 +192,7 @@ export class LockResolver {
   }
 
   async #rollBackPessimisticLock(lock: LockInfo): Promise<void> {
-    const { startTs } = lock;
-    await this.#withRegionOf(lock.key, (region) =>
-      region.pessimisticRollback({ keys: [lock.key], startTs, forUpdateTs: MAX_TS }),
-    );
+    await this.#withRegionOf(lock.key, (region) => dropLocks(region, lock.startTs, [lock.key]));
   }
 
   /** Calls the region of a key, retrying for a limited time. */

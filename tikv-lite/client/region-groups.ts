@@ -1,6 +1,7 @@
 /** Runs work on many keys, grouped by region and with bounded concurrency. Keys are regrouped after a region error. */
 
 import { isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import type { KeyedValue } from '../mvcc/sorted-batches.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
@@ -152,4 +153,24 @@ export async function withRegionOf<T>(
       if (!(await mayTryAgain(error, backOff))) throw error;
     }
   }
+}
+
+/**
+ * Returns the end of the batch that starts at `from` in the sorted writes. It includes at least one, so that a wrong
+ * region returns a region error.
+ */
+export function endOfBatch(
+  writes: readonly KeyedValue[],
+  from: number,
+  below: Key | undefined,
+  max: { readonly keys: number; readonly bytes: number },
+): number {
+  const limit = Math.min(writes.length, from + max.keys);
+  let end = from;
+  for (let roomBytes = max.bytes; end < limit; end++) {
+    const { key, value } = writes[end]!;
+    roomBytes -= key.length + (value?.length ?? 0);
+    if (roomBytes < 0 || (below !== undefined && key >= below)) break;
+  }
+  return Math.max(end, from + 1);
 }

@@ -89,11 +89,10 @@ export class RawRegion {
           ? expected === previous
           : Buffer.compare(expected, previous) === 0;
       if (!matches) return { succeeded: false, previous };
-      const operation: WriteOperation =
-        value === undefined
-          ? { kind: 'delete', key: rawKey(key) }
-          : { kind: 'put', key: rawKey(key), value: new Uint8Array(value) };
-      await this.#region.propose([operation]);
+      // The latch is already held.
+      await (value === undefined
+        ? this.delete([key], { forCas: false })
+        : this.put([{ key, value }], { forCas: false }));
       return { succeeded: true, previous };
     });
   }

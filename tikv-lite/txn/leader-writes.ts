@@ -109,7 +109,7 @@ export class LeaderWrites implements CommitTarget {
    * ticket if it rejects.
    */
   run<R>(ticket: LatchTicket, command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    const result = this.#runCommand(ticket, command);
+    const result = this.runBatch(ticket, ticket.keys, command);
     if (!isPromise(result)) return result;
     return result.catch((error: unknown) => {
       this.release(ticket);
@@ -127,8 +127,8 @@ export class LeaderWrites implements CommitTarget {
     command: (reader: MvccReader) => R,
   ): Promise<R> {
     try {
-      const newest = await this.#readInSlices(ticket, await this.#runCommand(ticket, keysToRead));
-      return await this.#runCommand(ticket, command, newest);
+      const newest = await this.#readInSlices(ticket, await this.runBatch(ticket, ticket.keys, keysToRead));
+      return await this.runBatch(ticket, ticket.keys, command, newest);
     } catch (error) {
       this.release(ticket);
       throw error;
@@ -148,15 +148,11 @@ export class LeaderWrites implements CommitTarget {
   }
 
   /** Like `run`, for a command on some of the ticket's keys. It never releases the ticket. */
-  runBatch<R>(ticket: LatchTicket, keys: readonly Key[], command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    return this.#runCommand(ticket, command, undefined, keys);
-  }
-
-  #runCommand<R>(
+  runBatch<R>(
     ticket: LatchTicket,
+    keys: readonly Key[],
     command: (reader: MvccReader) => R,
     newest?: NewestRecords,
-    keys = ticket.keys,
   ): ValueOrPromise<R> {
     const { locks, read } = this.#context;
     const readNow = (): KvReader => {

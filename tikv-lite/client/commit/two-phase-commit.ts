@@ -8,17 +8,7 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import {
-  chain,
-  type Key,
-  type KeyRange,
-  MAX_TS,
-  messageOf,
-  NO_TS,
-  reportIfBug,
-  type Ts,
-  within,
-} from '../../../base/index.ts';
+import { chain, type Key, type KeyRange, messageOf, NO_TS, reportIfBug, type Ts, within } from '../../../base/index.ts';
 import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
@@ -28,8 +18,9 @@ import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '
 import { newBackOff } from '../client-context.ts';
 import { backOffOrThrow, keyFailure, mayHaveWritten, regionFailure } from '../failures.ts';
 import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
+import { dropLocks } from '../locks/release-locks.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
-import { forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
+import { endOfBatch, forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
 import { type PreparedLocks, TransactionError } from '../storage.ts';
 import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
 import { lockingKeys, type ManyMutations } from './mutations.ts';
@@ -424,25 +415,6 @@ export async function unlock(committing: CommittingTransaction, backOff: BackOff
   const { context, startTs, locked, isPessimistic } = committing;
   if (!isPessimistic || locked === undefined) return;
   await inKeyBatches(context, [...locked.keys()], (piece) =>
-    forEachRegion(context, piece, backOff, (region, keys) =>
-      region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS }),
-    ),
+    forEachRegion(context, piece, backOff, (region, keys) => dropLocks(region, startTs, keys)),
   );
-}
-
-/** Returns the end of the batch that starts at `from` in the sorted mutations. A batch has at least one mutation. */
-function endOfBatch(
-  mutations: readonly Mutation[],
-  from: number,
-  below: Key | undefined,
-  max: typeof LOCAL_BATCH_LIMITS,
-): number {
-  const limit = Math.min(mutations.length, from + max.keys);
-  let end = from;
-  for (let roomBytes = max.bytes; end < limit; end++) {
-    const { key, value } = mutations[end]!;
-    roomBytes -= key.length + (value?.length ?? 0);
-    if (roomBytes < 0 || (below !== undefined && key >= below)) break;
-  }
-  return Math.max(end, from + 1);
 }

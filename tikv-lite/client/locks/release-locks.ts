@@ -52,7 +52,7 @@ function releaseLocally(context: ClientContext, startTs: Ts, key: Key): ValueOrP
   }
 }
 
-function dropLocks(region: RegionService, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
+export function dropLocks(region: RegionService, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
   return region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS });
 }
 
