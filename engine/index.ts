@@ -196,6 +196,7 @@ export { LENGTH_UNITS } from './geometry/units.ts';
 export { Apply, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
 export { Filter } from './operator/filter.ts';
+export { ForwardingOperator, MappedBatches } from './operator/forwarding-operator.ts';
 export { HashAggregation } from './operator/hash-aggregation.ts';
 export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.ts';
 export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePathClause } from './operator/json-table.ts';
@@ -305,9 +306,11 @@ export { findTimeZone, type TimeZone, UTC } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';
 export {
   batchBytes,
+  batchOf,
   datumBytes,
   emptyVectors,
   gatherBatch,
+  gatherRows,
   gatherValues,
   nullRow,
   plainVector,

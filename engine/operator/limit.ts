@@ -5,9 +5,9 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { sliceBatch } from '../vector/row-store.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 import type { Operator } from './operator.ts';
 import { drainBatches, pullNextBatch } from './pull.ts';
 
@@ -20,9 +20,7 @@ export interface FoundRows {
   note(rows: number): void;
 }
 
-export class Limit implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+export class Limit extends ForwardingOperator {
   readonly #context: EvaluationContext;
   readonly #count: number;
   readonly #offset: number;
@@ -39,24 +37,23 @@ export class Limit implements Operator {
     context: EvaluationContext,
     found?: FoundRows,
   ) {
-    this.output = input.output;
-    this.#input = input;
+    super(input);
     this.#context = context;
     this.#count = options.count;
     this.#offset = options.offset;
     this.#foundRowsCounter = found;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#rowsPastLimit = 0;
     this.#rowsToSkip = this.#offset;
     this.#remainingRows = this.#count;
-    return this.#input.open();
+    return this.input.open();
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     if (this.#remainingRows <= 0) return this.#countRowsPastLimit();
-    return pullNextBatch(this.#input, this.#context, (batch) => {
+    return pullNextBatch(this.input, this.#context, (batch) => {
       if (batch === null) return null;
       if (this.#rowsToSkip >= batch.length) {
         this.#rowsToSkip -= batch.length;
@@ -73,15 +70,15 @@ export class Limit implements Operator {
 
   #countRowsPastLimit(): ValueOrPromise<null> {
     if (this.#foundRowsCounter?.countsAll !== true) return null;
-    const counted = drainBatches(this.#input, this.#context, (batch) => {
+    const counted = drainBatches(this.input, this.#context, (batch) => {
       this.#rowsPastLimit += batch.length;
     });
     return chain(counted, () => null);
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     const found = this.#offset - this.#rowsToSkip + this.#count - this.#remainingRows;
     this.#foundRowsCounter?.note(this.#foundRowsCounter.countsAll ? found + this.#rowsPastLimit : found);
-    return this.#input.close();
+    return this.input.close();
   }
 }

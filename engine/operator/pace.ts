@@ -7,9 +7,9 @@
 import { BatchSizer, chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledPredicate, Selection } from '../expression/compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { sliceBatch } from '../vector/row-store.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 import type { Operator } from './operator.ts';
 
 /**
@@ -73,29 +73,26 @@ export function oneRowAtATime(input: Operator): Operator {
 type Slicer = Pick<TimeSlicer, 'nextRows' | 'pause'>;
 
 /** An operator that splits the batches of its input, preserving the order. */
-class SlicingOperator implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+class SlicingOperator extends ForwardingOperator {
   readonly #slicer: Slicer;
   /** The batch that is being split, and the position in it. */
   #unfinishedBatch: Batch | null = null;
   #nextRowIndex = 0;
 
   constructor(input: Operator, slicer: Slicer) {
-    this.output = input.output;
-    this.#input = input;
+    super(input);
     this.#slicer = slicer;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#unfinishedBatch = null;
-    return this.#input.open();
+    return this.input.open();
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     const rest = this.#unfinishedBatch;
     if (rest !== null) return chain(this.#slicer.pause(), () => this.#slice(rest, this.#nextRowIndex));
-    return chain(this.#input.next(), (batch) => batch && this.#slice(batch, 0));
+    return chain(this.input.next(), (batch) => batch && this.#slice(batch, 0));
   }
 
   #slice(batch: Batch, start: number): Batch {
@@ -104,8 +101,8 @@ class SlicingOperator implements Operator {
     return sliceBatch(batch, start, this.#nextRowIndex);
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     this.#unfinishedBatch = null;
-    return this.#input.close();
+    return this.input.close();
   }
 }

@@ -2,46 +2,43 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 import type { Operator } from './operator.ts';
 import { drainBatches } from './pull.ts';
 import { SortedRows, type SortItem, SortKeyAppender } from './sorted-rows.ts';
 
-export class Sort implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+export class Sort extends ForwardingOperator {
   readonly #items: readonly SortItem[];
   readonly #context: EvaluationContext;
   #rows: SortedRows | undefined;
 
   constructor(input: Operator, items: readonly SortItem[], context: EvaluationContext) {
-    this.output = input.output;
-    this.#input = input;
+    super(input);
     this.#items = items;
     this.#context = context;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     return chain(this.#rows?.close(), () => {
       this.#rows = undefined;
-      return this.#input.open();
+      return this.input.open();
     });
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     if (this.#rows !== undefined) return this.#rows.next();
     const keyed = new SortKeyAppender(this.output, this.#items, this.#context);
     const rows = new SortedRows(this.output, keyed, this.#context);
     this.#rows = rows;
-    const collected = drainBatches(this.#input, this.#context, (batch) => rows.add(keyed.with(batch)));
+    const collected = drainBatches(this.input, this.#context, (batch) => rows.add(keyed.with(batch)));
     return chain(collected, () => rows.next());
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     return chain(this.#rows?.close(), () => {
       this.#rows = undefined;
-      return this.#input.close();
+      return this.input.close();
     });
   }
 }

@@ -6,9 +6,9 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, gatherBatch, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
+import { ForwardingOperator } from './forwarding-operator.ts';
 import { MAX_ROWS_PER_SORT } from './key-order.ts';
 import type { FoundRows } from './limit.ts';
 import type { Operator } from './operator.ts';
@@ -21,9 +21,7 @@ const MAX_KEPT_ROWS = MAX_ROWS_PER_SORT / 4;
 /** The minimum buffer size. It is small because an early bound lets the scan skip more rows. */
 const MIN_ROWS_BEFORE_TRIM = 128;
 
-export class TopN implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #input: Operator;
+export class TopN extends ForwardingOperator {
   readonly #context: EvaluationContext;
   readonly #items: readonly SortItem[];
   readonly #rowLimit: number;
@@ -45,8 +43,7 @@ export class TopN implements Operator {
     found?: FoundRows,
     bound?: TopNCutoff,
   ) {
-    this.output = input.output;
-    this.#input = input;
+    super(input);
     this.#items = items;
     this.#context = context;
     this.#rowLimit = options.count + options.offset;
@@ -55,13 +52,13 @@ export class TopN implements Operator {
     this.#cutoff = bound;
   }
 
-  open(): ValueOrPromise<void> {
+  override open(): ValueOrPromise<void> {
     this.#outputPosition = undefined;
     this.#inputRowCount = 0;
-    return chain(this.#releaseMemory(), () => this.#input.open());
+    return chain(this.#releaseMemory(), () => this.input.open());
   }
 
-  next(): ValueOrPromise<Batch | null> {
+  override next(): ValueOrPromise<Batch | null> {
     if (this.#rowLimit === this.#offset && this.#foundRowsCounter?.countsAll !== true) return null;
     if (this.#outputPosition !== undefined) return this.#emit();
     const keyed = new SortKeyAppender(this.output, this.#items, this.#context);
@@ -69,7 +66,7 @@ export class TopN implements Operator {
     if (this.#rowLimit > MAX_KEPT_ROWS) this.#fullSortFallback = all();
     const best = new TopRowsBuffer(keyed, this.#rowLimit, this.#context, this.#cutoff);
     this.#topRows = best;
-    const collected = drainBatches(this.#input, this.#context, (batch) => {
+    const collected = drainBatches(this.input, this.#context, (batch) => {
       this.#inputRowCount += batch.length;
       const rows = keyed.with(batch);
       if (this.#fullSortFallback !== undefined) return this.#fullSortFallback.add(rows);
@@ -111,11 +108,11 @@ export class TopN implements Operator {
     return all?.close();
   }
 
-  close(): ValueOrPromise<void> {
+  override close(): ValueOrPromise<void> {
     this.#foundRowsCounter?.note(
       this.#foundRowsCounter.countsAll ? this.#inputRowCount : Math.min(this.#inputRowCount, this.#rowLimit),
     );
-    return chain(this.#releaseMemory(), () => this.#input.close());
+    return chain(this.#releaseMemory(), () => this.input.close());
   }
 }
 

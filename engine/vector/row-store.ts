@@ -92,8 +92,16 @@ export function gatherBatch(batch: Batch, rows: readonly number[]): Batch {
 
 /** Keeps the given rows, which must ascend. Returns the batch itself if they are all, and undefined if there are none. */
 export function selectRows(batch: Batch, rows: readonly number[]): Batch | undefined {
-  if (rows.length === 0) return undefined;
+  return rows.length === 0 ? undefined : gatherRows(batch, rows);
+}
+
+/** Returns the rows of `batch` at the ascending positions `rows`, or the batch itself if all are kept. */
+export function gatherRows(batch: Batch, rows: readonly number[]): Batch {
   return rows.length === batch.length ? batch : gatherBatch(batch, rows);
+}
+
+export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[], length: number): Batch {
+  return { length, columns: vectors.map((values, i) => plainVector(types[i] as FieldType, values)) };
 }
 
 export function sliceBatch(batch: Batch, start: number, end: number): Batch {

@@ -7,6 +7,7 @@
 import { chain, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Batch,
+  batchOf,
   type CompiledExpression,
   compileAggregate,
   compileConjunction,
@@ -19,12 +20,12 @@ import {
   HashAggregation,
   indexAppender,
   Limit,
+  MappedBatches,
   NO_ROW,
   type Operator,
   type PackedRowsToColumns,
   Projection,
   packedAppender,
-  plainVector,
   type RowAppender,
   recordAppender,
   TopN,
@@ -189,34 +190,5 @@ class PairScan implements Operator {
 
   close(): void {
     this.#options.source.close();
-  }
-}
-
-function batchOf(vectors: readonly Datum[][], types: readonly FieldType[], length: number): Batch {
-  return { length, columns: vectors.map((values, i) => plainVector(types[i] as FieldType, values)) };
-}
-
-/** Passes each batch of an operator, and the null at its end, through a function. */
-class MappedBatches implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #map: (batch: Batch | null) => Batch | null;
-  readonly #input: Operator;
-
-  constructor(input: Operator, map: (batch: Batch | null) => Batch | null) {
-    this.#map = map;
-    this.#input = input;
-    this.output = input.output;
-  }
-
-  open(): ValueOrPromise<void> {
-    return this.#input.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return chain(this.#input.next(), this.#map);
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#input.close();
   }
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../engine/index.ts';
 import { compileInstrumented, currentProfiler } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
+import { batchesOf } from '../../execution/executor/generator-operator.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
@@ -22,7 +23,7 @@ import { FusedExecutionAttempt, type FusedStatementContext } from './pipeline/at
 import { builderFor } from './pipeline/builder.ts';
 import { fallbackOf, noteFallback, resetOperatorStatistics } from './pipeline/fallback.ts';
 import { isOutOfMemory, ScopedMemoryTracker } from './pipeline/held-memory.ts';
-import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
+import { decodeRows } from './pipeline/operator-rows.ts';
 import { operatorStream } from './pipeline/operator-stream.ts';
 import { newNumericRowBuffer, RowsSink } from './row-writer.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';

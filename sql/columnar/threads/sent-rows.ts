@@ -1,7 +1,7 @@
 /** Encoded rows on their way to another thread. */
 
 import { decodeBatch, encodeBatch, type FieldType, type MemoryTracker, type Operator } from '../../../engine/index.ts';
-import { BatchReader, batchesOf } from '../compute/pipeline/operator-rows.ts';
+import { batchesOf, GeneratorOperator } from '../../execution/executor/generator-operator.ts';
 
 export interface SentBatch {
   readonly length: number;
@@ -22,7 +22,7 @@ export async function collectRows(source: Operator, memory: MemoryTracker): Prom
 
 /** Returns the operator that reads received rows. */
 export function receivedRows(types: readonly FieldType[], batches: readonly SentBatch[]): Operator {
-  return new BatchReader(types, function* () {
+  return new GeneratorOperator(types, function* () {
     for (const { bytes } of batches) yield decodeBatch(bytes, types);
   });
 }

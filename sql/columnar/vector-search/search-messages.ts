@@ -2,7 +2,7 @@
 
 import { readBinary, type Ts } from '../../../base/index.ts';
 import type { Batch, Datum, FieldType } from '../../../engine/index.ts';
-import { batchOf } from '../../execution/executor/table-access.ts';
+import { batchOf } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';

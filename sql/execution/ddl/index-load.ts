@@ -23,6 +23,7 @@ import {
 import {
   appendIntHandles,
   type Batch,
+  batchOf,
   columnExpressions,
   type Datum,
   decodeIntHandle,
@@ -53,7 +54,6 @@ import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 import { GeneratorOperator } from '../executor/generator-operator.ts';
-import { batchOf } from '../executor/table-access.ts';
 
 /** The number of rows per read. */
 const ROWS_PER_READ = 1024;

@@ -1,7 +1,6 @@
-import { Values } from '../../../engine/index.ts';
+import { MappedBatches, Values } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
-import { ObservedInput } from './forwarding-operator.ts';
 
 /** `counting` is the ordinary aggregation, which returns one row with the count. */
 export function compileTableRowCount(plan: PhysicalAggregate, counting: OperatorFactory): OperatorFactory {
@@ -12,7 +11,10 @@ export function compileTableRowCount(plan: PhysicalAggregate, counting: Operator
     const count = context.reader.countRecords?.(table);
     if (count === undefined) return counting(context);
     if (count.kind === 'wanted')
-      return new ObservedInput(counting(context), ({ columns }) => count.tell(Number(columns[0]!.values[0])));
+      return new MappedBatches(counting(context), (batch) => {
+        if (batch !== null) count.tell(Number(batch.columns[0]!.values[0]));
+        return batch;
+      });
     return new Values(output, [output.map(() => count.records)]);
   };
 }

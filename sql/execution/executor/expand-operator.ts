@@ -12,7 +12,7 @@ import type {
   FieldType,
   Operator,
 } from '../../../engine/index.ts';
-import { batchOf } from './table-access.ts';
+import { batchOf } from '../../../engine/index.ts';
 
 export interface GroupingSets {
   readonly groups: readonly CompiledExpression[];

@@ -9,11 +9,13 @@ type Batches = Generator<Batch, void> | AsyncGenerator<Batch, void>;
 export class GeneratorOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #start: () => ValueOrPromise<Batches>;
+  readonly #onClose: (() => void) | undefined;
   #batches: Batches | undefined;
 
-  constructor(output: readonly FieldType[], start: () => ValueOrPromise<Batches>) {
+  constructor(output: readonly FieldType[], start: () => ValueOrPromise<Batches>, onClose?: () => void) {
     this.output = output;
     this.#start = start;
+    this.#onClose = onClose;
   }
 
   open(): ValueOrPromise<void> {
@@ -27,7 +29,7 @@ export class GeneratorOperator implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    return chain(this.#batches?.return(), () => undefined);
+    return chain(this.#batches?.return(), () => this.#onClose?.());
   }
 }
 

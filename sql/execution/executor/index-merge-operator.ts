@@ -17,6 +17,7 @@ import {
 import {
   compileExpression,
   type Datum,
+  ForwardingOperator,
   type IndexInfo,
   type Json,
   type Operator,
@@ -31,7 +32,6 @@ import { SpatialIndexCodec } from '../../schema/table/spatial-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { ForwardingOperator } from './forwarding-operator.ts';
 import { unionOfRanges } from './key-limits.ts';
 import { compileRanges } from './key-ranges.ts';
 import { ScanLocker } from './scan-locker.ts';

@@ -7,6 +7,7 @@ import {
   type EvaluationContext,
   type FieldType,
   isInDstGap,
+  NO_ROW,
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { KeyCondition, KeyPartCondition } from '../../planning/plan/physical-plan.ts';
@@ -19,7 +20,6 @@ import {
   compileValue,
   encodeKeyBounds,
   type KeyPartSpec,
-  NO_ROW,
   sortKeysAscending,
 } from './key-limits.ts';
 

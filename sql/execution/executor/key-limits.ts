@@ -11,12 +11,12 @@ import {
   type EvaluationContext,
   type Expression,
   type FieldType,
+  NO_ROW,
 } from '../../../engine/index.ts';
 import { isPadded } from '../../planning/optimizer/column-conditions.ts';
 import type { RangeBound } from '../../planning/plan/physical-plan.ts';
 import { type KeyBound, keyBound } from '../../schema/table/key-bounds.ts';
 
-export const NO_ROW: readonly Datum[] = [];
 /** Sorts after NULL and before every other value. */
 export const MIN_NOT_NULL = '\x01';
 /** The encoding of NULL in a descending part, which sorts after all values. */

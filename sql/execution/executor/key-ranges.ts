@@ -17,6 +17,7 @@ import {
   type IndexInfo,
   isGlobalIndex,
   keyUnder,
+  NO_ROW,
   storedIds,
   type TableInfo,
   type TimeZone,
@@ -38,7 +39,6 @@ import {
   encodeKeyBounds,
   evaluateBound,
   MIN_NOT_NULL,
-  NO_ROW,
   sortKeysAscending,
 } from './key-limits.ts';
 import { compilePartitions } from './partition-pruning.ts';

@@ -16,6 +16,7 @@ import {
 } from '../../../base/index.ts';
 import {
   type Batch,
+  batchOf,
   type Datum,
   emptyVectors,
   encodeIntHandle,
@@ -28,7 +29,6 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { PushdownStreamOpener } from './dag-parameters.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledReader } from './reader-operator.ts';
-import { batchOf } from './table-access.ts';
 
 /** The initial and maximum number of entries in a group. */
 const FIRST_BATCH_ROWS = 256;

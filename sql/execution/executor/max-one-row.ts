@@ -1,8 +1,7 @@
 /** The operator for scalar subqueries. It passes on one row, and throws error 1242 if there is a second. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, sqlErrors } from '../../../engine/index.ts';
-import { ForwardingOperator } from './forwarding-operator.ts';
+import { type Batch, ForwardingOperator, sqlErrors } from '../../../engine/index.ts';
 
 export class MaxOneRow extends ForwardingOperator {
   #rows = 0;

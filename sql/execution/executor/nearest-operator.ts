@@ -6,11 +6,16 @@
  */
 
 import { type Key, type KeyRange, nextKey } from '../../../base/index.ts';
-import { type Batch, compileExpression, compilePredicate, type Operator } from '../../../engine/index.ts';
+import {
+  type Batch,
+  compileExpression,
+  compilePredicate,
+  MappedBatches,
+  type Operator,
+} from '../../../engine/index.ts';
 import type { NearestSearch, PhysicalTopN } from '../../planning/plan/physical-plan.ts';
 import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { ObservedInput } from './forwarding-operator.ts';
 import { batchesOf, GeneratorOperator } from './generator-operator.ts';
 import { compileRanges } from './key-ranges.ts';
 
@@ -82,8 +87,9 @@ async function* nearestRows(
   for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= CANDIDATE_GROWTH_FACTOR) {
     const hasMore = await propose(context, count);
     let rows = 0;
-    const input = new ObservedInput(parts.input(context), ({ length }) => {
-      rows += length;
+    const input = new MappedBatches(parts.input(context), (batch) => {
+      rows += batch?.length ?? 0;
+      return batch;
     });
     // A top-N has read all of its input when it returns its first batch.
     for await (const batch of batchesOf(parts.topN(input, context))) {

@@ -4,9 +4,9 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, HashJoin, type JoinOptions, type Operator } from '../../../engine/index.ts';
+import { type Batch, ForwardingOperator, HashJoin, type JoinOptions, type Operator } from '../../../engine/index.ts';
+import { BufferedInput } from './buffered-input.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { BufferedInput, ForwardingOperator } from './forwarding-operator.ts';
 
 /** `isLeftOuter` tells that a nested-loop join would begin with the left side. */
 export function hashJoin(

@@ -6,6 +6,7 @@
 
 import {
   type Batch,
+  batchOf,
   type CompiledConjunction,
   type EvaluationContext,
   emptyVectors,
@@ -18,7 +19,6 @@ import {
   type Vector,
 } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { batchOf } from './table-access.ts';
 
 /** The rows that pass, both decoded and in packed form. */
 export interface FilteredRows {

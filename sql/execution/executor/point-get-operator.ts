@@ -6,6 +6,7 @@
 import { chain, type Key, nextKey, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
+  batchOf,
   type CompiledPredicate,
   compileConjunction,
   emptyVectors,
@@ -22,7 +23,6 @@ import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileKey, type PointKeyBuilder } from './key-function.ts';
 import { PointLocker } from './point-locker.ts';
 import { effectiveRowLock } from './scan-locker.ts';
-import { batchOf } from './table-access.ts';
 
 interface CompiledPointGet {
   readonly plan: PhysicalPointGet;

@@ -5,14 +5,13 @@
  */
 
 import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, emptyVectors, type FieldType, type Operator } from '../../../engine/index.ts';
+import { type Batch, batchOf, emptyVectors, type FieldType, gatherRows, type Operator } from '../../../engine/index.ts';
 import type { Scanner } from '../../../tikv-lite/index.ts';
 import { BATCH_BYTES, KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledScan } from './scan-operator.ts';
-import { batchOf, gatherRows } from './table-access.ts';
 
 const FIRST_BATCH_ROWS = 128;
 /** The rows to read initially per wanted row, if conditions filter out an unknown share. */

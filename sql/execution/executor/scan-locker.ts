@@ -15,6 +15,7 @@ import {
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import type { Batch, EntryLayout, EvaluationContext } from '../../../engine/index.ts';
+import { gatherRows } from '../../../engine/index.ts';
 import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../../tikv-lite/index.ts';
 import type { RowLock } from '../../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
@@ -24,7 +25,6 @@ import { inKeyOrder, keyLocks } from '../../schema/table/statement-locks.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { KEYS_PER_LOCK_REQUEST } from '../../schema/table/write-session.ts';
 import { type ExecutionContext, locksOf } from './execution-context.ts';
-import { gatherRows } from './table-access.ts';
 
 /** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
 const LOCK_AHEAD_FRACTION = 0.25;

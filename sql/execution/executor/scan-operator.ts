@@ -15,11 +15,13 @@ import {
 } from '../../../base/index.ts';
 import {
   type Batch,
+  batchOf,
   type CompiledConjunction,
   compileConjunction,
   emptyVectors,
   type FieldType,
   Filter,
+  gatherRows,
   indexAppender,
   mayTakeLong,
   type Operator,
@@ -44,7 +46,6 @@ import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
 import { type KeyReads, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
-import { batchOf, gatherRows } from './table-access.ts';
 import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 
 const FIRST_BATCH_ROWS = 128;

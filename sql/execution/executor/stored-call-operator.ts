@@ -3,6 +3,7 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
+  batchOf,
   type CompiledExpression,
   type FieldType,
   NO_ROW,
@@ -11,7 +12,6 @@ import {
 } from '../../../engine/index.ts';
 import type { AsyncSqlFunction } from '../../planning/plan/logical-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { batchOf } from './table-access.ts';
 
 export class StoredCallOperator implements Operator {
   readonly output: readonly FieldType[];

@@ -8,6 +8,7 @@
 
 import {
   type Batch,
+  batchOf,
   type CompiledExpression,
   compileExpression,
   compilePredicate,
@@ -24,7 +25,6 @@ import { columnUids, conjuncts, isExecutionConstant, isVolatile, rewrite } from 
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import { tryEvaluate } from './prediction.ts';
-import { batchOf } from './table-access.ts';
 
 /** Creates the filter for one execution of a scan. */
 export type FilterFactory = (context: EvaluationContext) => ColumnFilter;

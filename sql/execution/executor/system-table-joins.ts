@@ -12,6 +12,7 @@ import {
   type EvaluationContext,
   type Expression,
   type FieldType,
+  ForwardingOperator,
   type GroupKey,
   groupKeyOf,
   mayTakeLong,
@@ -20,8 +21,8 @@ import {
 import { columnUids, isVolatile } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
+import { BufferedInput } from './buffered-input.ts';
 import type { ExecutionContext, JoinFilter } from './execution-context.ts';
-import { BufferedInput, ForwardingOperator } from './forwarding-operator.ts';
 import { conditionsOnColumn, evaluateSilently, rebindToSingleColumn, scannedColumn } from './system-table-filters.ts';
 
 /** If the input that supplies the keys has more rows than this, the other input is not filtered. */

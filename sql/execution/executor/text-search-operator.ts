@@ -6,6 +6,7 @@
 
 import { type Key, type KeyRange, nextKey } from '../../../base/index.ts';
 import {
+  batchOf,
   checkMemoryFor,
   compileExpression,
   type FieldType,
@@ -26,7 +27,6 @@ import { tableCodec } from '../../schema/table/table-codec.ts';
 import { type FulltextIndex, tokenizerOfIndex } from '../../schema/table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { GeneratorOperator } from './generator-operator.ts';
-import { batchOf } from './table-access.ts';
 
 /** The estimated memory of the parsed search string, per character. */
 const MEMORY_PER_QUERY_CHARACTER = 100;

@@ -1,13 +1,12 @@
 /** Scans a virtual table, such as one in information_schema. */
 
 import { chain } from '../../../base/index.ts';
-import { type Batch, type Datum, emptyVectors, type FieldType } from '../../../engine/index.ts';
+import { type Batch, batchOf, type Datum, emptyVectors, type FieldType } from '../../../engine/index.ts';
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { GeneratorOperator } from './generator-operator.ts';
 import { compileColumnFilter, conditionsOnColumn, type FilterFactory, scannedColumn } from './system-table-filters.ts';
-import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;
 

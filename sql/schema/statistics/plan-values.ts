@@ -10,6 +10,7 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
+  NO_ROW,
   type SqlMode,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -145,8 +146,6 @@ export class StatementPlanValues implements PlanTimeValues {
     return false;
   }
 }
-
-const NO_ROW: readonly Datum[] = [];
 
 function isSimilarRowCount(left: number, right: number): boolean {
   const [small, large] = left < right ? [left, right] : [right, left];

@@ -1,7 +1,8 @@
 /** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
 
-import { assert, defined } from '../../../../base/index.ts';
+import { assert } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
+import { batchesOf } from '../../../execution/executor/generator-operator.ts';
 import { encodingOfType, type Form, hasEncoding, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
 import { type ColumnShape, idShape, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import type { ComputedRows } from '../source.ts';
@@ -70,40 +71,5 @@ export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], bat
       return { kind: 'plain', type: types[c]!, values } as const;
     });
     yield { length, columns };
-  }
-}
-
-export async function* batchesOf(source: Operator): AsyncGenerator<Batch, void> {
-  try {
-    await source.open();
-    for (let batch = await source.next(); batch !== null; batch = await source.next()) yield batch;
-  } finally {
-    await source.close();
-  }
-}
-
-/** An operator that returns the batches of `read`, which it calls whenever it is opened. */
-export class BatchReader implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #read: () => Iterator<Batch>;
-  #batches: Iterator<Batch> | undefined;
-  readonly #onClose: (() => void) | undefined;
-
-  constructor(types: readonly FieldType[], read: () => Iterator<Batch>, onClose?: () => void) {
-    this.output = types;
-    this.#read = read;
-    this.#onClose = onClose;
-  }
-
-  open(): void {
-    this.#batches = this.#read();
-  }
-
-  next(): Batch | null {
-    return defined(this.#batches, 'the operator is open').next().value ?? null;
-  }
-
-  close(): void {
-    this.#onClose?.();
   }
 }

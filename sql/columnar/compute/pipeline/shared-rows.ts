@@ -2,13 +2,14 @@
 
 import { defined } from '../../../../base/index.ts';
 import { Spool } from '../../../../engine/index.ts';
+import { GeneratorOperator } from '../../../execution/executor/generator-operator.ts';
 import { typesOf } from '../../plan-properties.ts';
 import type { ComputedRows } from '../source.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { FusedExecutionAttempt } from './attempt.ts';
 import { builderFor, type PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { BatchReader, decodeRows, encodeRows } from './operator-rows.ts';
+import { decodeRows, encodeRows } from './operator-rows.ts';
 
 /**
  * The numbers behind spools. An execution finds a common table expression by its spool, so ordinary operators read the
@@ -31,7 +32,7 @@ export async function sharedCteStream(builder: PipelineBuilder, plan: PlanOf<'ct
     await attempt.closeSpillFile();
     const types = typesOf(plan);
     const batches = () => decodeRows(rows, types, statement.batchRows);
-    const spool = new Spool(new BatchReader(types, batches, () => attempt.memory.release()), context.evaluation);
+    const spool = new Spool(new GeneratorOperator(types, batches, () => attempt.memory.release()), context.evaluation);
     context.spools.set(plan.definition, spool);
     rowsBySpool.set(spool, rows);
     return streamOf(rows);

@@ -12,6 +12,7 @@ import {
   HashAggregation,
   type Operator,
 } from '../../../../engine/index.ts';
+import { batchesOf, GeneratorOperator } from '../../../execution/executor/generator-operator.ts';
 import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
 import { expressionsOf, typesOf } from '../../plan-properties.ts';
 import { CompiledHashAggregation } from '../group-step.ts';
@@ -20,7 +21,7 @@ import type { PipelineBuilder } from '../pipeline/builder.ts';
 import type { PlanOf } from '../pipeline/fusable.ts';
 import { aggregationOf, columnExpression } from '../pipeline/grouping.ts';
 import { ScopedMemoryTracker } from '../pipeline/held-memory.ts';
-import { BatchReader, batchesOf, decodeRows } from '../pipeline/operator-rows.ts';
+import { decodeRows } from '../pipeline/operator-rows.ts';
 import { RowsSink } from '../row-writer.ts';
 import { newSlotScope } from '../stream.ts';
 import { TermWriter } from '../term.ts';
@@ -125,7 +126,7 @@ async function* aggregatePartition(
   function* batches(): Generator<Batch> {
     for (const block of rows.blocks()) yield* decodeRows(block, types, batchRows);
   }
-  const input: Operator = new BatchReader(types, batches);
+  const input: Operator = new GeneratorOperator(types, batches);
   const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
   yield* batchesOf(new HashAggregation(input, plan.groupBy.map(compileExpression), aggregates, evaluation));
 }

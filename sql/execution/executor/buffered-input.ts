@@ -1,47 +1,8 @@
-/** Operators that wrap one input and keep its columns. */
+/** Read-ahead for joins that must see the first rows of one input before they start the other. */
 
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
-
-/** Subclasses override what they change. */
-export abstract class ForwardingOperator implements Operator {
-  readonly output: readonly FieldType[];
-  protected readonly input: Operator;
-
-  constructor(input: Operator) {
-    this.output = input.output;
-    this.input = input;
-  }
-
-  open(): ValueOrPromise<void> {
-    return this.input.open();
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    return this.input.next();
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.input.close();
-  }
-}
-
-/** Shows each batch to `observe` before it returns it. */
-export class ObservedInput extends ForwardingOperator {
-  readonly #observe: (batch: Batch) => void;
-
-  constructor(input: Operator, observe: (batch: Batch) => void) {
-    super(input);
-    this.#observe = observe;
-  }
-
-  override next(): ValueOrPromise<Batch | null> {
-    return chain(this.input.next(), (batch) => {
-      if (batch !== null) this.#observe(batch);
-      return batch;
-    });
-  }
-}
+import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import type { Batch, Operator } from '../../../engine/index.ts';
+import { ForwardingOperator } from '../../../engine/index.ts';
 
 /** Reads the first rows of an input ahead, and then returns them in their order. */
 export class BufferedInput extends ForwardingOperator {
