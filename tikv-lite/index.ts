@@ -16,6 +16,7 @@ export {
   orderRecordContents,
   orderRecordRange,
 } from './client/order-records.ts';
+export { RangesScanner } from './client/ranges-scanner.ts';
 export { changeRetention, DEFAULT_RETENTION, maxPossibleSafePoint, readRetention } from './client/retention.ts';
 export type { ConflictBackOff } from './client/storage.ts';
 export {
@@ -66,7 +67,7 @@ export {
   type FeedStall,
   type FeedSubscription,
 } from './feed/change-feed.ts';
-export { endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
+export { clipRange, endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
 export type { KvEngine, KvReader, WriteOperation } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { openLevelEngine } from './leveldb/level-engine.ts';

@@ -3,12 +3,13 @@
  * transaction has buffered writes, for those that a store has refused, and for a few rows that this process has cached.
  */
 
-import { bytesOfPairs, chain, isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import { bytesOfPairs, chain, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, bytesOfPacked, type Operator } from '../../engine/index.ts';
 import { compileDag, type PairSource, type SourcePage } from '../coprocessor/compile-dag.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import { PackedPairs } from '../kv/packed-pairs.ts';
 import { KeyListScanner } from './key-list-scanner.ts';
+import { RangesScanner } from './ranges-scanner.ts';
 import type { DagSelect, DagStream, Reader, Scanner } from './storage.ts';
 
 export class LocalDagStream implements DagStream {
@@ -42,7 +43,7 @@ export class LocalDagStream implements DagStream {
 
 function scannerOf(reader: Pick<Reader, 'scan' | 'batchGet'>, ranges: readonly KeyRange[], reverse: boolean): Scanner {
   const areKeys = ranges.length > 1 && !reverse && ranges.every(isSingleKey);
-  return areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
+  return areKeys ? new KeyListScanner(reader, ranges) : new RangesScanner(reader, ranges, { reverse });
 }
 
 function pageSource(page: SourcePage, reverse: boolean): PairSource {
@@ -50,43 +51,4 @@ function pageSource(page: SourcePage, reverse: boolean): PairSource {
   if (page instanceof PackedPairs) return { next: () => (page.count > 0 ? page : []), close: () => page.release() };
   const rest = reverse ? page.toReversed() : [...page];
   return { next: (maxPairs) => rest.splice(0, maxPairs), close: () => {} };
-}
-
-/** Reads the pairs of several ranges in sequence. */
-class RangesSource implements PairSource {
-  readonly #reader: Pick<Reader, 'scan'>;
-  readonly #ranges: readonly KeyRange[];
-  readonly #reverse: boolean;
-  #rangeIndex = 0;
-  #scanner: Scanner | undefined;
-
-  constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], reverse: boolean) {
-    this.#reader = reader;
-    this.#ranges = reverse ? ranges.toReversed() : ranges;
-    this.#reverse = reverse;
-  }
-
-  next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    for (;;) {
-      const range = this.#ranges[this.#rangeIndex];
-      if (range === undefined) return [];
-      this.#scanner ??= this.#reader.scan(range, { reverse: this.#reverse });
-      const pairs = this.#scanner.next(maxPairs);
-      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#nextRange(maxPairs)));
-      if (pairs.length > 0) return pairs;
-      this.close();
-    }
-  }
-
-  #nextRange(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    this.close();
-    return this.next(maxPairs);
-  }
-
-  /** Closes the current range. */
-  close(): void {
-    this.#scanner?.close();
-    this.#scanner = undefined;
-    this.#rangeIndex++;
-  }
 }

@@ -3,9 +3,10 @@
 import type { TableId, ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, recordRange, storedIds, type TableInfo } from '../../../engine/index.ts';
 import type { Reader, ScanOptions } from '../../../tikv-lite/index.ts';
+import { RangesScanner } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import { eachPage, RangesScanner, scanRecords } from '../../schema/table/table-scan.ts';
+import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import type { DdlContext } from './ddl-context.ts';
 
 /** Visits the values of `columns` page by page. `visit` also receives the snapshot that they are read from. */

@@ -13,6 +13,7 @@ import {
   type FieldType,
   NO_ROW,
 } from '../../../engine/index.ts';
+import { clipRange } from '../../../tikv-lite/index.ts';
 import { isPadded } from '../../planning/optimizer/column-conditions.ts';
 import type { RangeBound } from '../../planning/plan/physical-plan.ts';
 import { type KeyBound, keyBound } from '../../schema/table/key-bounds.ts';
@@ -140,12 +141,7 @@ export function evaluateBound(
 
 /** Returns the parts of the ranges that lie within `limits`. */
 export function within(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
-  return ranges
-    .map(({ start, end }) => ({
-      start: start > limits.start ? start : limits.start,
-      end: end === undefined || (limits.end !== undefined && limits.end < end) ? limits.end : end,
-    }))
-    .filter(({ start, end }) => end === undefined || start < end);
+  return ranges.map((range) => clipRange(range, limits)).filter(({ start, end }) => end === undefined || start < end);
 }
 
 /** Sorts `ranges` in place, and returns them with overlapping ranges merged. */

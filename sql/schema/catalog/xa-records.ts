@@ -8,7 +8,7 @@
  * deleted keys of all transactions since the last garbage collection.
  */
 
-import { type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyOf, prefixRange, rangesOverlap, type Ts } from '../../../base/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { XaNote } from './binlog-records.ts';
@@ -97,8 +97,8 @@ export async function isHeldByXa(storage: Storage, conflicts: (table: HeldTableL
 }
 
 /** Returns whether an XA transaction may have locks in the range. */
-export async function isLockedByXa(storage: Storage, { start, end }: KeyRange): Promise<boolean> {
-  const overlaps = (range: KeyRange): boolean =>
-    (end === undefined || range.start < end) && (range.end === undefined || start < range.end);
-  return (await readXaRecords(storage)).some(({ locks }) => locks?.ranges.some(overlaps));
+export async function isLockedByXa(storage: Storage, range: KeyRange): Promise<boolean> {
+  return (await readXaRecords(storage)).some(({ locks }) =>
+    locks?.ranges.some((locked) => rangesOverlap(locked, range)),
+  );
 }

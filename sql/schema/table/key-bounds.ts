@@ -4,7 +4,16 @@
  * the two are equal. A value outside the type's range is reported as 'below' or 'above'.
  */
 
-import { canonicalInt, type DateTime, type Datum, Decimal, type FieldType } from '../../../engine/index.ts';
+import {
+  canonicalInt,
+  type DateTime,
+  type Datum,
+  Decimal,
+  type FieldType,
+  INT64_MAX,
+  INT64_MIN,
+  UINT64_MAX,
+} from '../../../engine/index.ts';
 
 export type KeyBound =
   | { readonly kind: 'value'; readonly floor: Datum; readonly exact: boolean }
@@ -32,10 +41,6 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   }
   return exactBound(value);
 }
-
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
-const UINT64_MAX = 2n ** 64n - 1n;
 
 function integerBound(value: Datum, from: FieldType, column: FieldType): KeyBound {
   const low = column.unsigned ? 0n : INT64_MIN;

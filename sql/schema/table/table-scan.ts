@@ -1,18 +1,16 @@
 /** Scans all records of a table, partition by partition. */
 
-import {
-  isPromise,
-  type Key,
-  type KeyRange,
-  type KvPair,
-  type TableId,
-  type ValueOrPromise,
-} from '../../../base/index.ts';
+import type { Key, KeyRange, KvPair, TableId, ValueOrPromise } from '../../../base/index.ts';
 import { type EvaluationContext, recordRange, recordRanges, storedIds, type TableInfo } from '../../../engine/index.ts';
-import { type Reader, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import {
+  RangesScanner,
+  type Reader,
+  type Scanner,
+  type ScanOptions,
+  type Storage,
+  TransactionError,
+} from '../../../tikv-lite/index.ts';
 import { firstPair, pagesOf } from '../catalog/range-scans.ts';
-
-type ScanOptions = Parameters<Reader['scan']>[1];
 
 export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, options: ScanOptions): Scanner {
   const [first, ...others] = recordRanges(table);
@@ -49,14 +47,8 @@ export function recordsInKeyOrder(
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {
-    const within = ranges.filter((range) => range.end === undefined || range.end > start);
-    const [next, ...others] = within;
-    const cut = next !== undefined && next.start < start ? [{ start, end: next.end }, ...others] : within;
-    return new RangesScanner(
-      reader,
-      cut.filter((range) => end === undefined || range.start < end),
-      options,
-    );
+    const rest = recordRangesFrom(storedIds(table), start).filter((range) => end === undefined || range.start < end);
+    return new RangesScanner(reader, rest, options);
   };
   const joined: Reader = { get: (key) => reader.get(key), batchGet: (keys) => reader.batchGet(keys), scan };
   return { reader: joined, range: { start: first.start, end: ranges.at(-1)?.end } };
@@ -69,47 +61,6 @@ export function recordRangesFrom(ids: readonly TableId[], from = '' as Key): rea
     .map(recordRange)
     .filter(({ end }) => end === undefined || end > from)
     .map(({ start, end }) => ({ start: start < from ? from : start, end }));
-}
-
-export class RangesScanner implements Scanner {
-  readonly #reader: Pick<Reader, 'scan'>;
-  readonly #ranges: readonly KeyRange[];
-  readonly #options: ScanOptions;
-  #rangeIndex = 0;
-  #scanner: Scanner | undefined;
-
-  constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], options: ScanOptions) {
-    this.#reader = reader;
-    this.#ranges = options.reverse === true ? ranges.toReversed() : ranges;
-    this.#options = options;
-  }
-
-  next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    for (;;) {
-      const range = this.#ranges[this.#rangeIndex];
-      if (range === undefined) return [];
-      this.#scanner ??= this.#reader.scan(range, this.#options);
-      const pairs = this.#scanner.next(maxPairs);
-      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#advanceRange(maxPairs)));
-      if (pairs.length > 0) return pairs;
-      this.#endRange();
-    }
-  }
-
-  #advanceRange(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    this.#endRange();
-    return this.next(maxPairs);
-  }
-
-  #endRange(): void {
-    this.close();
-    this.#rangeIndex++;
-  }
-
-  close(): void {
-    this.#scanner?.close();
-    this.#scanner = undefined;
-  }
 }
 
 export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boolean> {

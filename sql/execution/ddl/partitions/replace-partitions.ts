@@ -21,6 +21,7 @@ import {
   tableRange,
 } from '../../../../engine/index.ts';
 import type { Transaction } from '../../../../tikv-lite/index.ts';
+import { RangesScanner } from '../../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
 import { tableKey } from '../../../schema/catalog/meta-keys.ts';
@@ -31,7 +32,6 @@ import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../../schema/table/stored-row.ts';
 import { tableCodec } from '../../../schema/table/table-codec.ts';
-import { RangesScanner } from '../../../schema/table/table-scan.ts';
 import { copyTable, type RowMapping } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
 import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
