@@ -81,16 +81,16 @@ export {
 export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
-export { type BinlogRewrite, type DdlJob, decodeJob } from './schema/catalog/ddl-job.ts';
+export type { BinlogRewrite, DdlJob } from './schema/catalog/ddl-job.ts';
 export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {
   CLIENT_COLLATION,
-  decodeSessionSettings,
   readInternedSettings,
   type SessionSettings,
   settingsIdOfKey,
 } from './schema/catalog/interned-settings.ts';
 export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
+export { decodeRecord } from './schema/catalog/json-records.ts';
 export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
 export { parseSchemaKey, type SchemaKey } from './schema/catalog/meta-keys.ts';
 export { inTransaction } from './schema/catalog/metadata-transaction.ts';

@@ -21,8 +21,7 @@ import {
   type DdlJob,
   decodeBinlogSettings,
   decodeBinlogStart,
-  decodeJob,
-  decodeSessionSettings,
+  decodeRecord,
   hasTimeZoneDependentRules,
   MIN_FORMAT_FOR_CASCADES,
   MIN_FORMAT_FOR_REPLICAS,
@@ -340,8 +339,7 @@ class TranslationState {
     if (key === binlogStartKey && change.after !== undefined) this.start = decodeBinlogStart(change.after);
     if (key === binlogSettingsKey && change.after !== undefined) this.settings = decodeBinlogSettings(change.after);
     const kind = settingsIdOfKey(key);
-    if (kind !== undefined && change.after !== undefined)
-      this.#context.sessions.add(kind, decodeSessionSettings(change.after));
+    if (kind !== undefined && change.after !== undefined) this.#context.sessions.add(kind, decodeRecord(change.after));
     const definition = definitionChange(change);
     if (definition !== undefined) this.definitions.push(definition);
   }
@@ -623,7 +621,7 @@ class TranslationState {
   get job(): DdlJob | undefined {
     for (const { definition, value, isKnown } of this.definitions) {
       if (definition.kind !== 'job' || value === undefined || isKnown) continue;
-      const job = decodeJob(value);
+      const job = decodeRecord<DdlJob>(value);
       if (job.state === 'synced') return job;
     }
     return undefined;

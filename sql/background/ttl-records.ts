@@ -5,8 +5,7 @@
 
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import { decodeRecord, encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
-import { scanAll } from '../schema/catalog/range-scans.ts';
+import { encodeRecord, readRecord, readRecords } from '../schema/catalog/json-records.ts';
 
 const STATUS_PREFIX = 'mshoal:ttl:table:';
 const HISTORY_PREFIX = 'mshoal:ttl:job:';
@@ -61,13 +60,13 @@ export async function readTtlStatus(reader: Reader, identity: number): Promise<T
 }
 
 export async function readTtlStatuses(reader: Reader): Promise<readonly TtlStatus[]> {
-  return (await scanAll(reader, prefixRange(keyOf(STATUS_PREFIX)))).map(({ value }) => decodeRecord(value));
+  return await readRecords(reader, prefixRange(keyOf(STATUS_PREFIX)));
 }
 
 /** Returns the ended jobs, oldest first. */
 export async function readTtlHistory(reader: Reader): Promise<readonly TtlJob[]> {
-  const pairs = await scanAll(reader, prefixRange(keyOf(HISTORY_PREFIX)));
-  return pairs.map(({ value }) => decodeRecord<TtlJob>(value)).sort((left, right) => left.updateMs - right.updateMs);
+  const jobs = await readRecords<TtlJob>(reader, prefixRange(keyOf(HISTORY_PREFIX)));
+  return jobs.sort((left, right) => left.updateMs - right.updateMs);
 }
 
 /** Stores `job` as the table's current job. If it has ended, it becomes the last job and enters the history. */

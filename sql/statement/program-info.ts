@@ -68,11 +68,3 @@ export interface EventInfo {
 export function programKey(kind: ProgramKind, name: string): string {
   return `${kind}:${kind === 'trigger' ? name : name.toLowerCase()}`;
 }
-
-export function encodeProgram(info: ProgramInfo): Buffer {
-  return Buffer.from(JSON.stringify(info), 'utf8');
-}
-
-export function decodeProgram(value: Uint8Array): ProgramInfo {
-  return JSON.parse(Buffer.from(value).toString('utf8')) as ProgramInfo;
-}

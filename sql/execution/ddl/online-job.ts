@@ -15,6 +15,7 @@ import {
 import { type Catalog, NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
 import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { lockTimeoutMs } from '../executor/table-guard.ts';
 import type { DdlContext } from './ddl-context.ts';
@@ -143,7 +144,7 @@ export class OnlineJob {
 
 export function tableBeforeJob(job: DdlJob): TableInfo {
   const { databaseId, work } = job;
-  return decodeTable(databaseId as TableInfo['databaseId'], Buffer.from(JSON.stringify(work?.before)));
+  return decodeTable(databaseId as TableInfo['databaseId'], encodeRecord(work?.before));
 }
 
 export function newJobWork(kind: JobWork['kind'], before: TableInfo): JobWork {

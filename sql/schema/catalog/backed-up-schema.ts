@@ -15,11 +15,12 @@ import {
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
-import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { CatalogDatabase } from './catalog-snapshot.ts';
-import { decodeJob } from './ddl-job.ts';
+import type { DdlJob } from './ddl-job.ts';
 import { parseCounter } from './id-allocator.ts';
+import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
   autoIncrementKey,
@@ -38,7 +39,6 @@ import {
   storedProgramsRange,
   tableKey,
 } from './meta-keys.ts';
-import { scanAll } from './range-scans.ts';
 import { readDatabases } from './schema-loader.ts';
 
 function rangeOfKey(key: Key): KeyRange {
@@ -127,7 +127,7 @@ export async function containsExtendedSchema(
   if (names.some((name) => select(databases, name)?.tables.some(hasExtendedSchema))) return true;
   // Only a backup of everything contains the shadow tables of running copies.
   if (objects !== undefined) return false;
-  const jobs = (await scanAll(reader, runningJobs)).map(({ value }) => decodeJob(value));
+  const jobs = await readRecords<DdlJob>(reader, runningJobs);
   return jobs.some(({ work }) => work?.kind === 'copy' && work.hasExtendedSchema !== false);
 }
 
@@ -155,7 +155,7 @@ export class BackedUpSchema {
       if (table !== undefined) owner?.tables.set(table.name, table);
     }
     for (const { value } of within(storedProgramsRange)) {
-      const program = decodeProgram(value);
+      const program = decodeRecord<ProgramInfo>(value);
       byId.get(program.databaseId)?.programs.set(nameKey(program.kind, program.name), program);
     }
   }
@@ -166,8 +166,8 @@ export class BackedUpSchema {
 
   #withoutUnfinishedChanges(table: TableInfo): TableInfo {
     const job = table.job === undefined ? undefined : this.get(runningJobKey(table.job));
-    const stored = job && decodeJob(job).work?.before;
-    const before = stored === undefined ? table : decodeTable(table.databaseId, Buffer.from(JSON.stringify(stored)));
+    const stored = job && decodeRecord<DdlJob>(job).work?.before;
+    const before = stored === undefined ? table : decodeTable(table.databaseId, encodeRecord(stored));
     return {
       ...before,
       indexes: before.indexes.filter(({ state }) => state === 'public'),

@@ -13,6 +13,7 @@ import type {
   TransactionMetadata,
 } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import type { TransactionWriter } from './metadata-transaction.ts';
 import { beginReplicatedStep, finishStep } from './replica-progress.ts';
 
@@ -128,15 +129,15 @@ export const MIN_MYSQL_IDENTICAL_FORMAT = 2;
 
 /** Encodes either record as JSON. */
 export function encodeBinlogRecord(record: BinlogStart | BinlogSettings): Uint8Array {
-  return Buffer.from(JSON.stringify(record));
+  return encodeRecord(record);
 }
 
 export function decodeBinlogStart(value: Uint8Array): BinlogStart {
-  return JSON.parse(Buffer.from(value).toString()) as BinlogStart;
+  return decodeRecord<BinlogStart>(value);
 }
 
 export function decodeBinlogSettings(value: Uint8Array): BinlogSettings {
-  return JSON.parse(Buffer.from(value).toString()) as BinlogSettings;
+  return decodeRecord<BinlogSettings>(value);
 }
 
 const METADATA_KEY_PREFIX = 'mshoal:binlog:notes:';
@@ -307,7 +308,7 @@ export function isRowImageKey(noteKey: Key): boolean {
  * JSON.
  */
 export function encodeBinlogMetadata(note: BinlogMetadataRecord): Uint8Array {
-  if (note.kind !== 'image') return Buffer.from(JSON.stringify(note));
+  if (note.kind !== 'image') return encodeRecord(note);
   const { key, value } = note;
   const bytes = Buffer.allocUnsafe(5 + key.length + (value?.length ?? 0));
   bytes.writeUInt32BE(key.length, 0);

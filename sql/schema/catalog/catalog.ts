@@ -26,7 +26,7 @@ import {
   tableRanges,
 } from '../../../engine/index.ts';
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
-import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import { SchemaLeaseStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import type { DdlJob } from './ddl-job.ts';
@@ -37,6 +37,7 @@ import { HiddenTables } from './hidden-tables.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
 import { JobLeases } from './job-lease.ts';
 import type { JobRecorder } from './job-recorder.ts';
+import { encodeRecord } from './json-records.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   autoIncrementKey,
@@ -235,7 +236,7 @@ export class SchemaEdit {
   putProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
     this.#editableDatabase(database.name).programs.set(nameKey(info.kind, info.name), info);
-    this.transaction.put(storedProgramKey(info.id), encodeProgram(info));
+    this.transaction.put(storedProgramKey(info.id), encodeRecord(info));
   }
 
   dropProgram(database: DatabaseInfo, info: ProgramInfo): void {

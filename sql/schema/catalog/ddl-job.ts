@@ -84,10 +84,6 @@ export interface DdlJob {
   readonly work?: JobWork | undefined;
 }
 
-export function decodeJob(value: Uint8Array): DdlJob {
-  return JSON.parse(Buffer.from(value).toString()) as DdlJob;
-}
-
 export function hasEnded({ state }: Pick<DdlJob, 'state'>): boolean {
   return state === 'synced' || state === 'cancelled' || state === 'rollback done';
 }

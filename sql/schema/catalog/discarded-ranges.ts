@@ -15,6 +15,7 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { pagesOf } from './range-scans.ts';
@@ -40,7 +41,7 @@ export function recordDiscarded(transaction: Transaction, id: number, range: Key
     end: range.end === undefined ? null : keyToBytes(range.end).toString('hex'),
     atMs: physicalMsOf(transaction.startTs),
   };
-  transaction.put(discardedRangeKey(id), Buffer.from(JSON.stringify(record)));
+  transaction.put(discardedRangeKey(id), encodeRecord(record));
 }
 
 /**
@@ -80,7 +81,7 @@ export class DiscardedRanges {
     for await (const page of pagesOf(scanner, SCAN_PAGE_SIZE)) {
       for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
         if (this.#isClosed) return;
-        await this.#destroyRange(key, JSON.parse(Buffer.from(value).toString()) as DiscardedRangeJson);
+        await this.#destroyRange(key, decodeRecord<DiscardedRangeJson>(value));
       }
     }
   }

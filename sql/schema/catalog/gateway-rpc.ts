@@ -9,6 +9,7 @@
 
 import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange, reportIfBug } from '../../../base/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { firstPage } from './range-scans.ts';
 
@@ -81,7 +82,7 @@ export class GatewayRpc {
     const question: RpcRequest = { id, from: this.#gatewayId, to, body };
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     await inTransaction(this.#storage, (transaction) => {
-      transaction.put(requestKey(id), Buffer.from(JSON.stringify(question)));
+      transaction.put(requestKey(id), encodeRecord(question));
     });
     this.#storage.notices?.publish('schema');
     let answer: Uint8Array | undefined;
@@ -93,7 +94,7 @@ export class GatewayRpc {
       transaction.delete(requestKey(id));
       transaction.delete(responseKey(id));
     });
-    return answer === undefined ? undefined : (JSON.parse(Buffer.from(answer).toString()) as unknown);
+    return answer === undefined ? undefined : decodeRecord<unknown>(answer);
   }
 
   /** Handles the requests found by a poll. Each is handled once, in the background. */
@@ -110,7 +111,7 @@ export class GatewayRpc {
 
   async #reply({ id, body }: RpcRequest): Promise<void> {
     const handler = this.#handlers.get((body as { readonly kind?: string }).kind) ?? this.#defaultHandler;
-    const answer = Buffer.from(JSON.stringify((await handler?.(body)) ?? null));
+    const answer = encodeRecord((await handler?.(body)) ?? null);
     await inTransaction(this.#storage, async (transaction) => {
       if ((await transaction.get(requestKey(id))) === undefined) return;
       transaction.delete(requestKey(id));

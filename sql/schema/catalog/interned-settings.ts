@@ -6,6 +6,7 @@
 
 import { type Key, type KeyRange, keyOf, LruCache, prefixRange, reportIfBug } from '../../../base/index.ts';
 import { MAX_SESSION_KIND, type Reader, type Storage } from '../../../tikv-lite/index.ts';
+import { decodeRecord } from './json-records.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanAll } from './range-scans.ts';
 
@@ -30,14 +31,10 @@ export function settingsIdOfKey(key: Key): number | undefined {
   return key.startsWith(PREFIX) ? Number(key.slice(PREFIX.length)) : undefined;
 }
 
-export function decodeSessionSettings(value: Uint8Array): SessionSettings {
-  return JSON.parse(Buffer.from(value).toString()) as SessionSettings;
-}
-
 /** Returns all interned settings by number. */
 export async function readInternedSettings(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
   const pairs = await scanAll(reader, SETTINGS_RANGE);
-  return new Map(pairs.map(({ key, value }) => [settingsIdOfKey(key) ?? 0, decodeSessionSettings(value)]));
+  return new Map(pairs.map(({ key, value }) => [settingsIdOfKey(key) ?? 0, decodeRecord(value)]));
 }
 
 /** Sessions with the same settings share the object. */

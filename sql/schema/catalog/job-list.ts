@@ -2,8 +2,8 @@
 
 import type { KeyRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { type DdlJob, decodeJob, hasEnded } from './ddl-job.ts';
-import { encodeRecord, readRecord } from './json-records.ts';
+import { type DdlJob, hasEnded } from './ddl-job.ts';
+import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanLatest } from './range-scans.ts';
@@ -19,7 +19,7 @@ export function runningJobsOf(storage: Storage): Promise<readonly DdlJob[]> {
 }
 
 async function readJobs(storage: Storage, range: KeyRange, reverse: boolean): Promise<readonly DdlJob[]> {
-  return (await scanLatest(storage, range, { reverse })).map(({ value }) => decodeJob(value));
+  return (await scanLatest(storage, range, { reverse })).map(({ value }) => decodeRecord<DdlJob>(value));
 }
 
 /** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */

@@ -1,7 +1,8 @@
 /** Metadata records that are stored in the KV store as JSON in UTF-8. */
 
-import type { Key } from '../../../base/index.ts';
+import type { Key, KeyRange } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
+import { scanAll } from './range-scans.ts';
 
 export function encodeRecord<T>(record: T): Buffer {
   return Buffer.from(JSON.stringify(record));
@@ -14,4 +15,8 @@ export function decodeRecord<T>(value: Uint8Array): T {
 export async function readRecord<T>(reader: Reader, key: Key): Promise<T | undefined> {
   const value = await reader.get(key);
   return value && decodeRecord<T>(value);
+}
+
+export async function readRecords<T>(reader: Reader, range: KeyRange): Promise<T[]> {
+  return (await scanAll(reader, range)).map(({ value }) => decodeRecord<T>(value));
 }

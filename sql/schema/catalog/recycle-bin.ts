@@ -15,6 +15,7 @@ import {
   type Storage,
   type Transaction,
 } from '../../../tikv-lite/index.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import { recycleBin, recycleBinKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { pagesOf } from './range-scans.ts';
@@ -37,11 +38,11 @@ export interface RecycledObject {
 }
 
 export function putRecycled(transaction: Transaction, entry: Omit<RecycledObject, 'ts'>): void {
-  transaction.put(recycleBinKey(entry.id), Buffer.from(JSON.stringify({ ...entry, ts: String(transaction.startTs) })));
+  transaction.put(recycleBinKey(entry.id), encodeRecord({ ...entry, ts: String(transaction.startTs) }));
 }
 
 function decode(value: Uint8Array): RecycledObject {
-  const entry = JSON.parse(Buffer.from(value).toString()) as Omit<RecycledObject, 'ts'> & { readonly ts: string };
+  const entry = decodeRecord<Omit<RecycledObject, 'ts'> & { readonly ts: string }>(value);
   return { ...entry, ts: BigInt(entry.ts) as Ts };
 }
 

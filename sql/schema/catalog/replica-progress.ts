@@ -7,7 +7,7 @@ import { type Key, keyOf } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { AppliedPosition, ReplicaProgress, ReplicatedStep } from '../../statement/replica-progress.ts';
-import { readRecord } from './json-records.ts';
+import { encodeRecord, readRecord } from './json-records.ts';
 
 export function progressKey(channel: string): Key {
   return keyOf(`mshoal:replica:progress:${channel}`);
@@ -18,7 +18,7 @@ export function readProgress(reader: Reader, channel: string): Promise<ReplicaPr
 }
 
 export function putProgress(transaction: Transaction, channel: string, progress: ReplicaProgress): void {
-  transaction.put(progressKey(channel), Buffer.from(JSON.stringify(progress)));
+  transaction.put(progressKey(channel), encodeRecord(progress));
 }
 
 /** Returns the record that `transaction` writes in order to move a channel to `position`. */

@@ -15,11 +15,12 @@ import {
 import { isGlobalIndex, isVector, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import { rangeContains } from '../../../tikv-lite/index.ts';
-import { decodeProgram, type ProgramInfo } from '../../statement/program-info.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
 import { allTables } from './catalog-snapshot.ts';
 import { parseCounter } from './id-allocator.ts';
+import { decodeRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
   accountsVersionKey,
@@ -178,7 +179,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
       const table = withTtlDisabled(decodeTable(owner.id, value));
       schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
     } else if (rangeContains(storedProgramsRange, key)) {
-      const program = decodeProgram(value);
+      const program = decodeRecord<ProgramInfo>(value);
       const home = byId.get(program.databaseId);
       if (home !== undefined) schema.putProgram(home, program);
     } else transaction.put(key, value);

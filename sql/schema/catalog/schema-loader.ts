@@ -7,8 +7,9 @@
 import type { Key } from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
-import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
+import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
+import { readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import { databasesRange, storedProgramsRange, tableKey, tablesRange } from './meta-keys.ts';
 import { scanAll } from './range-scans.ts';
@@ -109,8 +110,7 @@ function withTables(
 
 async function readDatabasesWithoutTables(reader: Reader): Promise<readonly DatabaseWithoutTables[]> {
   const programs = new Map<number, Map<string, ProgramInfo>>();
-  for (const { value } of await scanAll(reader, storedProgramsRange)) {
-    const program = decodeProgram(value);
+  for (const program of await readRecords<ProgramInfo>(reader, storedProgramsRange)) {
     const known = programs.get(program.databaseId) ?? new Map<string, ProgramInfo>();
     programs.set(program.databaseId, known.set(nameKey(program.kind, program.name), program));
   }

@@ -9,7 +9,7 @@ import { type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../b
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { REQUEST_PREFIX, type RpcRequest } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
-import { decodeRecord } from './json-records.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
@@ -89,7 +89,7 @@ export function ddlLockKey(tableId: number): Key {
 
 export function encodeGateway({ featureVersion: ways, ...record }: GatewayRecord): Buffer {
   const { registeredTs, leaseUntil } = record;
-  return Buffer.from(JSON.stringify({ ...record, ways, registeredTs: `${registeredTs}`, leaseUntil: `${leaseUntil}` }));
+  return encodeRecord({ ...record, ways, registeredTs: `${registeredTs}`, leaseUntil: `${leaseUntil}` });
 }
 
 export function decodeGateway(value: Uint8Array): GatewayRecord {

@@ -5,15 +5,13 @@
  * or copy must be abandoned.
  */
 
-import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import { type KeyRange, PeriodicTask, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
-import type { SchemaEdit } from './catalog.ts';
-import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
+import type { Catalog, SchemaEdit } from './catalog.ts';
+import { allTables } from './catalog-snapshot.ts';
 import { destroyImmediately } from './discarded-ranges.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import { unfinishedCopyKey, unfinishedTableCopiesRange } from './meta-keys.ts';
-import type { TableWait } from './metadata-locks.ts';
 import { scanLatest } from './range-scans.ts';
 
 const CLEANUP_INTERVAL_MS = 60_000;
@@ -25,14 +23,6 @@ interface TableCopyJson {
   readonly id: TableId;
   /** The id of the source table. */
   readonly of: number;
-}
-
-interface CatalogServices {
-  readonly hiddenTables: { collect(): Promise<void> };
-  readonly storage: Storage;
-  snapshot(): CatalogSnapshot;
-  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>): Promise<T>;
-  withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T>;
 }
 
 /** Registers a shadow table before its first row is written, and returns its id, which it also appends to `ids`. */
@@ -49,11 +39,11 @@ export function endTableCopy(schema: SchemaEdit, ...ids: readonly number[]): voi
 }
 
 export class UnfinishedChanges {
-  readonly #catalogServices: CatalogServices;
+  readonly #catalog: Catalog;
   readonly #cleanupTask: PeriodicTask;
 
-  constructor(home: CatalogServices, timers: Timers) {
-    this.#catalogServices = home;
+  constructor(catalog: Catalog, timers: Timers) {
+    this.#catalog = catalog;
     this.#cleanupTask = new PeriodicTask({ timers, intervalMs: CLEANUP_INTERVAL_MS, round: () => this.collect() });
   }
 
@@ -63,21 +53,21 @@ export class UnfinishedChanges {
 
   /** Cleans up after all interrupted changes, including imports. */
   async collect(): Promise<void> {
-    await this.#catalogServices.hiddenTables.collect();
-    const tables = allTables(this.#catalogServices.snapshot().databases);
+    await this.#catalog.hiddenTables.collect();
+    const tables = allTables(this.#catalog.snapshot().databases);
     const ids = new Set([
       ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),
       ...(await this.#copiedTableIds()),
     ]);
     for (const id of ids) {
       if (this.#cleanupTask.isClosed) return;
-      await this.#catalogServices.withTables([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
+      await this.#catalog.withTables([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
     }
   }
 
   /** Returns whether the table has leftovers. A running blocking change looks the same. */
   async hasLeftovers(tableId: number): Promise<boolean> {
-    const table = this.#catalogServices.snapshot().tableById(tableId);
+    const table = this.#catalog.snapshot().tableById(tableId);
     return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copiedTableIds()).includes(tableId);
   }
 
@@ -85,7 +75,7 @@ export class UnfinishedChanges {
   async settle(tableId: number): Promise<void> {
     if (!(await this.hasLeftovers(tableId))) return;
     const copies = (await this.#readUnfinishedCopies()).filter((copy) => copy.of === tableId);
-    await this.#catalogServices.change((schema) => {
+    await this.#catalog.change((schema) => {
       for (const { id } of copies) {
         endTableCopy(schema, id);
         schema.discard(tableRange(id));
@@ -101,8 +91,8 @@ export class UnfinishedChanges {
   async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
     const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
     // Where it is safe, the rows go first, because the change may have failed on a full disk.
-    const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#catalogServices.storage, ids.map(rangeOf)));
-    await this.#catalogServices.change(async (schema) => {
+    const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#catalog.storage, ids.map(rangeOf)));
+    await this.#catalog.change(async (schema) => {
       const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
       for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
         endTableCopy(schema, id);
@@ -116,7 +106,7 @@ export class UnfinishedChanges {
   }
 
   async #readUnfinishedCopies(): Promise<readonly TableCopyJson[]> {
-    return (await scanLatest(this.#catalogServices.storage, unfinishedTableCopiesRange)).map(({ value }) =>
+    return (await scanLatest(this.#catalog.storage, unfinishedTableCopiesRange)).map(({ value }) =>
       decodeRecord<TableCopyJson>(value),
     );
   }

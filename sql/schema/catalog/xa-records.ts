@@ -12,6 +12,7 @@ import { type Key, type KeyRange, keyOf, prefixRange, rangesOverlap, type Ts } f
 import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { XaNote } from './binlog-records.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
 import type { HeldTableLock } from './metadata-locks.ts';
 import { scanAll } from './range-scans.ts';
 
@@ -64,7 +65,7 @@ function bucketKey(xid: Xid): Key {
 
 function decodeBucket(value: Uint8Array | undefined): readonly XaRecord[] {
   if (value === undefined) return [];
-  const { format, records } = JSON.parse(Buffer.from(value).toString()) as { format: number; records: XaRecord[] };
+  const { format, records } = decodeRecord<{ format: number; records: XaRecord[] }>(value);
   if (format !== FORMAT) throw new Error(`XA records have format ${format}, which needs a newer version of Shoal`);
   return records;
 }
@@ -82,7 +83,7 @@ export async function writeXaRecord(transaction: Transaction, xid: Xid, record: 
   const records = decodeBucket(await transaction.get(key)).filter((other) => uniqueNameOf(other.xid) !== name);
   if (record !== undefined) records.push(record);
   if (records.length === 0) transaction.delete(key);
-  else transaction.put(key, Buffer.from(JSON.stringify({ format: FORMAT, records })));
+  else transaction.put(key, encodeRecord({ format: FORMAT, records }));
 }
 
 /** Returns all records as of `ts`, by default as of now. */
