@@ -36,7 +36,7 @@ export interface DdlDispatchOptions {
   readonly temporary: TemporaryTables | undefined;
   /** Creates the storage for the session's first temporary table. */
   openTemporary(): Promise<TemporaryTables>;
-  readonly definition: Omit<DdlContext, 'catalog'>;
+  readonly definition: Omit<DdlContext, 'catalog' | 'features'>;
 }
 
 export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
@@ -136,7 +136,7 @@ function sessionViewForCopy(
 function clusterContext({ catalog, temporary, definition }: DdlDispatchOptions): DdlContext {
   const stored = catalog.snapshot();
   const environment = { ...definition.environment, catalog: temporary?.over(stored) ?? stored };
-  return { ...definition, catalog, environment };
+  return { ...definition, catalog, features: catalog.features, environment };
 }
 
 /** Returns the existing table that the statement changes, if any. */
@@ -172,6 +172,7 @@ async function executeTemporaryTableDdl(
   const context = (): DdlContext => ({
     ...definition,
     catalog: tables.catalog,
+    features: tables.catalog.features,
     environment: { ...definition.environment, catalog: tables.over(stored) },
   });
   if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {

@@ -71,18 +71,18 @@ export function buildColumn(
   const declared: ast.DataType = isLegacyVectorType(context, definition.type)
     ? { ...definition.type, name: 'longblob' }
     : definition.type;
-  if (declared.name === 'vector' && context.knowsVectors === false)
+  if (declared.name === 'vector' && !context.features.has('vectors'))
     throw sqlErrors.notSupportedYet('VECTOR columns before the upgrade of the cluster is complete');
   const given = columnType(
     name,
     withCollation(context, declared),
-    { collation, byLanguage: context.byLanguage },
+    { collation, byLanguage: context.features.has('language-collations') },
     tolerate,
   );
   const plain = nullability(definition, given, primaryKey !== undefined || autoIncrement);
   const type = withVectorFormat(
     withSrid(definition, plain),
-    context.knowsVectorFormats === false ? undefined : 'undecided',
+    context.features.has('vector-formats') ? 'undecided' : undefined,
   );
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);

@@ -1,6 +1,6 @@
 /** The context of a DDL statement: the catalog, the session and the SQL text. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import type { ActiveFeatures, ValueOrPromise } from '../../../base/index.ts';
 import {
   type Collation,
   compileExpression,
@@ -30,23 +30,12 @@ export interface DdlContext {
   readonly environment: PlanEnvironment;
   /** The statement's text in UTF-8. AST offsets are byte offsets into it. */
   readonly source: Uint8Array;
-  /** Whether new columns use language-specific collation order. It requires support on every gateway. */
-  readonly byLanguage?: boolean | undefined;
-  /** False while some gateway does not support multi-valued indexes. */
-  readonly knowsArrays?: boolean;
+  /** The features that every member of the cluster supports. `executeDdl` reads them once for the whole statement. */
+  readonly features: ActiveFeatures;
   /** Whether a new FULLTEXT index has entries for stopwords. */
   readonly indexesStopwords?: boolean;
   /** Whether a new SPATIAL index has entries. It requires support on every gateway. */
   readonly hasSpatialEntries?: boolean;
-  /** Whether AUTO_RANDOM and SHARD_ROW_ID_BITS take effect. It requires support on every gateway. */
-  readonly knowsShardedIds?: boolean;
-  /** Whether a table can be given a TTL. It requires support on every gateway. */
-  readonly knowsTtl?: boolean;
-  /** False while some member of the cluster does not support vectors. */
-  readonly knowsVectors?: boolean;
-  readonly knowsVectorFormats?: boolean;
-  /** Whether indexes can be global and partitioned tables change online. It requires support on every gateway. */
-  readonly knowsGlobalIndexes?: boolean;
   /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
   readonly copiesAsMysql?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
@@ -62,8 +51,8 @@ export interface DdlContext {
 }
 
 /** Returns the variant of a collation that a new column uses. */
-export function columnCollation({ byLanguage }: DdlContext, collation: Collation): Collation {
-  return byLanguage === true ? collation : legacyCollationVariant(collation);
+export function columnCollation({ features }: DdlContext, collation: Collation): Collation {
+  return features.has('language-collations') ? collation : legacyCollationVariant(collation);
 }
 
 /** Returns the default collation of a character set. Throws 1115 if it is unknown. */

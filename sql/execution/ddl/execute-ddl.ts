@@ -1,5 +1,6 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
+import type { ActiveFeatures } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { preSplit } from '../../schema/table/pre-split.ts';
@@ -44,17 +45,11 @@ export async function executeDdl(
   context: DdlContext,
   copier: RowCopier,
 ): Promise<StatementOutcome> {
-  const { features } = context.catalog;
+  const features = await context.catalog.features.read();
   const supported = {
-    byLanguage: await features.isActive('language-collations'),
-    knowsArrays: await features.isActive('multi-valued-indexes'),
-    indexesStopwords: await wantsStopwords(context),
-    hasSpatialEntries: await features.isActive('spatial-entries'),
-    knowsShardedIds: await features.isActive('sharded-ids'),
-    knowsGlobalIndexes: await features.isActive('global-indexes'),
-    knowsTtl: await features.isActive('row-expiry'),
-    knowsVectors: await features.isActive('vectors'),
-    knowsVectorFormats: await features.isActive('vector-formats'),
+    features,
+    indexesStopwords: wantsStopwords(context.statement, features),
+    hasSpatialEntries: features.has('spatial-entries'),
   };
   const before = targetTableOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);
@@ -76,9 +71,9 @@ function targetTableOf(statement: SchemaChange, context: DdlContext, when: 'befo
   return context.catalog.snapshot().table(database, name);
 }
 
-async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boolean> {
+function wantsStopwords(statement: StatementContext, features: ActiveFeatures): boolean {
   if (statement.variable('innodb_ft_enable_stopword').value !== 0) return false;
-  if (await catalog.features.isActive('stopword-entries')) return true;
+  if (features.has('stopword-entries')) return true;
   reportIgnored(statement, { what: 'innodb_ft_enable_stopword = OFF', instead: 'not all gateways support it yet' });
   return false;
 }

@@ -62,13 +62,13 @@ export function addExpressionColumn(
 }
 
 /** Throws 1235. */
-function checkArrayElementType({ knowsArrays }: DdlContext, { name, length, charset }: CastType): void {
+function checkArrayElementType({ features }: DdlContext, { name, length, charset }: CastType): void {
   if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
   if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_VARCHAR_RESULT_LENGTH))
     throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
   if (charset !== undefined && charset !== 'utf8mb4' && charset !== 'binary')
     throw sqlErrors.notSupportedYet('specifying charset for multi-valued index');
-  if (knowsArrays === false)
+  if (!features.has('multi-valued-indexes'))
     throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
 }
 

@@ -22,7 +22,7 @@ export async function onlineChange(context: DdlContext, change: TableChange): Pr
   const { catalog, job } = context;
   const { before, after } = change;
   const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
-  if (job === undefined || (isPartitioned && context.knowsGlobalIndexes !== true)) return undefined;
+  if (job === undefined || (isPartitioned && !context.features.has('global-indexes'))) return undefined;
   const underWay = job.job?.work;
   const kind = underWay?.kind ?? kindOf(context, change);
   if (kind === undefined) return undefined;

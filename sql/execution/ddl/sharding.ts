@@ -104,7 +104,7 @@ function autoRandomProblem(
     return `the range bits must be between ${MIN_AUTO_RANDOM_RANGE_BITS} and ${MAX_AUTO_RANDOM_RANGE_BITS}`;
   if ((columnLayout(column)?.counterBits ?? 0) < MIN_AUTO_RANDOM_COUNTER_BITS)
     return `the shard bits and range bits leave fewer than ${MIN_AUTO_RANDOM_COUNTER_BITS} bits for the counter`;
-  return context.knowsShardedIds === true || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS_MESSAGE;
+  return context.features.has('sharded-ids') || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS_MESSAGE;
 }
 
 /** These expressions are evaluated before a row gets its id. */
@@ -156,7 +156,7 @@ function withShardOptions(context: DdlContext, table: TableInfo, options: readon
   const [givenBits, givenSplit] = ['shard_row_id_bits', 'pre_split_regions'].map((name) => numberOption(options, name));
   const ignore = (what: string, instead: string): void => warnOfIgnored(context.statement, { what, instead });
   const hasRowIds = !table.pkIsHandle && !table.isCommonHandle;
-  const canShard = hasRowIds && (context.knowsShardedIds === true || oldBits !== undefined);
+  const canShard = hasRowIds && (context.features.has('sharded-ids') || oldBits !== undefined);
   const rowIdBits = canShard ? Math.min(Number(givenBits ?? oldBits ?? 0), MAX_SHARD_BITS) : 0;
   if (!canShard && Number(givenBits) > 0)
     ignore('SHARD_ROW_ID_BITS', hasRowIds ? OLD_GATEWAYS_MESSAGE : 'a table with a primary key has no row ids');

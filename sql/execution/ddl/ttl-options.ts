@@ -35,7 +35,7 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
   const given = options.filter(isTtlOption);
   if (given.length === 0) return table;
   if (isTemporaryTable(table)) throw sqlErrors.ttlOnTemporaryTable();
-  if (context.knowsTtl !== true && ttlOf(table) === undefined) {
+  if (!context.features.has('row-expiry') && ttlOf(table) === undefined) {
     reportIgnored(context.statement, { what: 'TTL', instead: 'not all gateways support it yet' });
     return table;
   }

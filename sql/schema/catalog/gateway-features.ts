@@ -4,6 +4,7 @@ import {
   type ActiveFeatures,
   BASELINE_FEATURE_VERSION,
   type Feature,
+  featuresAt,
   hasFeature,
   NEWEST_FEATURE_VERSION,
 } from '../../../base/index.ts';
@@ -15,6 +16,8 @@ import type { GatewayRecord } from './schema-records.ts';
 export interface GatewayFeatures extends ActiveFeatures {
   readonly version: number;
   /** Reads the records again. Rejects with TransactionError. */
+  read(): Promise<ActiveFeatures>;
+  /** Like `read`, for one feature. */
   isActive(feature: Feature): Promise<boolean>;
 }
 
@@ -23,6 +26,7 @@ export function fixedFeatures(version = NEWEST_FEATURE_VERSION): GatewayFeatures
   return {
     version,
     has: (feature) => hasFeature(version, feature),
+    read: async () => featuresAt(version),
     isActive: async (feature) => hasFeature(version, feature),
   };
 }
@@ -46,9 +50,13 @@ export class ClusterGatewayFeatures implements GatewayFeatures {
     return hasFeature(this.#version, feature);
   }
 
-  async isActive(feature: Feature): Promise<boolean> {
+  async read(): Promise<ActiveFeatures> {
     const gateways = await this.#readGateways();
-    return hasFeature(activeVersion(this.#storedVersion, gateways), feature);
+    return featuresAt(activeVersion(this.#storedVersion, gateways));
+  }
+
+  async isActive(feature: Feature): Promise<boolean> {
+    return (await this.read()).has(feature);
   }
 
   /** Updates the version from a snapshot and the gateways that are registered in it. */

@@ -34,7 +34,7 @@ export function canBeGlobal(index: IndexInfo): boolean {
   return isOrderedIndex(index) || index.kind === 'array';
 }
 
-function whyIndexStaysLocal({ knowsGlobalIndexes }: DdlContext, index: IndexInfo): string | undefined {
+function whyIndexStaysLocal({ features }: DdlContext, index: IndexInfo): string | undefined {
   if (!canBeGlobal(index)) return `a ${index.kind} index is always local`;
-  return knowsGlobalIndexes === true ? undefined : 'the index is local, because not all servers are upgraded';
+  return features.has('global-indexes') ? undefined : 'the index is local, because not all servers are upgraded';
 }

@@ -59,7 +59,7 @@ export interface ExchangePartitionSteps {
 export async function replacePartitions(context: DdlContext, change: PartitionChange): Promise<void> {
   const { job, catalog, withoutWriters = (alone) => alone() } = context;
   const { database, table, dropped, exchange } = change;
-  const mayRunOnline = job !== undefined && context.knowsGlobalIndexes === true;
+  const mayRunOnline = job !== undefined && context.features.has('global-indexes');
   if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
     const copy = await onlineCopy(context, copyPlan(context, change));
     await new OnlineJob({ ...context, job }, database, table, copy).run().catch(rethrowMappingJobLost);

@@ -68,7 +68,7 @@ export class ObjectRestore {
       owner: catalog.gatewayId,
       connectionId: evaluation.session.connectionId(),
     });
-    this.#context = { ...context, job, source: Buffer.from(query) };
+    this.#context = { ...context, features: catalog.features, job, source: Buffer.from(query) };
     this.#items = items;
   }
 
