@@ -7,7 +7,13 @@ import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
 import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
 import { outputRows, PhysicalCosts, PLAN_TIME_ESTIMATES, sumCosts } from '../planning/optimizer/physical-cost.ts';
-import { findsRecords, type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
+import {
+  findsRecords,
+  hasColumnarScan,
+  type PhysicalPlan,
+  physicalChildren,
+  usesVectorIndex,
+} from '../planning/plan/physical-plan.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 
@@ -28,13 +34,13 @@ export interface EngineChoiceInput {
 export function chooseEngine({ plan, copies, tableRows, overColumns }: EngineChoiceInput): PreparedQuery {
   const plans = planAndSubqueries(plan);
   const hasReplica = plans.flatMap(tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
-  if (!hasReplica || plan.context.locksRows || plans.some(isColumnar) || !mayGainFromReplicas(plan, tableRows))
+  if (!hasReplica || plan.context.locksRows || plans.some(hasColumnarScan) || !mayGainFromReplicas(plan, tableRows))
     return plan;
   // These indexes also decide which rows are returned, or in which order.
   if (plans.some((one) => usesVectorIndex(one) || usesFullTextSearch(one))) return plan;
   const columnar = overColumns();
   const isCheaper =
-    planAndSubqueries(columnar).some(isColumnar) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
+    planAndSubqueries(columnar).some(hasColumnarScan) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
   return isCheaper ? { ...columnar, rowStorePlan: plan } : plan;
 }
 
@@ -47,7 +53,7 @@ function queryCost(query: PreparedPlan, tableRows: EngineChoiceInput['tableRows'
   const plans = planAndSubqueries(query);
   const costs = new PhysicalCosts({ ...PLAN_TIME_ESTIMATES, scannedRows: (scan) => rowsRead(scan, tableRows) });
   const cost = sumCosts(plans.map((plan) => costs.of(plan)));
-  if (!plans.some(isColumnar)) return cost.total + cost.pushedDown;
+  if (!plans.some(hasColumnarScan)) return cost.total + cost.pushedDown;
   const decoding = outputRows(query.plan) * ROW_EVAL_COST;
   return COLUMNAR_QUERY_COST + cost.total + decoding + remoteReadCost(cost.rowsRead, cost.reads);
 }
@@ -70,7 +76,7 @@ export function requireColumnarPlan(plan: PreparedPlan, copies: AvailableReplica
  */
 export function scansReplicaPerOuterRow(plan: PreparedPlan): boolean {
   const repeats = (step: PhysicalPlan): boolean =>
-    (step.kind === 'apply' && step.isRepeated && isColumnar(step.right)) || physicalChildren(step).some(repeats);
+    (step.kind === 'apply' && step.isRepeated && hasColumnarScan(step.right)) || physicalChildren(step).some(repeats);
   return planAndSubqueries(plan).some(repeats);
 }
 
@@ -97,11 +103,6 @@ function rowStoreTables(plan: PhysicalPlan): readonly TableInfo[] {
   if (plan.kind === 'scan' && plan.isColumnar === true) return [];
   const children = physicalChildren(plan);
   return children.length === 0 ? tablesOf(plan) : children.flatMap(rowStoreTables);
-}
-
-/** Returns whether the plan scans a columnar replica. */
-function isColumnar(plan: PhysicalPlan): boolean {
-  return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(isColumnar);
 }
 
 function usesFullTextSearch(plan: PhysicalPlan): boolean {

@@ -156,12 +156,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   storedTable(database: string, name: string): TableInfo {
-    const snapshot = this.schema();
-    if (!snapshot.hasDatabase(database)) throw sqlErrors.badDb(database);
-    const table = snapshot.table(database, name);
-    if (table === undefined) throw sqlErrors.noSuchTable(database, name);
-    if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
-    return table;
+    return this.schema().baseTable(database, name);
   }
 
   #planEnvironment(

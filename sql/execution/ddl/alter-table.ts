@@ -245,13 +245,7 @@ async function checkNewGeometries(context: DdlContext, before: TableInfo, after:
 }
 
 function currentTable(context: DdlContext, database: string, name: string): TableInfo {
-  const snapshot = context.catalog.snapshot();
-  const table = snapshot.table(database, name);
-  if (table === undefined) {
-    if (!snapshot.hasDatabase(database)) throw sqlErrors.badDb(database);
-    throw sqlErrors.noSuchTable(database, name);
-  }
-  if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+  const table = context.catalog.snapshot().baseTable(database, name);
   rejectMergeTable(table);
   return table;
 }

@@ -176,9 +176,9 @@ function isDatetimeOrTimestamp({ name }: FieldType): boolean {
   return name === 'datetime' || name === 'timestamp';
 }
 
-export function checkName(name: string): void {
+export function checkName(name: string, wrongName: (name: string) => SqlError = sqlErrors.wrongColumnName): void {
   if (name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
-  if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongColumnName(name);
+  if (name === '' || name.endsWith(' ')) throw wrongName(name);
 }
 
 function nullability(definition: ddl.ColumnDefinition, type: FieldType, implied: boolean): FieldType {

@@ -21,6 +21,7 @@ import {
   type TriggerInfo,
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
+import { checkName } from './column-definition.ts';
 import { checkBodyForReplicas, logEventDefinition, logRoutineOrTrigger } from './compatibility/logged-program.ts';
 import {
   changeSchema,
@@ -34,7 +35,6 @@ import {
 import { eventInfo } from './event-schedule.ts';
 import { returnTypeText } from './program-text.ts';
 
-const MAX_NAME_LENGTH = 64;
 const MAX_USER_LENGTH = 32;
 const MAX_HOST_LENGTH = 255;
 
@@ -74,7 +74,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     throw sqlErrors.notSupportedYet('stored programs while a server of an earlier version is in the cluster');
   }
   const { database, name } = qualify(context, node.name);
-  checkName(name);
+  checkName(name, sqlErrors.spWrongName);
   const { statement } = context;
   const definer = definerOf(node.definer, statement.evaluation.session.currentUser());
   const { catalog } = context.environment;
@@ -123,11 +123,6 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     schema.putProgram(current, program);
     if (definition.kind === 'trigger') orderTriggers(schema, current, program, definition.order);
   });
-}
-
-function checkName(name: string): void {
-  if (name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
-  if (name === '' || name.endsWith(' ')) throw sqlErrors.spWrongName(name);
 }
 
 function commentOf(definition: ast.ProgramDefinition): string {

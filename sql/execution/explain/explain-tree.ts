@@ -9,6 +9,7 @@ import { explainCost } from '../../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
 import {
+  hasColumnarScan,
   type PhysicalHashJoin,
   type PhysicalLoopJoin,
   type PhysicalPlan,
@@ -63,10 +64,6 @@ function costAndTimingText(plan: PhysicalPlan, watch: OperatorProfiler | undefin
   const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
   const interpreted = [...(figures.interpreted ?? [])].map(([what, calls]) => ` interpreted="${what}" calls=${calls}`);
   return `${estimated} (actual time=${time} rows=${formatNumber(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${interpreted.join('')}${reason})`;
-}
-
-function hasColumnarScan(plan: PhysicalPlan): boolean {
-  return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(hasColumnarScan);
 }
 
 /** Formats a number with three significant digits, as MySQL does. */

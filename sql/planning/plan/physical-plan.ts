@@ -455,3 +455,7 @@ export function mapPhysicalChildren(plan: PhysicalPlan, map: (child: PhysicalPla
       return 'child' in plan ? { ...plan, child: map(plan.child) } : plan;
   }
 }
+
+export function hasColumnarScan(plan: PhysicalPlan): boolean {
+  return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(hasColumnarScan);
+}

@@ -94,6 +94,15 @@ export class CatalogSnapshot {
     return stored === undefined ? this.virtualSchema(database)?.views?.get(name) : stored.tables.get(name);
   }
 
+  /** Returns a stored table that is not a view. Throws 1049, 1146 and 1347. */
+  baseTable(database: string, name: string): TableInfo {
+    if (!this.hasDatabase(database)) throw sqlErrors.badDb(database);
+    const table = this.table(database, name);
+    if (table === undefined) throw sqlErrors.noSuchTable(database, name);
+    if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+    return table;
+  }
+
   program(kind: ProgramKind, database: string, name: string): ProgramInfo | undefined {
     const { programs } = this.databases.get(database) ?? this.virtualSchema(database) ?? {};
     return programs?.get(programKey(kind, name));

@@ -1,7 +1,6 @@
 /** Writes only the global index entries of rows, for DDL that changes the partitions of a table. It takes no locks. */
 
 import {
-  findTimeZone,
   type Handle,
   type IndexCodec,
   type IndexEntry,
@@ -9,7 +8,7 @@ import {
   nullRow,
   type RowDecoder,
   type TableInfo,
-  type TimeZone,
+  UTC,
 } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import type { MultiValuedIndex } from './array-index.ts';
@@ -17,9 +16,6 @@ import type { StoredRow } from './stored-row.ts';
 import { TableWriter } from './table-writer.ts';
 
 type EntryWithIndex = IndexEntry & { readonly index: IndexCodec };
-
-/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
-const UTC = findTimeZone('+00:00') as TimeZone;
 
 export class GlobalIndexEntries {
   readonly #writer: TableWriter;
@@ -39,7 +35,7 @@ export class GlobalIndexEntries {
     this.#decoder = codec.decoder(this.#columnOffsets);
   }
 
-  /** Decodes the indexed columns of a record. The other columns are NULL. */
+  /** Decodes the indexed columns of a record. The other columns are NULL. It uses UTC, which has no ambiguous hours. */
   decode(handle: Handle, record: Uint8Array): StoredRow {
     const found = this.#decoder.decode(handle, record, UTC);
     const values = nullRow(this.#writer.table.columns.length);

@@ -10,7 +10,6 @@ import { appendTo, chain, isPromise, type Key, type ValueOrPromise } from '../..
 import {
   type Datum,
   type FieldType,
-  findTimeZone,
   type Handle,
   type IndexCodec,
   type IndexEntry,
@@ -21,6 +20,7 @@ import {
   type TimeZone,
   takeCodePoints,
   textFunction,
+  UTC,
 } from '../../../engine/index.ts';
 import {
   type StatementOrder,
@@ -78,8 +78,6 @@ export interface UniqueKeyConflict {
 
 const NO_ENTRIES: readonly MultiValuedIndexEntry[] = [];
 const CHANGE_LOG_MARKER_VALUE = new Uint8Array([1]);
-/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
-const UTC = findTimeZone('+00:00') as TimeZone;
 
 /** The errors that mean that a key is taken by a row or locked by another transaction. */
 const KEY_CONFLICT_ERRORS: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
@@ -175,6 +173,7 @@ export class TableWriter {
     if (this.#hasNonTemporaryIndexes) session.statement.transaction.noteWrite?.(this, key);
   }
 
+  /** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
   entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array> {
     const { codec } = this;
     const handle = codec.handleOf(key);
