@@ -52,6 +52,7 @@ async function countKeys(reader: Reader, ranges: readonly KeyRange[], evaluation
   let count = 0;
   for (const range of ranges) {
     for await (const page of pagesOf(reader.scan(range, { reverse: false, limit: PAGE_KEYS }), PAGE_KEYS)) {
+      evaluation.checkInterrupted();
       count += page.length;
       if (count >= MAX_COUNTED_KEYS) return count;
       await evaluation.yieldIfDue?.();
