@@ -32,13 +32,13 @@ export function statementTextLogger(
   return statementLogger(state.changeNotes, { ...note, ...more }, session.replicatedStep);
 }
 
-/** Like `handlerOf`, but the statement's text goes to the binlog after it has run, if its traits require that. */
+/** Like `handlerOf`, but the statement's text goes to the binlog before its result is sent, if its traits require that. */
 export function withStatementBinlogging<S extends Statement>(command: Command<S>): Handler<S> {
-  const handler = handlerOf(command);
-  return async (session, statement, answer, source) => {
-    await handler(session, statement, answer, source);
+  return handlerOf(async (session, statement, source) => {
+    const result = await command(session, statement, source);
     if (traitsOf(statement).logged === 'text') await logStatement(session, statement, source);
-  };
+    return result ?? undefined;
+  });
 }
 
 async function logStatement(session: Session, statement: Statement, source: Buffer): Promise<void> {

@@ -125,8 +125,7 @@ export class GatewaySession {
   }
 
   /** Begins a statement; virtual time passes only while somebody settles or runs the world. */
-  async start(sql: string): Promise<(string | null)[][]> {
-    const writer = new CapturingWriter();
+  async start(sql: string, writer = new CapturingWriter()): Promise<(string | null)[][]> {
     await this.#session.query(Buffer.from(sql, 'utf8'), writer);
     const texts = writer.resultColumns.map((column) => textFunction(column.type));
     return writer.resultRows.map((row) => row.map((value, i) => (value === null ? null : (texts[i]?.(value) ?? ''))));
