@@ -125,7 +125,10 @@ export class DmlParser extends QueryParser {
     this.expect('DELETE');
     const hints = this.hints();
     let ignore = false;
-    while (this.acceptOneOf('LOW_PRIORITY', 'QUICK', 'IGNORE')) ignore ||= this.peekIs(-1, 'IGNORE');
+    for (;;) {
+if (this.accept('IGNORE')) ignore = true;
+else if (!this.acceptOneOf('LOW_PRIORITY', 'QUICK')) break;
+}
     const { targets, from } = this.#parseDeleteTables();
     const tail =
       targets === undefined

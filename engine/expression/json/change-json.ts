@@ -10,17 +10,33 @@ import { type PathLeg, resolveIndex, selectOne } from './json-path.ts';
 export type ChangeMode = 'set' | 'insert' | 'replace';
 
 /** Puts `value` at a path without wildcards. */
-export function putJson(root: JsonNode, legs: readonly PathLeg[], value: JsonNode, mode: ChangeMode): JsonNode {
-  if (selectOne(root, legs, legs.length) !== undefined)
-    return changeJson(root, legs, (found) => (mode === 'insert' ? found : value));
-  const last = legs.at(-1);
-  return changeJson(root, legs.slice(0, -1), (parent) => {
-    if (mode === 'replace') return parent;
-    if (last?.kind === 'member' && isJsonObject(parent)) return jsonObject([...parent, [last.key, value]]);
-    if (last?.kind !== 'cell') return parent;
-    const cells = isJsonArray(parent) ? parent : [parent];
-    return resolveIndex(last.index, cells.length) < 0 ? [value, ...cells] : [...cells, value];
-  });
+export function putJson(
+  node: JsonNode,
+  legs: readonly PathLeg[],
+  value: JsonNode,
+  mode: ChangeMode,
+  position = 0,
+): JsonNode {
+  const leg = legs[position];
+  if (leg === undefined) return mode === 'insert' ? node : value;
+  const isLast = position === legs.length - 1;
+  const deeper = (child: JsonNode): JsonNode => putJson(child, legs, value, mode, position + 1);
+  if (leg.kind === 'member') {
+    if (!isJsonObject(node)) return node;
+    const child = node.get(leg.key);
+    if (child !== undefined) return jsonObject([...node, [leg.key, deeper(child)]]);
+    return isLast && mode !== 'replace' ? jsonObject([...node, [leg.key, value]]) : node;
+  }
+  if (leg.kind !== 'cell') return node;
+  const cells = isJsonArray(node) ? node : [node];
+  const index = resolveIndex(leg.index, cells.length);
+  const cell = cells[index];
+  if (cell !== undefined) {
+    const changed = deeper(cell);
+    return isJsonArray(node) ? cells.with(index, changed) : changed;
+  }
+  if (!isLast || mode === 'replace') return node;
+  return index < 0 ? [value, ...cells] : [...cells, value];
 }
 
 /** Applies `change` to the value at the path, if there is one. */

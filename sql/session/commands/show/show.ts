@@ -62,6 +62,7 @@ export function runShow(session: Session, statement: ShowStatement, source: Buff
     case 'slave status':
       return showReplicaStatus(session, what);
     default:
+      break;
   }
   const query = queryOf(session, what, filter);
   if (query === undefined) return showCreate(session, what);
