@@ -15,23 +15,14 @@ import {
   DiskError,
   type Key,
   type KeyRange,
-  type KvPair,
   keyToBytes,
   nextKey,
   reportIfBug,
   type TimerHandle,
-  type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
-import type {
-  EngineMemory,
-  KvEngine,
-  KvEngineState,
-  KvSnapshot,
-  WriteOperation,
-  WriteOptions,
-} from '../kv/kv-engine.ts';
+import type { KvEngine, KvEngineState, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
@@ -78,13 +69,12 @@ export async function openLevelEngine(options: LevelEngineOptions): Promise<Leve
   return engine;
 }
 
-export class LevelEngine implements KvEngine {
+export class LevelEngine extends LevelReader implements KvEngine {
   readonly #options: LevelEngineOptions;
   readonly #writeBufferBytes: number;
   #database!: Database;
   #state: KvEngineState = 'reopening';
   #failure: DiskError | undefined;
-  readonly #reader: LevelReader;
   readonly #queue = new WriteQueue();
   #lingerTimer: TimerHandle | undefined;
   readonly #flushes = new Set<Promise<void>>();
@@ -96,13 +86,10 @@ export class LevelEngine implements KvEngine {
   #manualCompaction: Promise<void> = Promise.resolve();
 
   constructor(options: LevelEngineOptions) {
+    super(options);
     const { directory, disk, timers } = options;
     this.#options = options;
     this.#writeBufferBytes = options.writeBufferBytes ?? WRITE_BUFFER_BYTES;
-    this.#reader = new LevelReader(options, {
-      damaged: (error) => this.#onCorruption(error),
-      memtablesDropped: () => this.#scheduleNextBatch(),
-    });
     this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
   }
 
@@ -113,9 +100,9 @@ export class LevelEngine implements KvEngine {
     try {
       // LevelDB would make the directory, and makes its files, readable by everyone.
       await disk.makeDirectory(directory, { isPrivate: true });
-      await this.#reader.requireRepaired();
+      await this.requireRepaired();
       // LevelDB may compact as soon as it is open, and the inputs must be verified after that.
-      if (files !== undefined) await this.#reader.openTables();
+      if (files !== undefined) await this.openTables();
       await this.#openDatabase(files === undefined).catch(async (error: unknown) => {
         // LevelDB does not sync the first MANIFEST of a database, and refuses an edit whose end a power cut has left as zeros.
         if (files?.hasTornEdit === true && isCorruption(error))
@@ -125,13 +112,13 @@ export class LevelEngine implements KvEngine {
         else throw error;
         await this.#openDatabase(files === undefined);
       });
-      await this.#reader.openTables();
+      await this.openTables();
     } catch (error) {
       await this.#database?.close().catch(reportIfBug);
-      await this.#reader.close();
+      await super.close();
       throw error;
     }
-    this.#reader.start(files?.verifiedTables ?? []);
+    this.start(files?.verifiedTables ?? []);
   }
 
   async #openDatabase(isNew: boolean): Promise<void> {
@@ -143,7 +130,11 @@ export class LevelEngine implements KvEngine {
     this.#state = 'open';
   }
 
-  #onCorruption(error: DiskError): void {
+  protected onMemtablesDropped(): void {
+    this.#scheduleNextBatch();
+  }
+
+  protected onCorruption(error: DiskError): void {
     this.#failure = error;
     this.#options.onDamage?.(error.message);
     if (this.#state === 'closed') return;
@@ -159,40 +150,8 @@ export class LevelEngine implements KvEngine {
     return this.#queue.sizeBytes;
   }
 
-  get memory(): EngineMemory {
-    return this.#reader.memory;
-  }
-
-  get isSlow(): boolean {
-    return this.#reader.isSlow;
-  }
-
-  get(key: Key): Uint8Array | undefined {
-    return this.#reader.get(key);
-  }
-
-  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
-    return this.#reader.fetch(keys);
-  }
-
-  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
-    return this.#reader.scan(range, limit, reverse);
-  }
-
-  scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
-    return this.#reader.scanPacked(range, limit);
-  }
-
-  snapshot(): KvSnapshot {
-    return this.#reader.snapshot();
-  }
-
-  approximateSizeBytes(range: KeyRange): number {
-    return this.#reader.approximateSizeBytes(range);
-  }
-
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
-    const memtable = this.#reader.memtables[0]!;
+    const memtable = this.memtables[0]!;
     if (this.#state !== 'open') {
       if (options.keep === true && this.#state !== 'closed' && operations.length > 0)
         this.#queue.add(memtable, operations, false);
@@ -215,12 +174,12 @@ export class LevelEngine implements KvEngine {
   }
 
   async #flush(): Promise<void> {
-    const frozen = this.#reader.freeze();
+    const frozen = this.freeze();
     await this.#awaitQueuedWrites();
     try {
       const before = await this.#writeAheadLogs();
       if (before.length === 0) throw new DiskError('EIO', `${this.#options.directory} has lost LevelDB's WAL`);
-      this.#reader.dropAfter(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
+      this.dropAfter(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
       await this.#database.compactRange(BELOW_ALL_KEYS, BELOW_ALL_KEYS);
       const kept = (await this.#writeAheadLogs()).filter((name) => before.includes(name));
       if (kept.length > 0)
@@ -228,7 +187,7 @@ export class LevelEngine implements KvEngine {
           'EIO',
           `LevelDB could not write its memtable to disk: the WAL ${kept.join(', ')} still exists`,
         );
-      await this.#reader.refresh();
+      await this.refresh();
     } catch (error) {
       throw this.#fail(error);
     }
@@ -255,7 +214,7 @@ export class LevelEngine implements KvEngine {
   async destroyRange(range: KeyRange): Promise<void> {
     if (this.#state !== 'open') throw this.#unavailableError();
     // If writes and their deletions shared a memtable, both would end up in one SSTable and stay there.
-    if (this.#reader.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush();
+    if (this.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush();
     const { start, end } = range;
     const sizeBytes = this.approximateSizeBytes(range);
     for (let from: Key | undefined = start; from !== undefined; ) {
@@ -305,17 +264,17 @@ export class LevelEngine implements KvEngine {
         if (this.#state !== 'open') return;
         this.#unlinks.wake();
         await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
-        await this.#reader.refresh();
+        await this.refresh();
       }
     } catch (error) {
       if (this.state !== 'closed') throw this.#fail(error);
     }
   }
 
-  async close(): Promise<void> {
+  override async close(): Promise<void> {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') {
-      this.#reader.freeze();
+      this.freeze();
       await this.#awaitQueuedWrites().catch(reportIfBug);
     }
     this.#lingerTimer?.cancel();
@@ -326,8 +285,8 @@ export class LevelEngine implements KvEngine {
     await this.#unlinks.sleep();
     await this.#database.close();
     // The inputs of a last compaction can only be verified now.
-    await this.#reader.refresh().catch(reportIfBug);
-    await this.#reader.close();
+    await this.refresh().catch(reportIfBug);
+    await super.close();
   }
 
   async #awaitQueuedWrites(): Promise<void> {
@@ -339,12 +298,12 @@ export class LevelEngine implements KvEngine {
 
   /** Flushes a full memtable. Delays small unsynced writes briefly, as long as further writes can join their batch. */
   #scheduleNextBatch(): void {
-    const { memtables } = this.#reader;
+    const { memtables } = this;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
     if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush().catch(reportIfBug);
     const { waiting } = this.#queue;
     if (waiting === undefined) return;
-    const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.#reader.memtables[0];
+    const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.memtables[0];
     if (waiting.sync || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
       this.#writeNextBatch();
       return;
@@ -374,8 +333,7 @@ export class LevelEngine implements KvEngine {
 
   /** While flushes lag behind, new writes stay pending, which slows the writers down. */
   #isStalled(batch: QueuedBatch): boolean {
-    const reader = this.#reader;
-    return batch.memtable === reader.memtables[0] && reader.memtableBytes >= 2 * this.#writeBufferBytes;
+    return batch.memtable === this.memtables[0] && this.memtableBytes >= 2 * this.#writeBufferBytes;
   }
 
   async #writeBatch(batch: QueuedBatch): Promise<void> {
@@ -418,12 +376,8 @@ export class LevelEngine implements KvEngine {
     this.#state = 'reopening';
     await Promise.allSettled(this.#flushes);
     await this.#unlinks.sleep();
-    try {
-      await this.#database.close();
-    } catch (error) {
-      // A database in background error may fail to close; opening tells whether its files are usable.
-      reportIfBug(error);
-    }
+    // A database in background error may fail to close; opening tells whether its files are usable.
+    await this.#database.close().catch(reportIfBug);
     try {
       await this.#openDatabase(false);
     } catch (error) {

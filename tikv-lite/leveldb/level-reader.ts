@@ -15,7 +15,7 @@ import {
 import { clearBufferPool } from '../kv/buffer-pool.ts';
 import type { EngineMemory, KvSnapshot } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
-import { DamageMarker, damagedFileError, type MarkerDisk } from './checksums/damage-marker.ts';
+import { DamageMarker, damagedFileError, type MarkerDisk, requireNoDamage } from './checksums/damage-marker.ts';
 import { Scrub } from './checksums/scrub.ts';
 import { Memtable } from './memtable.ts';
 import { LiveTables } from './read/live-tables.ts';
@@ -35,18 +35,10 @@ export interface LevelReaderOptions {
   readonly onWarning?: (message: string) => void;
 }
 
-export interface ReaderEvents {
-  /** Called for the first damage that is found. */
-  damaged(error: DiskError): void;
-  /** Called after memtables were dropped, because the SSTables have their writes. */
-  memtablesDropped(): void;
-}
-
 const BLOCK_CACHE_BYTES = 64 << 20;
 
-export class LevelReader {
+export abstract class LevelReader {
   readonly #options: LevelReaderOptions;
-  readonly #events: ReaderEvents;
   readonly #context: ViewContext;
   readonly #tables: LiveTables;
   readonly #marker: DamageMarker;
@@ -59,13 +51,12 @@ export class LevelReader {
   #lastWarning: string | undefined;
   #isClosed = false;
 
-  constructor(options: LevelReaderOptions, events: ReaderEvents) {
+  constructor(options: LevelReaderOptions) {
     const { directory, disk, timers, blockCacheBytes: cacheBytes = BLOCK_CACHE_BYTES } = options;
     const latency = new ReadLatency(options.clock);
     const onFailure = (error: unknown): void => this.#onBackgroundError(error);
     const onVersion = (version: Version, walNumber: number): void => this.#installVersion(version, walNumber);
     this.#options = options;
-    this.#events = events;
     this.#context = { latency, timers };
     this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, onVersion, onFailure });
     this.#marker = new DamageMarker(disk, directory);
@@ -73,13 +64,20 @@ export class LevelReader {
     this.#view = new LsmReadView(this.#context, [new Memtable()], this.#tables.current);
   }
 
+  /** Called for the first damage that is found. */
+  protected abstract onCorruption(error: DiskError): void;
+
+  /** Called after memtables were dropped, because the SSTables have their writes. */
+  protected abstract onMemtablesDropped(): void;
+
   /** Removes the record of earlier damage. Rejects with DiskError EIO unless that damage has been repaired. */
-  requireRepaired(): Promise<void> {
-    return this.#marker.clear();
+  protected async requireRepaired(): Promise<void> {
+    await requireNoDamage(this.#options.disk, this.#options.directory);
+    await this.#marker.clear();
   }
 
   /** Opens the SSTables that the MANIFEST lists. Rejects with DiskError. */
-  async openTables(): Promise<void> {
+  protected async openTables(): Promise<void> {
     try {
       await this.#tables.refresh();
     } catch (error) {
@@ -88,24 +86,24 @@ export class LevelReader {
   }
 
   /** `verified` names the tables that the first scrub may skip. */
-  start(verified: readonly string[]): void {
+  protected start(verified: readonly string[]): void {
     this.#tables.watch();
     this.#scrub.start(verified);
   }
 
   /** Moves to the tables of a flush or a compaction. Rejects only if it finds damage, and otherwise retries by itself. */
-  async refresh(): Promise<void> {
+  protected async refresh(): Promise<void> {
     this.#tables.watch();
     await this.#tables.refresh().catch((error: unknown) => this.#onBackgroundError(error));
     if (this.#corruptionError !== undefined) throw this.#corruptionError;
   }
 
   /** The memtable that receives writes, and then the frozen ones. */
-  get memtables(): readonly Memtable[] {
+  protected get memtables(): readonly Memtable[] {
     return this.#view.memtables;
   }
 
-  get memtableBytes(): number {
+  protected get memtableBytes(): number {
     return this.memtables.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   }
 
@@ -115,14 +113,14 @@ export class LevelReader {
   }
 
   /** Starts a new memtable, and returns all others. */
-  freeze(): readonly Memtable[] {
+  protected freeze(): readonly Memtable[] {
     const { memtables, version } = this.#view;
     if (memtables[0]!.count > 0) this.#view = new LsmReadView(this.#context, [new Memtable(), ...memtables], version);
     return this.memtables.slice(1);
   }
 
   /** The memtables are dropped once the SSTables have the contents of this WAL file and of all older ones. */
-  dropAfter(memtables: readonly Memtable[], walNumber: number): void {
+  protected dropAfter(memtables: readonly Memtable[], walNumber: number): void {
     for (const memtable of memtables)
       if (!this.#lastWalNumbers.has(memtable)) this.#lastWalNumbers.set(memtable, walNumber);
   }
@@ -211,7 +209,7 @@ export class LevelReader {
     const kept = before.filter((memtable) => (this.#lastWalNumbers.get(memtable) ?? walNumber) >= walNumber);
     this.#view = new LsmReadView(this.#context, kept, version);
     this.#lastWarning = undefined;
-    if (kept.length < before.length) this.#events.memtablesDropped();
+    if (kept.length < before.length) this.onMemtablesDropped();
   }
 
   /** All reads fail once any damage was found, because a compaction may have spread it to sound tables. */
@@ -226,7 +224,7 @@ export class LevelReader {
     this.#marker.record(error, this.#options.onWarning);
     if (this.#corruptionError === undefined) {
       this.#corruptionError = damagedFileError(this.#options.directory, error.table, error.message);
-      this.#events.damaged(this.#corruptionError);
+      this.onCorruption(this.#corruptionError);
     }
     return this.#corruptionError;
   }

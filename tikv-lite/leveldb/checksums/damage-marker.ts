@@ -22,31 +22,24 @@ export function damagedFileError(directory: string, name: string, problem: strin
 
 export class DamageMarker {
   readonly #disk: MarkerDisk;
-  readonly #directory: string;
+  readonly #path: string;
   readonly #damagedSstables = new Set<string>();
   #markerWrite: Promise<void> = Promise.resolve();
 
   constructor(disk: MarkerDisk, directory: string) {
     this.#disk = disk;
-    this.#directory = directory;
+    this.#path = `${directory}/${MARKER_FILE_NAME}`;
   }
 
-  /** Removes the marker if its tables are sound again. Rejects as `requireNoDamage`. */
   async clear(): Promise<void> {
-    await requireNoDamage(this.#disk, this.#directory);
-    await this.#disk.remove(`${this.#directory}/${MARKER_FILE_NAME}`);
+    await this.#disk.remove(this.#path);
   }
 
   record({ table }: DamagedTableError, onWarning: ((message: string) => void) | undefined): void {
     if (this.#damagedSstables.has(table)) return;
     this.#damagedSstables.add(table);
     this.#markerWrite = this.#markerWrite
-      .then(() =>
-        this.#disk.replaceFile(
-          `${this.#directory}/${MARKER_FILE_NAME}`,
-          Buffer.from(`${[...this.#damagedSstables].join('\n')}\n`),
-        ),
-      )
+      .then(() => this.#disk.replaceFile(this.#path, Buffer.from(`${[...this.#damagedSstables].join('\n')}\n`)))
       .catch((failure: unknown) => onWarning?.(`failed to record the damage (${failure}); do not restart this store`));
   }
 

@@ -5,7 +5,15 @@
  * https://github.com/google/leveldb/blob/main/db/version_edit.cc
  */
 
-import { type Disk, DiskError, type Key, keyFromBytes, viewOf } from '../../../base/index.ts';
+import {
+  compareStrings,
+  type Disk,
+  DiskError,
+  type Key,
+  keyFromBytes,
+  viewOf,
+  withResource,
+} from '../../../base/index.ts';
 import { Cursor, KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 import { BLOCK_BYTES, intactRecords } from './log-records.ts';
 
@@ -72,11 +80,7 @@ function compareTables(a: ManifestTable, b: ManifestTable): number {
   if (a.level !== b.level) return a.level - b.level;
   if (a.level === 0) return b.number - a.number;
   // Tables that begin with the same key hold versions of it. LevelDB puts the newer one first.
-  return a.smallestKey === b.smallestKey
-    ? b.smallestSequence - a.smallestSequence
-    : a.smallestKey < b.smallestKey
-      ? -1
-      : 1;
+  return compareStrings(a.smallestKey, b.smallestKey) || b.smallestSequence - a.smallestSequence;
 }
 
 /** Reads the edits that an open LevelDB appends. */
@@ -98,7 +102,7 @@ export class ManifestTailer {
     const known = name === this.#manifestFileName ? this.#lastManifest : undefined;
     const offset = BLOCK_BYTES * Math.floor((known?.intactBytes ?? 0) / BLOCK_BYTES);
     const file = await this.#disk.open(`${this.#directory}/${name}`, { create: false, isReadOnly: true });
-    try {
+    return withResource(file, async () => {
       const sizeBytes = await file.size();
       if (known !== undefined && sizeBytes <= known.intactBytes) return known;
       const manifest = parseManifest(await file.read(offset, sizeBytes - offset), known, offset);
@@ -106,9 +110,7 @@ export class ManifestTailer {
       this.#manifestFileName = name;
       this.#lastManifest = manifest;
       return manifest;
-    } finally {
-      await file.close();
-    }
+    });
   }
 }
 

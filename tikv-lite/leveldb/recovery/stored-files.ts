@@ -8,7 +8,7 @@
  * a write-ahead log (WAL) that is gone. If all its files are still there, it describes a consistent state.
  */
 
-import { type Disk, DiskError } from '../../../base/index.ts';
+import { type Disk, DiskError, withResource } from '../../../base/index.ts';
 import { damagedFileError, requireIntactSstable, requireNoDamage } from '../checksums/damage-marker.ts';
 import { type Manifest, manifestNameIn, parseManifest } from './manifest.ts';
 
@@ -118,21 +118,13 @@ function fileNumberOf(name: string): number {
 }
 
 async function sizeOf(disk: ReadOnlyDisk, path: string): Promise<number> {
-  const file = await disk.open(path, { create: false, isReadOnly: true });
-  try {
-    return await file.size();
-  } finally {
-    await file.close();
-  }
+  return withResource(await disk.open(path, { create: false, isReadOnly: true }), (file) => file.size());
 }
 
 /** Cuts a file to `sizeBytes`, durably. */
 export async function truncateFile(disk: Pick<Disk, 'open'>, path: string, sizeBytes: number): Promise<void> {
-  const file = await disk.open(path, { create: false });
-  try {
+  await withResource(await disk.open(path, { create: false }), async (file) => {
     await file.truncate(sizeBytes);
     await file.sync();
-  } finally {
-    await file.close();
-  }
+  });
 }
