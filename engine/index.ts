@@ -14,7 +14,7 @@ export { formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts
 export { trimEndSpaces } from './charset/weighted-order.ts';
 export { INDEX_FUNCTIONS, type IndexMetric, vectorDistance } from './embedding/distance.ts';
 export { FLOAT_BYTES, parseVector, unpackVector, vectorText, vectorType } from './embedding/vector-value.ts';
-export { lazyWasmWorkspace, type WasmWorkspace } from './embedding/workspace.ts';
+export { lazyWasmWorkspace, type WasmWorkspace, wasmWorkspaceFactory } from './embedding/workspace.ts';
 export { decodeBatch, encodeBatch } from './encoding/batch-codec.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';

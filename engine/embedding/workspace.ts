@@ -38,21 +38,24 @@ export function hasWebAssembly(): boolean {
  * A memory that is too small is replaced instead of grown, because a detached buffer slows down all typed arrays.
  */
 export function lazyWasmWorkspace<Kernels>(base64: string): (bytes: number) => WasmWorkspace<Kernels> {
-  let compiled: object | undefined;
+  const newWorkspace = wasmWorkspaceFactory<Kernels>(base64);
   let workspace: WasmWorkspace<Kernels> | undefined;
   return (bytes) => {
     if (workspace !== undefined && workspace.bytes.length >= bytes) return workspace;
     if (!hasWebAssembly()) throw sqlErrors.notSupportedYet('vector indexes without WebAssembly');
+    workspace = newWorkspace(2 * bytes);
+    return workspace;
+  };
+}
+
+/** Returns a function that instantiates the module with a new memory of at least the given size. */
+export function wasmWorkspaceFactory<Kernels>(base64: string): (bytes: number) => WasmWorkspace<Kernels> {
+  let compiled: object | undefined;
+  return (bytes) => {
     compiled ??= new WebAssembly.Module(Buffer.from(base64, 'base64'));
-    const memory = new WebAssembly.Memory({ initial: Math.ceil((2 * bytes) / WASM_PAGE_BYTES) });
+    const memory = new WebAssembly.Memory({ initial: Math.ceil(bytes / WASM_PAGE_BYTES) });
     const kernels = new WebAssembly.Instance(compiled, { workspace: { memory } }).exports as Kernels;
     const { buffer } = memory;
-    workspace = {
-      kernels,
-      bytes: new Uint8Array(buffer),
-      floats: new Float32Array(buffer),
-      words: new Int32Array(buffer),
-    };
-    return workspace;
+    return { kernels, bytes: new Uint8Array(buffer), floats: new Float32Array(buffer), words: new Int32Array(buffer) };
   };
 }

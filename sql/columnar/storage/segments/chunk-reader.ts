@@ -4,6 +4,7 @@
  */
 
 import { ExpectedError } from '../../../../base/index.ts';
+import { type WasmWorkspace, wasmWorkspaceFactory } from '../../../../engine/index.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 
 /** See kernels.wat. */
@@ -20,13 +21,7 @@ interface WasmDecodeKernels {
   hashStripes(at: number, size: number, state: number): void;
 }
 
-declare const WebAssembly: {
-  readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer };
-  readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (module: object, imports: object) => { readonly exports: WasmDecodeKernels };
-};
-
-const WASM_PAGE_BYTES = 65_536;
+declare const WebAssembly: unknown;
 const INITIAL_WORKSPACE_BYTES = 16 << 20;
 /** A workspace that has grown beyond this is replaced before the next chunk. */
 const MAX_RETAINED_WORKSPACE_BYTES = 128 << 20;
@@ -36,24 +31,15 @@ const OVERRUN_PADDING_BYTES = 256;
 const [PRIME_1, PRIME_2, PRIME_3, PRIME_4, PRIME_5] = [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f, 0x165667b1];
 const CHECKSUM_STRIPE_BYTES = 16;
 
-interface WasmWorkspace {
-  readonly kernels: WasmDecodeKernels;
-  readonly bytes: Uint8Array;
-  readonly words: Int32Array;
-}
-
-let compiled: object | undefined;
-let workspace: WasmWorkspace | undefined;
+const instantiate = wasmWorkspaceFactory<WasmDecodeKernels>(KERNEL_BYTES);
+let workspace: WasmWorkspace<WasmDecodeKernels> | undefined;
 
 /** The memory is replaced instead of grown, because a detached buffer slows down all typed arrays of the thread. */
-function newWorkspace(size: number): WasmWorkspace {
+function newWorkspace(size: number): WasmWorkspace<WasmDecodeKernels> {
   if (new Uint8Array(Uint16Array.of(1).buffer)[0] !== 1 || typeof WebAssembly === 'undefined') {
     throw new ExpectedError('columnar replicas need WebAssembly on a little-endian processor');
   }
-  compiled ??= new WebAssembly.Module(Buffer.from(KERNEL_BYTES, 'base64'));
-  const memory = new WebAssembly.Memory({ initial: Math.ceil(size / WASM_PAGE_BYTES) });
-  const { exports } = new WebAssembly.Instance(compiled, { workspace: { memory } });
-  return { kernels: exports, bytes: new Uint8Array(memory.buffer), words: new Int32Array(memory.buffer) };
+  return instantiate(size);
 }
 
 function rotated(word: number, bits: number): number {
@@ -62,7 +48,7 @@ function rotated(word: number, bits: number): number {
 
 export class ChunkReader {
   readonly #length: number;
-  #workspace: WasmWorkspace;
+  #workspace: WasmWorkspace<WasmDecodeKernels>;
   /** The next word of the chunk, which starts at address 0. */
   #nextWordIndex = 0;
   #nextFreeAddress = 0;
