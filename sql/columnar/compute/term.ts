@@ -55,38 +55,43 @@ const MAX_SMALL_INTEGER_DIGITS = 11;
 /** Every number with at most this many digits is a safe integer. */
 const SAFE_INTEGER_DIGITS = 15;
 
-export class TermWriter {
-  readonly #context: TermCompiler;
+export class TermWriter implements TermContext {
+  readonly writer: KernelWriter;
+  readonly columns: Columns;
+  readonly evaluation: EvaluationContext;
+  effects = 0;
+  readonly #slotScope: string;
+  /** An expression may be tried in several ways, each of which tries its arguments. */
+  readonly #terms = new Map<Expression, CompileAttempt<CompiledTerm>>();
+  readonly #memoized = new Map<Expression, CompileAttempt<CompiledTerm>>();
+  readonly #compiledWideNumbers = new Map<Expression, CompileAttempt<WideNumberTerm>>();
 
   /** `scope` must be the same in all loops of a pipeline, and must differ for a different set of columns. */
   constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
-    this.#context = new TermCompiler(writer, columns, evaluation, scope);
+    this.writer = writer;
+    this.columns = columns;
+    this.evaluation = evaluation;
+    this.#slotScope = scope;
   }
 
   /** Returns code that is true if the expression is TRUE, and false if it is FALSE or NULL. */
   truth(expression: Expression): string {
-    return this.#context.condition(expression, true);
-  }
-
-  /** Returns the shape of an expression that compiles to arithmetic on one number, without evaluating it. */
-  tryTerm(expression: Expression): Omit<CompiledTerm, 'code'> | undefined {
-    return this.#context.tryTerm(expression);
+    return this.condition(expression, true);
   }
 
   /** Compiles an expression whose result is used in further computation. It is evaluated unconditionally. */
   term(expression: Expression): CompiledTerm {
-    const context = this.#context;
     const found = this.termOrWide(expression);
     if (!('limbs' in found)) return found;
-    const wide = emitSetupStatements(context.writer, normalizeLimbs(context.writer, found, 2));
-    const values = context.shared(
+    const wide = emitSetupStatements(this.writer, normalizeLimbs(this.writer, found, 2));
+    const values = this.shared(
       expression,
       'wide list',
-      () => new WideNumberList(shapeOfWide(wide), context.writer.state.memory),
+      () => new WideNumberList(shapeOfWide(wide), this.writer.state.memory),
     );
-    const term = this.#bindToVariable(appendToListTerm(context.writer, wide, values));
+    const term = this.#bindToVariable(appendToListTerm(this.writer, wide, values));
     values.setLoaded(
-      context.writer,
+      this.writer,
       term.code,
       wide.limbs.map(({ code }) => code),
     );
@@ -95,47 +100,41 @@ export class TermWriter {
 
   /** Like `term`, but does not store a computed number that may exceed 2^53 in a list. */
   termOrWide(expression: Expression): CompiledTerm | WideNumberTerm {
-    const context = this.#context;
-    const term = context.tryTerm(expression);
+    const term = this.tryTerm(expression);
     if (term !== undefined) return this.#bindToVariable(term);
-    const form = context.formOf(expression);
+    const form = this.formOf(expression);
     const wide =
-      context.tryWide(expression) ??
-      (form.kind !== 'id' && this.#mayBeLarge(expression) ? interpretedWideNumber(context, expression) : undefined);
+      this.tryWide(expression) ??
+      (form.kind !== 'id' && this.#mayBeLarge(expression) ? interpretedWideNumber(this, expression) : undefined);
     return wide === undefined
-      ? this.#bindToVariable(boxedTerm(context, expression, form))
-      : emitSetupStatements(context.writer, wide);
+      ? this.#bindToVariable(boxedTerm(this, expression, form))
+      : emitSetupStatements(this.writer, wide);
   }
 
   /** Compiles an integer or a decimal of any size, as limbs. */
   wide(expression: Expression): WideNumberTerm {
-    const context = this.#context;
     const isSmall = (): boolean =>
-      context.formOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
-    const wide =
-      context.tryWide(expression) ?? (isSmall() ? wideOfTerm(context.writer, this.term(expression)) : undefined);
-    return emitSetupStatements(context.writer, wide ?? interpretedWideNumber(context, expression));
+      this.formOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
+    const wide = this.tryWide(expression) ?? (isSmall() ? wideOfTerm(this.writer, this.term(expression)) : undefined);
+    return emitSetupStatements(this.writer, wide ?? interpretedWideNumber(this, expression));
   }
 
   /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
   value(expression: Expression): CompiledTerm {
     if (hasAllDigits(expression)) return this.term(expression);
-    return this.#bindToVariable(
-      boxedTerm(this.#context, expression, { kind: 'id', values: this.#context.list(expression) }),
-    );
+    return this.#bindToVariable(boxedTerm(this, expression, { kind: 'id', values: this.list(expression) }));
   }
 
   /** Like `term`, for final output, which may be any value of the type. */
   output(expression: Expression): CompiledTerm {
-    const context = this.#context;
-    const term = hasAllDigits(expression) ? context.tryTerm(expression) : undefined;
+    const term = hasAllDigits(expression) ? this.tryTerm(expression) : undefined;
     if (term !== undefined) return this.#bindToVariable(term);
-    const values = context.list(expression, !hasMemoTable(context, expression));
-    return this.#bindToVariable(boxedTerm(context, expression, { kind: 'id', values }));
+    const values = this.list(expression, !hasMemoTable(this, expression));
+    return this.#bindToVariable(boxedTerm(this, expression, { kind: 'id', values }));
   }
 
   #bindToVariable(term: CompiledTerm): CompiledTerm {
-    return { ...term, code: this.#context.writer.bind(term.code) };
+    return { ...term, code: this.writer.bind(term.code) };
   }
 
   /**
@@ -148,28 +147,9 @@ export class TermWriter {
     if ((typeClass !== 'int' && typeClass !== 'decimal') || (length > 0 && length <= SAFE_INTEGER_DIGITS)) return false;
     if (typeClass === 'int' ? unsigned : scale > SAFE_INTEGER_DIGITS / 2) return true;
     return compiledOf(expression).columns.some((index) => {
-      const { form } = this.#context.columns[index]!();
+      const { form } = this.columns[index]!();
       return form.kind === 'id' || form.kind === 'real';
     });
-  }
-}
-
-class TermCompiler implements TermContext {
-  readonly writer: KernelWriter;
-  readonly columns: Columns;
-  readonly evaluation: EvaluationContext;
-  effects = 0;
-  readonly #slotScope: string;
-  /** An expression may be tried in several ways, each of which tries its arguments. */
-  readonly #terms = new Map<Expression, CompileAttempt<CompiledTerm>>();
-  readonly #memoized = new Map<Expression, CompileAttempt<CompiledTerm>>();
-  readonly #compiledWideNumbers = new Map<Expression, CompileAttempt<WideNumberTerm>>();
-
-  constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
-    this.writer = writer;
-    this.columns = columns;
-    this.evaluation = evaluation;
-    this.#slotScope = scope;
   }
 
   shared<T>(owner: unknown, purpose: string, make: () => T): T {
@@ -227,6 +207,7 @@ class TermCompiler implements TermContext {
     return tried.result;
   }
 
+  /** Compiles an expression to arithmetic on one number, if possible, without evaluating it. */
   tryTerm(expression: Expression): CompiledTerm | undefined {
     if (expression.kind === 'column') return this.columns[expression.index]!();
     return this.#compileOnce(this.#terms, expression, () => {
