@@ -356,11 +356,10 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   /** The timestamp up to which all ready replicas have every commit, or undefined if none is ready. */
   get reachedTs(): Ts | undefined {
-    let reached: Ts | undefined;
-    for (const { isReady, reachedTs } of this.#replicas.values()) {
-      if (isReady && reachedTs !== undefined && (reached === undefined || reachedTs < reached)) reached = reachedTs;
-    }
-    return reached;
+    const reached = [...this.#replicas.values()].flatMap(({ isReady, reachedTs }) =>
+      isReady ? (reachedTs ?? []) : [],
+    );
+    return reached.length === 0 ? undefined : reached.reduce((one, other) => (other < one ? other : one));
   }
 
   /** Returns the status of each local replica, for a columnar node to report to gateways. */

@@ -5,7 +5,7 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import type { QueryHost } from '../offload/hosted-query.ts';
+import type { HelperHost } from '../offload/helper-host.ts';
 import type { PartSource } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
@@ -21,7 +21,7 @@ export interface ColumnarRoute {
     tables: readonly number[],
     ts: Ts,
     waitLimit: CatchUpWaitLimit,
-  ): Promise<{ readonly host: QueryHost; readonly nodes?: PartSource | undefined }>;
+  ): Promise<{ readonly host: HelperHost; readonly nodes?: PartSource | undefined }>;
 }
 
 export class ColumnarRouter implements ColumnarStatus {

@@ -3,7 +3,7 @@
  * table, or one partition, which it is given as an unpartitioned table with the partition's id.
  */
 
-import { NO_TS, type TableId, type Ts } from '../../base/index.ts';
+import { NO_TS, type TableId, type Ts, withResolvers } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import { pack } from '../offload/packing.ts';
 import { MAX_IN_FLIGHT_BYTES } from './limits.ts';
@@ -104,9 +104,8 @@ export class PhysicalReplica {
   /** Restores the replica from its files, and returns whether that was possible. */
   async resume(table: TableInfo): Promise<boolean> {
     if (this.isEnded) return false;
-    const answer = new Promise<Ts | undefined>((resolve) => {
-      this.#onResumed = resolve;
-    });
+    const { promise: answer, resolve } = withResolvers<Ts | undefined>();
+    this.#onResumed = resolve;
     this.send('resume', pack(this.#physicalTableInfo(table)));
     const resumedTs = await answer;
     this.resolvedTs = resumedTs ?? NO_TS;

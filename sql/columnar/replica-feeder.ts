@@ -7,7 +7,15 @@
  * their own subscription, which is merged into the table's once they have caught up.
  */
 
-import { type Env, type TableId, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
+import {
+  type Env,
+  messageOf,
+  type TableId,
+  type TemporaryFiles,
+  type Ts,
+  withResource,
+  yieldNow,
+} from '../../base/index.ts';
 import { recordRange, storedIds, type TableInfo } from '../../engine/index.ts';
 import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
 import { encodedPairCount, encodePairs, encodeRows } from '../offload/pairs.ts';
@@ -117,11 +125,7 @@ export class ReplicaFeeder {
         if (resumed.has(replica) || replica.isEnded) continue;
         replica.begin(this.#table, baseTs);
         const scanner = snapshot.scan(recordRange(replica.id), {});
-        try {
-          await this.#loadPages(replica, scanner, load);
-        } finally {
-          scanner.close();
-        }
+        await withResource(scanner, () => this.#loadPages(replica, scanner, load));
       }
       const remaining = replicas.filter(({ isEnded }) => !isEnded);
       if (remaining.length === 0) return;
@@ -249,7 +253,7 @@ export class ReplicaFeeder {
     const nowMs = this.#options.env.clock.monotonicMs();
     const readyMs = nowMs - (this.#readySinceMs ?? nowMs);
     this.end();
-    this.#options.failed(error instanceof Error ? error.message : String(error), readyMs);
+    this.#options.failed(messageOf(error), readyMs);
   }
 
   /** Stops replication. */

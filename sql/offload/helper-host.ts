@@ -15,12 +15,29 @@ import {
 } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { serializeError } from './failure.ts';
-import type { QueryHost, QueryInWorker } from './hosted-query.ts';
 import { CANCEL_TIMEOUT_MS, MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS } from './limits.ts';
 import { encodeUint32, type Frame, IpcChannel } from './link.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
 const MAX_QUERY_ID = 2 ** 32 - 1;
+
+export interface QueryInWorker {
+  /** The frame that starts it, if that is not `run`. */
+  readonly kind?: 'search';
+  /** The packed plan and task. */
+  readonly body: readonly Uint8Array[];
+  /** The reads that are waiting for a response. */
+  readonly openCalls: Set<number>;
+  readonly isOver: boolean;
+  /** Whether the query can be retried in another helper. That is allowed once, and only before any row has arrived. */
+  readonly mayStartAgain?: boolean;
+  /** Throws if the query was killed or has timed out. */
+  checkInterrupted(): void;
+  receive(frame: Frame): void;
+  /** Ends the query. No more frames will arrive. */
+  end(error: unknown): void;
+  startAgain?(host: HelperHost): void;
+}
 
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
 export type WorkerExitHandler = (host: HelperHost, queries: readonly QueryInWorker[], error: SqlError) => void;
@@ -34,7 +51,7 @@ export interface WorkerSpawnOptions {
   readonly moreArguments?: readonly string[];
 }
 
-export class HelperHost implements QueryHost {
+export class HelperHost {
   readonly #env: Env;
   readonly #process: ChildProcess;
   readonly #readProxy: ReadProxy;
@@ -99,8 +116,9 @@ export class HelperHost implements QueryHost {
     if (!this.isGone) this.#ipcChannel.send('copy', copy, ...parts);
   }
 
-  // ---- QueryHost ------------------------------------------------------------------------------------------------------
+  // ---- queries --------------------------------------------------------------------------------------------------------
 
+  /** Sends the query to the helper. */
   start(query: QueryInWorker): void {
     if (this.isGone) {
       query.end(sqlErrors.helperEnded('could not be reached'));
@@ -114,11 +132,13 @@ export class HelperHost implements QueryHost {
     this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#pollQueries());
   }
 
+  /** Acknowledges that this many bytes of rows were consumed (flow control). */
   passed(query: QueryInWorker, bytes: number): void {
     const number = this.#queryIds.get(query);
     if (number !== undefined) this.#ipcChannel.send('more', number, encodeUint32(bytes));
   }
 
+  /** Queues a read for the helper, and sends the response. Reads start in request order. */
   read(query: QueryInWorker, call: number, work: () => ValueOrPromise<Buffer>): void {
     query.openCalls.add(call);
     const send = (kind: 'answer' | 'refusal', bytes: Buffer): void => {
@@ -140,6 +160,7 @@ export class HelperHost implements QueryHost {
     });
   }
 
+  /** Cancels the query. */
   stop(query: QueryInWorker): void {
     const number = this.#queryIds.get(query);
     if (number === undefined) return;

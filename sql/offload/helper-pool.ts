@@ -5,10 +5,9 @@
 
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
-import { HelperHost } from './helper-host.ts';
-import type { QueryInWorker } from './hosted-query.ts';
+import { HelperHost, type QueryInWorker } from './helper-host.ts';
 import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
-import type { ReadProxy } from './read-proxy.ts';
+import { ReadProxy } from './read-proxy.ts';
 
 export interface QueryWorkerSettings {
   readonly processes: Processes;
@@ -43,10 +42,10 @@ export class QueryWorkerPool {
   /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
-  constructor(env: Env, settings: QueryWorkerSettings, readProxy: ReadProxy) {
+  constructor(env: Env, settings: QueryWorkerSettings) {
     this.#env = env;
     this.#settings = settings;
-    this.#readProxy = readProxy;
+    this.#readProxy = new ReadProxy(env);
   }
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
@@ -109,7 +108,7 @@ export class QueryWorkerPool {
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;
     this.#settings.onDeath?.(error.message);
     for (const query of queries) {
-      if (queries.length > 1 && query.mayStartAgain) query.startAgain(this.host(true));
+      if (queries.length > 1 && query.mayStartAgain && query.startAgain) query.startAgain(this.host(true));
       else query.end(error);
     }
   }

@@ -13,7 +13,6 @@ import type { ExecutablePlan, StatementOutcome } from '../statement/statement-co
 import { QueryWorkerPool, type QueryWorkerSettings } from './helper-pool.ts';
 import { HEAVY_QUERY_MICROS, MAX_REGEXP_TICKS_WITHOUT_OFFLOAD, MIN_QUERY_MICROS_TO_AWAIT_WORKER } from './limits.ts';
 import { offloadableCpuMicros, type TableRowCountLookup } from './plan-weight.ts';
-import { ReadProxy } from './read-proxy.ts';
 import { offloadedQueryFactory } from './relay.ts';
 import { findNonYieldingCalls } from './unsliced-calls.ts';
 
@@ -27,7 +26,7 @@ export class QueryOffloader implements PlanOffload {
   constructor(env: Env, settings: QueryWorkerSettings, tableRows: TableRowCountLookup) {
     this.#settings = settings;
     this.#tableRowCount = tableRows;
-    this.helpers = new QueryWorkerPool(env, settings, new ReadProxy(env));
+    this.helpers = new QueryWorkerPool(env, settings);
   }
 
   execute(

@@ -30,9 +30,7 @@ export interface PartStream {
 }
 
 /** Starts one query's fragments on the columnar nodes. */
-export interface PartSource {
-  start(part: StartFragmentRequest): PartStream;
-}
+export type PartSource = (part: StartFragmentRequest) => PartStream;
 
 export type QueryFragmentCall =
   /** Requests a fragment's next message. The first call also starts the fragment. */
@@ -55,7 +53,7 @@ export class OpenFragmentStreams {
       this.#streams.delete(call.part);
       return EMPTY_BUFFER;
     }
-    if (call.first !== undefined) this.#streams.set(call.part, this.#fragmentLauncher.start(call.first));
+    if (call.first !== undefined) this.#streams.set(call.part, this.#fragmentLauncher(call.first));
     const stream = this.#streams.get(call.part);
     return stream === undefined ? EMPTY_BUFFER : stream.next();
   }

@@ -49,3 +49,9 @@ function collectCteDefinitions(plan: PhysicalPlan, into: Map<CteDefinition, CteD
   if (plan.kind === 'apply') plan.correlatedCtes.forEach(add);
   for (const child of physicalChildren(plan)) collectCteDefinitions(child, into);
 }
+
+/** Serializes a part of a plan, whose rows go to other operators instead of the client. */
+export function packSubplan(plan: PhysicalPlan, slotCount = 0): Buffer {
+  const prepared = { plan, initial: [], slotCount };
+  return pack({ plan: prepared, columns: [], readsTables: true, isAnalyzed: false } satisfies SerializableQuery);
+}

@@ -5,7 +5,7 @@ import type { Reader } from '../../tikv-lite/index.ts';
 import type { SelectPlan } from '../execution/executor/select-plan.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import type { QueryHost } from './hosted-query.ts';
+import type { HelperHost } from './helper-host.ts';
 import { encodeUint32 } from './link.ts';
 import { pack } from './packing.ts';
 import type { PartSource } from './parts.ts';
@@ -23,7 +23,11 @@ export interface SelectExecution {
 }
 
 /** Creates the offloaded query, once its reader is available. */
-export type OffloadedQueryFactory = (host: QueryHost, reader: Reader | undefined, nodes?: PartSource) => OffloadedQuery;
+export type OffloadedQueryFactory = (
+  host: HelperHost,
+  reader: Reader | undefined,
+  nodes?: PartSource,
+) => OffloadedQuery;
 
 /** Returns undefined if the plan can run only in the server. For `columns`, see `WorkerQueryTask`. */
 export function offloadedQueryFactory(

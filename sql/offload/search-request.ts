@@ -1,11 +1,11 @@
 /** The server's side of a `search` frame. It is cancelled like a query, but has one response and makes no reads. */
 
 import { deserializeError } from './failure.ts';
-import type { QueryHost } from './hosted-query.ts';
+import type { HelperHost } from './helper-host.ts';
 import type { Frame } from './link.ts';
 
 export function requestSearch(
-  host: QueryHost,
+  host: HelperHost,
   body: readonly Uint8Array[],
   checkInterrupted: () => void,
 ): Promise<Buffer> {
@@ -15,7 +15,6 @@ export function requestSearch(
       body,
       openCalls: new Set<number>(),
       isOver: false,
-      mayStartAgain: false,
       checkInterrupted,
       receive: (response: Frame): void => {
         request.isOver = true;
@@ -25,9 +24,6 @@ export function requestSearch(
       end: (error: unknown): void => {
         request.isOver = true;
         reject(error);
-      },
-      startAgain: (): void => {
-        throw new Error('only the process that holds a vector index can search it');
       },
     };
     host.start(request);

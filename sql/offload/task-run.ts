@@ -20,6 +20,11 @@ export interface TaskRunOptions {
   isInterrupted(): boolean;
 }
 
+/** What it takes to run parts of a statement on other threads. */
+export interface WorkerStatementContext extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
+  readonly task: WorkerQueryTask;
+}
+
 /** A statement run whose NOW() is the time at which the statement started in the server. */
 class FixedTimeStatementRun extends StatementRun {
   readonly #startTimeMicros: number;

@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles } from '../../../base/index.ts';
+import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles, tryOr } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
@@ -87,7 +87,8 @@ export class ColumnarNode {
       return;
     }
     const shardName = `${shard.index + 1}-of-${shard.of}`;
-    void this.#removeOtherShardFiles(shardName);
+    // The directory may not exist yet, or the files cannot be removed. Both are harmless.
+    this.#removeOtherShardFiles(shardName).catch(reportIfBug);
     const directory = join(this.#options.directory, shardName);
     this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, shard, directory });
   }
@@ -95,13 +96,8 @@ export class ColumnarNode {
   /** Removes the files of other shards. */
   async #removeOtherShardFiles(shardName: string): Promise<void> {
     const { env, directory } = this.#options;
-    try {
-      for (const name of await env.disk.list(directory)) {
-        if (name !== shardName) await env.disk.remove(join(directory, name));
-      }
-    } catch (error) {
-      // The directory does not exist yet, or the files could not be removed. Both are harmless.
-      reportIfBug(error);
+    for (const name of await env.disk.list(directory)) {
+      if (name !== shardName) await env.disk.remove(join(directory, name));
     }
   }
 
@@ -164,11 +160,7 @@ export class ColumnarNode {
 
 /** Returns false for a request that cannot be decoded, which then fails when it runs. */
 function isSharedFragment({ query }: PartRequest): boolean {
-  try {
-    const body = Buffer.from(query.buffer, query.byteOffset, query.length);
-    return unpack<WorkerQueryTask>(body.subarray(4 + body.readUInt32LE(0))).spread?.part?.isRepeated === true;
-  } catch (error) {
-    reportIfBug(error);
-    return false;
-  }
+  const body = Buffer.from(query.buffer, query.byteOffset, query.length);
+  const unpackTask = (): WorkerQueryTask => unpack(body.subarray(4 + body.readUInt32LE(0)));
+  return tryOr(false, () => unpackTask().spread?.part?.isRepeated === true);
 }

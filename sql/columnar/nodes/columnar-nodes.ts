@@ -9,7 +9,6 @@ import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { QueryWorkerPool, type QueryWorkerSettings } from '../../offload/helper-pool.ts';
-import { ReadProxy } from '../../offload/read-proxy.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
@@ -45,7 +44,7 @@ export class ColumnarNodes {
   constructor(options: ColumnarNodesOptions) {
     this.#options = options;
     const { env, catalog, helpers } = options;
-    this.#workerPool = new QueryWorkerPool(env, helpers, new ReadProxy(env));
+    this.#workerPool = new QueryWorkerPool(env, helpers);
     this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
       notices: catalog.storage.notices,
@@ -65,14 +64,9 @@ export class ColumnarNodes {
 
   async #poll(): Promise<void> {
     const { driver, links } = this.#options;
-    let nodes: readonly string[];
-    try {
-      nodes = (await driver.ask({ kind: 'columnar-nodes' })).map(({ address }) => address);
-    } catch (error) {
-      reportIfBug(error);
-      // PD is unreachable, or is of an earlier version without columnar nodes.
-      nodes = this.#nodes;
-    }
+    // PD may be unreachable, or of an earlier version without columnar nodes.
+    const listed = await driver.ask({ kind: 'columnar-nodes' }).catch(reportIfBug);
+    const nodes = listed?.map(({ address }) => address) ?? this.#nodes;
     const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(reportIfBug)));
     const hadNodes = this.hasNodes;
     this.#nodes = nodes;

@@ -3,13 +3,23 @@
 import { reportIfBug } from '../../../base/index.ts';
 import { type Batch, decodeBatch, type FieldType, type Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
-import type { NodeCalls } from '../../offload/helper.ts';
 import { encodeUint32 } from '../../offload/link.ts';
 import { pack, unpack } from '../../offload/packing.ts';
-import { FRAGMENT_ROWS_TAG, type StartFragmentRequest } from '../../offload/parts.ts';
-import type { SerializableQuery, TaskResult, WorkerQueryTask } from '../../offload/task.ts';
+import { FRAGMENT_ROWS_TAG, type QueryFragmentCall, type StartFragmentRequest } from '../../offload/parts.ts';
+import { packSubplan } from '../../offload/portable-query.ts';
+import type { TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { localScansOf } from '../plan-properties.ts';
+
+/** A query's access to the columnar nodes. */
+export interface NodeCalls {
+  readonly nodes: number;
+  /** The task of the calling query. */
+  readonly task: WorkerQueryTask;
+  call(call: QueryFragmentCall): Promise<Buffer>;
+  /** Adds a fragment's warnings to the query's. */
+  keep(result: TaskResult): void;
+}
 
 /** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
@@ -63,19 +73,13 @@ class Exchange implements Operator {
     const { child, key } = this.#plan;
     const [nodes, own] = [this.#nodes, this.#ownNode];
     const { parameters } = this.#context;
-    const query: SerializableQuery = {
-      plan: { plan: child, initial: [], slotCount: parameters.length },
-      columns: [],
-      readsTables: true,
-      isAnalyzed: false,
-    };
     const task: WorkerQueryTask = {
       ...nodes.task,
       parameters,
       rowFormat: undefined,
       spread: { nodes: nodes.nodes, part: { isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
     };
-    const packed = pack(query);
+    const packed = packSubplan(child, parameters.length);
     return Buffer.concat([encodeUint32(packed.length), packed, pack(task)]);
   }
 

@@ -1,7 +1,7 @@
 /** The transport from gateways and columnar nodes to columnar nodes. `cli/columnar` implements it with gRPC. */
 
 import type { Ts } from '../../../base/index.ts';
-import type { PartSource, PartStream, StartFragmentRequest } from '../../offload/parts.ts';
+import type { PartSource, PartStream } from '../../offload/parts.ts';
 import type { NodeStatus } from './node-status.ts';
 
 export interface PartRequest {
@@ -22,13 +22,10 @@ export interface NodeTransport {
   close(): void;
 }
 
-/** Returns the object that starts one query's fragments on the nodes. */
+/** Returns the function that starts one query's fragments on the nodes. */
 export function fragmentStarter(
   links: NodeTransport,
   common: Pick<PartRequest, 'nodes' | 'build' | 'patienceMs'>,
 ): PartSource {
-  return {
-    start: ({ node, tables, ts, query }: StartFragmentRequest) =>
-      links.start(common.nodes[node]!, { ...common, tables, ts, query }),
-  };
+  return ({ node, tables, ts, query }) => links.start(common.nodes[node]!, { ...common, tables, ts, query });
 }

@@ -5,7 +5,7 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { deserializeError } from '../../offload/failure.ts';
-import type { QueryHost, QueryInWorker } from '../../offload/hosted-query.ts';
+import type { HelperHost, QueryInWorker } from '../../offload/helper-host.ts';
 import type { Frame } from '../../offload/link.ts';
 import { unpack } from '../../offload/packing.ts';
 import { FRAGMENT_END_TAG, OpenFragmentStreams, type PartSource, type QueryFragmentCall } from '../../offload/parts.ts';
@@ -23,14 +23,13 @@ const END_MESSAGE_TAG = Buffer.of(FRAGMENT_END_TAG);
 export class ServedPlanFragment implements QueryInWorker {
   readonly body: readonly Uint8Array[];
   readonly openCalls = new Set<number>();
-  readonly mayStartAgain = false;
-  readonly #host: QueryHost;
+  readonly #host: HelperHost;
   readonly #openFragments: OpenFragmentStreams;
   readonly #consumer: FragmentConsumer;
   isOver = false;
 
   /** `nodes` starts the fragments that this fragment requests from other nodes. */
-  constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, consumer: FragmentConsumer) {
+  constructor(query: Uint8Array, host: HelperHost, nodes: PartSource, consumer: FragmentConsumer) {
     this.body = [query];
     this.#host = host;
     this.#openFragments = new OpenFragmentStreams(nodes);
@@ -81,9 +80,5 @@ export class ServedPlanFragment implements QueryInWorker {
     this.#openFragments.close();
     if (error === undefined) this.#consumer.end();
     else this.#consumer.fail(error);
-  }
-
-  startAgain(): void {
-    throw new Error('a columnar node cannot restart a plan fragment; only the process that requested it can');
   }
 }

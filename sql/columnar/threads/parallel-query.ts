@@ -5,8 +5,8 @@ import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engi
 import { compileLimit } from '../../execution/executor/compile-plan.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { OperatorProfiler } from '../../execution/executor/instrumented-operator.ts';
-import type { WorkerStatementContext } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
+import type { WorkerStatementContext } from '../../offload/task-run.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { columnAt } from '../compute/column-predicates.ts';
 import { raisesNoWarnings } from '../compute/fixed.ts';

@@ -6,10 +6,9 @@
 import type { Batch } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { encodeUint32 } from '../../offload/link.ts';
-import { pack } from '../../offload/packing.ts';
+import { packSubplan } from '../../offload/portable-query.ts';
 import { relayPacked } from '../../offload/relay.ts';
 import { requestSearch } from '../../offload/search-request.ts';
-import type { SerializableQuery } from '../../offload/task.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
@@ -22,16 +21,6 @@ import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSessi
 
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 
-function packSearch(plan: PhysicalScan): Buffer {
-  const query: SerializableQuery = {
-    plan: { plan, initial: [], slotCount: 0 },
-    columns: [],
-    readsTables: true,
-    isAnalyzed: false,
-  };
-  return pack(query);
-}
-
 /** Returns the candidates of all shards, or undefined if the replicas cannot serve the search. */
 export async function searchReplicas(
   route: ColumnarRoute,
@@ -39,7 +28,7 @@ export async function searchReplicas(
   run: StatementRun,
   session: RunningSession,
 ): Promise<readonly Batch[] | undefined> {
-  const query = memoized(packedSearches, search, packSearch);
+  const query = memoized(packedSearches, search, packSubplan);
   const output = typesOf(search);
   try {
     const waitLimit = { limitMs: MAX_VECTOR_LAG_WAIT_MS, checkInterrupted: () => run.checkInterrupted() };

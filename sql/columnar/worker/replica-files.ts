@@ -7,7 +7,7 @@
  */
 
 import { basename, join } from 'node:path';
-import { type Disk, reportIfDecoderBug } from '../../../base/index.ts';
+import { type Disk, messageOf, reportIfDecoderBug, withResource } from '../../../base/index.ts';
 import type { SavedTable } from '../storage/saved-table.ts';
 import type { SegmentFile } from '../storage/segments/segment-file.ts';
 import { decodeManifest, encodeManifest, filesIn } from './manifest.ts';
@@ -50,7 +50,7 @@ export class ReplicaFiles {
 
   #enqueue<T>(operation: () => Promise<T>): Promise<T | undefined> {
     const result = this.#queue.then(operation).catch((error: unknown) => {
-      this.failure = error instanceof Error ? error.message : String(error);
+      this.failure = messageOf(error);
       return undefined;
     });
     this.#queue = result;
@@ -144,11 +144,7 @@ export class ReplicaFiles {
 
   async #write(path: string, bytes: Uint8Array): Promise<void> {
     const file = await this.#disk.open(path, { create: true });
-    try {
-      await (this.isDurable ? file.writeDurably(0, [bytes]) : file.write(0, [bytes]));
-    } finally {
-      await file.close();
-    }
+    await withResource(file, () => (this.isDurable ? file.writeDurably(0, [bytes]) : file.write(0, [bytes])));
   }
 
   /** Writes the manifest after its files. Resolves to whether that succeeded. */

@@ -3,18 +3,12 @@
  * the queries that read them.
  */
 
-import { assert, type TableId, Task, type Ts, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, sqlErrors } from '../../../engine/index.ts';
+import { assert, type TableId, Task, type Ts } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
 import type { PlanCompiler } from '../../execution/executor/compile-plan.ts';
-import type { NodeCalls, WorkerColumnarReplicas, WorkerStatementContext } from '../../offload/helper.ts';
-import type { FlowControlWindow, RowsSink } from '../../offload/rows-window.ts';
-import type { QueryFragmentSpec } from '../../offload/task.ts';
+import type { WorkerStatementContext } from '../../offload/task-run.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
-import type { StatementRun } from '../../session/state/statement-run.ts';
-import { distribute } from '../nodes/distribute.ts';
-import { compileExchange } from '../nodes/exchange.ts';
-import { FragmentRowSender } from '../nodes/part-rows.ts';
-import { typesOf } from '../plan-properties.ts';
+import { compileExchange, type NodeCalls } from '../nodes/exchange.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
 import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
@@ -38,7 +32,7 @@ export interface ReplicaStoreOptions extends BatchSizes, ReplicaSetOptions {
   readonly threading?: ThreadingOptions | undefined;
 }
 
-export class ReplicaStore implements WorkerColumnarReplicas {
+export class ReplicaStore {
   readonly replicas: ReplicaSet;
   readonly #options: ReplicaStoreOptions;
   readonly #sizes: ExecutionBatchSizes;
@@ -57,33 +51,7 @@ export class ReplicaStore implements WorkerColumnarReplicas {
       });
   }
 
-  receive(copy: number, body: Buffer): ValueOrPromise<Buffer> {
-    return this.replicas.receive(copy, body);
-  }
-
-  hold(): () => void {
-    return this.replicas.holds.hold();
-  }
-
-  distribute(plan: PreparedPlan, nodes: number): PreparedPlan {
-    return distribute(plan, nodes);
-  }
-
-  partRows(
-    { plan }: PreparedPlan,
-    part: QueryFragmentSpec,
-    nodes: number,
-    window: FlowControlWindow,
-    run: StatementRun,
-  ): RowsSink<Batch> {
-    return new FragmentRowSender(typesOf(plan), window, part, { evaluation: run.evaluation, nodes });
-  }
-
-  /** Returns undefined if no replica of the table can serve this timestamp. */
-  view(table: TableId, ts: Ts): ReplicaView | undefined {
-    return this.replicas.view(table, ts);
-  }
-
+  /** Returns the response to a `search` frame. Rejects with ColumnsUnavailable. */
   async search(
     { plan }: PreparedPlan,
     request: Buffer,
@@ -93,7 +61,7 @@ export class ReplicaStore implements WorkerColumnarReplicas {
     const given = decodeSearch(request);
     const task = new Task(env);
     const found = await searchIndex(plan.probe, given, {
-      viewAt: (id) => this.view(id, given.ts),
+      viewAt: (id) => this.replicas.view(id, given.ts),
       memory,
       yieldIfDue: () => task.yieldIfDue(),
       checkInterrupted: () => {
@@ -103,12 +71,16 @@ export class ReplicaStore implements WorkerColumnarReplicas {
     return encodeCandidates(found);
   }
 
+  /**
+   * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
+   * replicas are sharded.
+   */
   compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler {
     const { shard, threading } = this.#options;
     const [sizes, pool] = [this.#sizes, this.#pool];
     const views = new Map<TableId, ReplicaView | undefined>();
     const viewAt = (id: TableId): ReplicaView | undefined => {
-      if (!views.has(id)) views.set(id, this.view(id, ts));
+      if (!views.has(id)) views.set(id, this.replicas.view(id, ts));
       return views.get(id);
     };
     const viewOf = scanViewLookupAt(viewAt, ts);

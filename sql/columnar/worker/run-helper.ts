@@ -6,11 +6,11 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connectToParent, memoryShares, parentThreadLink, realEnv, startThread } from '../../../base/index.ts';
-import { QueryWorker } from '../../offload/helper.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
 import { runQueryThread } from '../threads/query-thread.ts';
 import { defaultThreads } from '../threads/thread-pool.ts';
+import { QueryWorker } from './query-worker.ts';
 import { type BatchSizes, ReplicaStore, type ThreadingOptions } from './replica-store.ts';
 
 const MEGABYTE = 1 << 20;
@@ -48,7 +48,7 @@ export function runHelper({ eagerThreads, ...sizes }: WorkerTestSettings = {}): 
     isInterrupted,
     memoryBytes: memoryShares(realEnv.host).helperStatementsBytes,
     temporaryDirectory,
-    replicas: new ReplicaStore({
+    store: new ReplicaStore({
       env: realEnv,
       limitBytes: copiesMegabytes === undefined ? Number.POSITIVE_INFINITY : Number(copiesMegabytes) * MEGABYTE,
       directory: replicaDirectory === IN_MEMORY ? undefined : replicaDirectory || join(temporaryDirectory, 'segments'),

@@ -8,7 +8,7 @@ import type { Datum, TableInfo } from '../../../engine/index.ts';
 import { ReplicaFeeder } from '../../../sql/columnar/replica-feeder.ts';
 import { decodeReplicaAck, directoryOfTable } from '../../../sql/columnar/replica-frames.ts';
 import { SegmentDamaged } from '../../../sql/columnar/storage/segments/segment-file.ts';
-import { ReplicaStore } from '../../../sql/columnar/worker/replica-store.ts';
+import { ReplicaSet } from '../../../sql/columnar/worker/replica-set.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import { rowsOf } from '../../sql/columnar/storage/small-tables.ts';
 import { feedFor } from '../cluster/feed-link.ts';
@@ -40,7 +40,7 @@ export class ColumnarProcess {
   readonly #cluster: ClusterWorld;
   readonly #table: TableInfo;
   readonly #carry: Carrier;
-  #copies: ReplicaStore | undefined;
+  #copies: ReplicaSet | undefined;
   #copy: ReplicaFeeder | undefined;
   #lastNumber = 0;
   /** What the message of inflicted damage contains: the path, or the injected error. */
@@ -60,7 +60,7 @@ export class ColumnarProcess {
     this.host.started();
     const env = { clock, disk, timers };
     const sizes = { limitBytes: LIMIT_BYTES, cacheBytes: CACHE_BYTES, blockRows: BLOCK_ROWS, saveMs: SAVE_MS };
-    this.#copies = new ReplicaStore({ env, directory: DIRECTORY, ...sizes });
+    this.#copies = new ReplicaSet({ env, directory: DIRECTORY, ...sizes });
     this.#follow(true);
   }
 
@@ -68,7 +68,7 @@ export class ColumnarProcess {
   #follow(mayResume: boolean): void {
     const { host } = this;
     const { machine, life } = host;
-    const copies = this.#copies as ReplicaStore;
+    const copies = this.#copies as ReplicaSet;
     const links = linksOf(this.#cluster, host);
     const storage = openClusterStorage({ ...links, ...machine });
     const copy = new ReplicaFeeder(this.#table, {
@@ -191,7 +191,7 @@ export class ColumnarProcess {
     await new Promise<void>((resolve) => this.host.machine.events.schedule(0, resolve));
     const view = copies?.view(this.#table.id, ts);
     if (copies === undefined || view === undefined) return undefined;
-    const release = copies.hold();
+    const release = copies.holds.hold();
     try {
       // The query runs while blocks are sealed, merged and deleted.
       await pause(this.host.machine.timers, this.host.random.below(LONGEST_QUERY_MS));

@@ -4,72 +4,28 @@
  * self-contained, and it reads table rows through the server.
  */
 
-import {
-  type Connection,
-  defined,
-  type Env,
-  isPromise,
-  TemporaryFiles,
-  type Ts,
-  type ValueOrPromise,
-} from '../../base/index.ts';
-import type { Batch, Operator } from '../../engine/index.ts';
-import { compileWith, type PlanCompiler } from '../execution/executor/compile-plan.ts';
-import { CompiledQuery } from '../execution/executor/compiled-query.ts';
-import { analyzeQuery, planTextToBatch } from '../execution/explain/analyzed-query.ts';
-import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
-import type { StatementRun } from '../session/state/statement-run.ts';
-import { MemoryAccount } from '../statement/memory-account.ts';
-import { deserializeError, serializeError } from './failure.ts';
-import { encodeUint32, type Frame, IpcChannel } from './link.ts';
-import { pack, unpack } from './packing.ts';
-import type { QueryFragmentCall } from './parts.ts';
-import { QueryCache } from './query-cache.ts';
-import { ResultRowSender } from './rows-out.ts';
-import { FlowControlWindow, type RowsSink } from './rows-window.ts';
-import { copyWarningsToSession } from './session-image.ts';
-import type { ProxiedReadRequest, QueryFragmentSpec, SerializableQuery, TaskResult, WorkerQueryTask } from './task.ts';
-import { type TaskRunOptions, WorkerTaskExecution } from './task-run.ts';
-
-/** The columnar replicas in this process. */
-export interface WorkerColumnarReplicas {
-  /** Applies a command to one replica, and returns the response for the server. */
-  receive(copy: number, body: Buffer): ValueOrPromise<Buffer>;
-  /**
-   * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
-   * replicas are sharded.
-   */
-  compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler;
-  /** Returns the response to a `search` frame. Rejects with ColumnsUnavailable. */
-  search(plan: PreparedPlan, request: Buffer, statement: Omit<WorkerStatementContext, 'task'>): Promise<Buffer>;
-  /** Keeps the files that a query may read until the returned function is called. */
-  hold(): () => void;
-  /** Returns the distributed form of a plan. */
-  distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
-  /** Returns the sink for a plan fragment's rows. */
-  partRows(
-    plan: PreparedPlan,
-    part: QueryFragmentSpec,
-    nodes: number,
-    window: FlowControlWindow,
-    run: StatementRun,
-  ): RowsSink<Batch>;
-}
-
-/** What it takes to run parts of a statement on other threads. */
-export interface WorkerStatementContext extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
-  readonly task: WorkerQueryTask;
-}
-
-/** A query's access to the columnar nodes. */
-export interface NodeCalls {
-  readonly nodes: number;
-  /** The task of the calling query. */
-  readonly task: WorkerQueryTask;
-  call(call: QueryFragmentCall): Promise<Buffer>;
-  /** Adds a fragment's warnings to the query's. */
-  keep(result: TaskResult): void;
-}
+import { type Connection, defined, type Env, isPromise, TemporaryFiles } from '../../../base/index.ts';
+import type { Batch, Operator } from '../../../engine/index.ts';
+import { compileWith } from '../../execution/executor/compile-plan.ts';
+import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
+import { analyzeQuery, planTextToBatch } from '../../execution/explain/analyzed-query.ts';
+import { deserializeError, serializeError } from '../../offload/failure.ts';
+import { encodeUint32, type Frame, IpcChannel } from '../../offload/link.ts';
+import { pack, unpack } from '../../offload/packing.ts';
+import { QueryCache } from '../../offload/query-cache.ts';
+import { ResultRowSender } from '../../offload/rows-out.ts';
+import { FlowControlWindow, type RowsSink } from '../../offload/rows-window.ts';
+import { copyWarningsToSession } from '../../offload/session-image.ts';
+import type { ProxiedReadRequest, SerializableQuery, TaskResult, WorkerQueryTask } from '../../offload/task.ts';
+import { type WorkerStatementContext, WorkerTaskExecution } from '../../offload/task-run.ts';
+import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import type { StatementRun } from '../../session/state/statement-run.ts';
+import { MemoryAccount } from '../../statement/memory-account.ts';
+import { distribute } from '../nodes/distribute.ts';
+import type { NodeCalls } from '../nodes/exchange.ts';
+import { FragmentRowSender } from '../nodes/part-rows.ts';
+import { typesOf } from '../plan-properties.ts';
+import type { ReplicaStore } from './replica-store.ts';
 
 export interface HelperOptions {
   readonly env: Env;
@@ -79,7 +35,7 @@ export interface HelperOptions {
   readonly memoryBytes: number;
   /** This helper's own spill directory. The server removes it when the helper exits. */
   readonly temporaryDirectory: string;
-  readonly replicas?: WorkerColumnarReplicas | undefined;
+  readonly store: ReplicaStore;
 }
 
 interface PendingCall {
@@ -101,18 +57,7 @@ class WorkerStatement {
     this.#ipcChannel = link;
   }
 
-  /** Runs the statement and sends its result or error to the server. */
-  async run(body: Buffer, options: HelperOptions, memory: MemoryAccount, queries: QueryCache): Promise<void> {
-    try {
-      const { query, rest } = splitBody(body, queries);
-      const result = await this.#run(query, unpack<WorkerQueryTask>(rest), options, memory);
-      this.#ipcChannel.send('done', this.#queryId, pack(result));
-    } catch (error) {
-      this.#ipcChannel.send('failed', this.#queryId, serializeError(error));
-    }
-  }
-
-  async #run(
+  async run(
     query: SerializableQuery,
     task: WorkerQueryTask,
     options: HelperOptions,
@@ -128,9 +73,8 @@ class WorkerStatement {
     const { run, state } = taskRun;
     const results = state.resultCharset;
     const window = this.#flowControlWindow;
-    const { replicas } = options;
     const { nodes = 0, part } = task.spread ?? {};
-    const plan = nodes > 0 && part === undefined && replicas ? replicas.distribute(query.plan, nodes) : query.plan;
+    const plan = nodes > 0 && part === undefined ? distribute(query.plan, nodes) : query.plan;
     const calls: NodeCalls = {
       nodes,
       task,
@@ -139,13 +83,13 @@ class WorkerStatement {
     };
     const compile = (prepared: PreparedPlan): CompiledQuery => {
       const create = (): CompiledQuery => new CompiledQuery(prepared, 'read', query.readsTables);
-      if (task.columnsAt === undefined || replicas === undefined) return create();
-      return compileWith(replicas.compilerAt(task.columnsAt, statement, nodes > 0 ? calls : undefined), create);
+      if (task.columnsAt === undefined) return create();
+      return compileWith(options.store.compilerAt(task.columnsAt, statement, nodes > 0 ? calls : undefined), create);
     };
     try {
       const rows =
-        part !== undefined && replicas !== undefined
-          ? replicas.partRows(plan, part, nodes, window, run)
+        part !== undefined
+          ? new FragmentRowSender(typesOf(plan.plan), window, part, { evaluation: run.evaluation, nodes })
           : new ResultRowSender(window, task.rowFormat, query.columns, results);
       if (query.isAnalyzed) {
         await rows.take(planTextToBatch(await analyzeQuery(plan, run, compile)));
@@ -203,40 +147,35 @@ export class QueryWorker {
   #receive(frame: Frame): void {
     const number = frame.statement;
     if (frame.kind === 'copy') {
-      const answer = defined(this.#options.replicas, 'the helper holds columnar replicas').receive(number, frame.body);
+      const answer = this.#options.store.replicas.receive(number, frame.body);
       if (isPromise(answer)) void answer.then((late) => this.#ipcChannel.send('copied', number, late));
       else this.#ipcChannel.send('copied', number, answer);
       return;
     }
-    if (frame.kind === 'search') {
-      void this.#search(frame);
-      return;
-    }
-    if (frame.kind !== 'run') {
-      // Responses may still arrive for a statement that has already failed.
-      this.#statements.get(number)?.receive(frame);
-      return;
-    }
-    const statement = new WorkerStatement(number, this.#ipcChannel);
-    this.#statements.set(number, statement);
-    const release = this.#options.replicas?.hold();
-    void statement.run(frame.body, this.#options, this.#memory, this.#queries).finally(() => {
-      this.#statements.delete(number);
-      release?.();
-    });
+    if (frame.kind === 'run' || frame.kind === 'search') void this.#respond(frame);
+    // Responses may still arrive for a statement that has already failed.
+    else this.#statements.get(number)?.receive(frame);
   }
 
-  async #search({ statement: number, body }: Frame): Promise<void> {
-    const replicas = defined(this.#options.replicas, 'the helper holds columnar replicas');
-    const isInterrupted = (): boolean => this.#options.isInterrupted(number);
-    const release = replicas.hold();
+  /** Runs a statement or a search, and sends its result or error to the server. */
+  async #respond({ kind, statement: number, body }: Frame): Promise<void> {
+    const { env, store, isInterrupted } = this.#options;
+    const release = store.replicas.holds.hold();
     try {
       const { query, rest } = splitBody(body, this.#queries);
-      const statement = { env: this.#options.env, memory: this.#memory, isInterrupted };
-      this.#ipcChannel.send('done', number, await replicas.search(query.plan, rest, statement));
+      if (kind === 'search') {
+        const context = { env, memory: this.#memory, isInterrupted: () => isInterrupted(number) };
+        this.#ipcChannel.send('done', number, await store.search(query.plan, rest, context));
+      } else {
+        const statement = new WorkerStatement(number, this.#ipcChannel);
+        this.#statements.set(number, statement);
+        const result = await statement.run(query, unpack<WorkerQueryTask>(rest), this.#options, this.#memory);
+        this.#ipcChannel.send('done', number, pack(result));
+      }
     } catch (error) {
       this.#ipcChannel.send('failed', number, serializeError(error));
     } finally {
+      this.#statements.delete(number);
       release();
     }
   }
