@@ -1,7 +1,7 @@
 /** Turns a file into a table. `shoal import` and `db.import()` both call `importFile`. */
 
 import { basename, resolve } from 'node:path';
-import { OutsideFileError, realOutsideFiles } from '../base/index.ts';
+import { OutsideFileError, realOutsideFiles, withResource } from '../base/index.ts';
 import type { ImportOptions, ImportResult } from './api.ts';
 import { tableNameOf } from './columns/names.ts';
 import { EXTENSION, formatOf } from './formats/detect.ts';
@@ -43,7 +43,7 @@ export async function importFile(
 ): Promise<ImportResult> {
   const settings = settingsOf(options, spell);
   const input = await open(source);
-  try {
+  return withResource(input.file, async () => {
     const format = await formatOf(newReadContext(input, settings));
     checkOptionsApply(settings, format);
     const reading = newReadContext(input, settings);
@@ -56,7 +56,5 @@ export async function importFile(
       ? (await import('./import-parquet.ts')).importParquet(reading, target)
       : new RowImport(reading, format, target).run());
     return { database: target.database, table: target.table, format, ...imported };
-  } finally {
-    await input.file.close();
-  }
+  });
 }

@@ -138,11 +138,7 @@ export class TargetTable {
   async #killLoad(): Promise<string> {
     try {
       const second = await this.#connection.connect();
-      try {
-        await second.query(`KILL QUERY ${this.#connection.driver.threadId}`);
-      } finally {
-        await second.end();
-      }
+      await second.query(`KILL QUERY ${this.#connection.driver.threadId}`).finally(() => second.end());
       return 'the server was already committing it';
     } catch (error) {
       return (error as Error).message;
@@ -178,12 +174,9 @@ export class TargetTable {
   #columnDefinitionsSql(columns: readonly ColumnNameAndType[]): string {
     const { primaryKey = [] } = this.#settings;
     const definitions = columns.map(({ name, type }) => `${quoteIdentifier(name)} ${type}`);
-    return [...definitions, ...(primaryKey.length === 0 ? [] : [`PRIMARY KEY (${nameList(primaryKey)})`])].join(', ');
+    if (primaryKey.length > 0) definitions.push(`PRIMARY KEY (${primaryKey.map(quoteIdentifier).join(', ')})`);
+    return definitions.join(', ');
   }
-}
-
-function nameList(names: readonly string[]): string {
-  return names.map(quoteIdentifier).join(', ');
 }
 
 async function queryRows(

@@ -77,15 +77,11 @@ export async function readAccounts(migration: Migration): Promise<readonly Accou
     const account = await unlessErrno(readAccount(source, name, migration), ERRNO.noSuchGrant, ERRNO.accountFailed);
     if (account !== undefined) accounts.push(account);
   }
-  for (const row of await secondaryPasswords(source)) {
+  const secondaryPasswords = "SELECT User, Host FROM mysql.user WHERE User_attributes LIKE '%additional_password%'";
+  for (const row of (await unlessErrno(source.rows(secondaryPasswords), ERRNO.unknownColumn)) ?? []) {
     progress.warn(`account ${row.join('@')}: its secondary password is not copied, only the current one`);
   }
   return accounts;
-}
-
-async function secondaryPasswords(source: Connection): Promise<readonly (readonly unknown[])[]> {
-  const query = "SELECT User, Host FROM mysql.user WHERE User_attributes LIKE '%additional_password%'";
-  return (await unlessErrno(source.rows(query), ERRNO.unknownColumn)) ?? [];
 }
 
 export async function dropAccounts(migration: Migration): Promise<void> {

@@ -23,7 +23,7 @@ import {
   startSnapshotTransaction,
 } from './snapshot.ts';
 import { plainName } from './sql-text.ts';
-import { checksum } from './table-copy.ts';
+import { type Checksum, checksum } from './table-copy.ts';
 
 const MAX_LISTED_DIFFERENCES = 50;
 /** The errors of a target that has applied DDL since its snapshot. */
@@ -36,14 +36,16 @@ interface Comparison {
   readonly differences: string[];
 }
 
+/** The target's checksum is undefined if DDL has changed its table since the snapshot. */
+function checksumsOf(source: Connection, target: Connection, table: Table): Promise<[Checksum, Checksum | undefined]> {
+  return Promise.all([checksum(source, table), unlessErrno(checksum(target, table), ...SCHEMA_CHANGE_ERRNOS)]);
+}
+
 /** A new copy would not remove such a difference. */
 async function differsOnlyInVirtualColumns(source: Connection, target: Connection, table: Table): Promise<boolean> {
   const stored = { ...table, columns: storedColumns(table) };
   if (stored.columns.length === 0 || stored.columns.length === table.columns.length) return false;
-  const [theirs, ours] = await Promise.all([
-    checksum(source, stored),
-    unlessErrno(checksum(target, stored), ...SCHEMA_CHANGE_ERRNOS),
-  ]);
+  const [theirs, ours] = await checksumsOf(source, target, stored);
   return theirs.rows === ours?.rows && theirs.sum === ours.sum;
 }
 
@@ -54,10 +56,7 @@ async function compareTable(
   table: Table,
   comparison: Comparison,
 ): Promise<void> {
-  const [theirs, ours] = await Promise.all([
-    checksum(source, table),
-    unlessErrno(checksum(target, table), ...SCHEMA_CHANGE_ERRNOS),
-  ]);
+  const [theirs, ours] = await checksumsOf(source, target, table);
   if (ours === undefined) return;
   comparison.compared.set(plainName(table), theirs.rows);
   if (theirs.rows === ours.rows && theirs.sum === ours.sum) return;

@@ -164,9 +164,5 @@ async function runMigrationSteps(
 /** Without `url`, the recorded migration continues. Rejects with MigrationError. */
 export async function migrate(host: MigrationHost, url: SourceUrl | undefined, flags: MigrateFlags): Promise<void> {
   const servers = new MigrationConnections(host, flags);
-  try {
-    await runMigrationSteps(host, servers, url, flags);
-  } finally {
-    servers.end();
-  }
+  await runMigrationSteps(host, servers, url, flags).finally(() => servers.end());
 }

@@ -168,11 +168,8 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
 /** Returns the first row of a result, converted to a character set. */
 async function queryRowInCharset(server: Connection, charset: string, sql: string): Promise<RawRow> {
   await server.run(`SET character_set_results = ${quoteString(charset)}`);
-  try {
-    return (await server.rawRows(sql))[0] ?? [];
-  } finally {
-    await server.run('SET character_set_results = binary');
-  }
+  const [row = []] = await server.rawRows(sql).finally(() => server.run('SET character_set_results = binary'));
+  return row;
 }
 
 export async function readProgram(server: Connection, object: ObjectName): Promise<StoredProgramOrView | undefined> {

@@ -46,8 +46,10 @@ export interface TableCopy {
   warn(text: string): void;
 }
 
+export type Checksum = { readonly rows: number; readonly sum: string };
+
 /** Returns the number of rows and the sum of their hashes. */
-export async function checksum(server: Connection, table: Table): Promise<{ rows: number; sum: string }> {
+export async function checksum(server: Connection, table: Table): Promise<Checksum> {
   const [[rows, sum] = []] = await server.rows(`SELECT COUNT(*), SUM(${rowHash(table)}) FROM ${sqlName(table)}`);
   return { rows: Number(rows), sum: sum ?? '0' };
 }

@@ -45,6 +45,7 @@ export interface PlannedProcess {
 export const HOST = '127.0.0.1';
 /** The number of ports that a playground may use, starting at its base port. */
 export const PORT_RANGE_SIZE = 100;
+export const MAX_PORT = 65_535;
 export const STATUS_PORT_OFFSET = 50;
 
 export const PORT_RANGES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonly most: number }>> = {

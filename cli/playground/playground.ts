@@ -12,6 +12,7 @@ import { printReady, untilStopped } from '../run-role.ts';
 import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
+  MAX_PORT,
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
@@ -48,7 +49,6 @@ const DEFAULT_COUNTS: RoleCounts = { node: 3, pd: 3, store: 3, columnar: 0, sql:
 const MIN_COUNTS: RoleCounts = { node: 1, pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
 /** The maximum number of binlog nodes when there are columnar nodes, which share their port range. */
 const MAX_BINLOG_WITH_COLUMNAR = 5;
-const MAX_PORT = 65_535;
 
 /** Returns how many processes of a role have a data directory from an earlier run. */
 function previousProcessCount(directory: string, role: PlaygroundRole): number {

@@ -15,6 +15,7 @@ import { waysToConnect } from '../greeting.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import {
   HOST,
+  MAX_PORT,
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
@@ -32,8 +33,6 @@ export interface SeveralStoresFlags extends ChildFlags, RunOptions {
 }
 
 type SeparateRole = Exclude<PlaygroundRole, 'node'>;
-
-const MAX_PORT = 65_535;
 
 function planProcesses(config: Config, stores: number): readonly PlannedProcess[] {
   const { server, store, binlog, helper, 'proxy-protocol': proxies } = config;
