@@ -49,9 +49,6 @@ export function inTransaction(
     fireTriggers: () => {
       throw new Error('triggers can run only in the session transaction');
     },
-    inside: () => {
-      throw new Error('nested statements can run only in the session transaction');
-    },
     transaction: {
       consistentReader: () => transaction,
       lockable: () => transaction,

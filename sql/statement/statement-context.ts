@@ -16,7 +16,6 @@ import type {
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeMetadata } from './binlog-metadata.ts';
-import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
 import type { ReplicatedStep } from './replica-progress.ts';
 import type { PrivilegeRequirement } from './required-privileges.ts';
@@ -171,8 +170,6 @@ export interface StatementContext {
   loadFile(name: Datum): ValueOrPromise<Uint8Array | null>;
   /** Runs the triggers in order. BEFORE triggers may change `row.after`. */
   fireTriggers(triggers: readonly ProgramInfo[], table: TableInfo, row: TriggeredRow): ValueOrPromise<void>;
-  /** Runs `body`, which can execute nested statements. */
-  inside<T>(body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T>;
 }
 
 /**

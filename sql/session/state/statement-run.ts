@@ -9,7 +9,6 @@ import {
   type Collation,
   type Datum,
   type EvaluationContext,
-  type MemoryTracker,
   sqlErrors,
   type TableInfo,
   type TypedValue,
@@ -19,7 +18,6 @@ import { loadFile } from '../../execution/files/server-files.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { DiagnosticCountsSnapshot } from '../../statement/diagnostics.ts';
-import type { InnerStatements } from '../../statement/inner-statements.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
@@ -39,7 +37,6 @@ import { type EvaluatingSession, StatementEvaluation } from './statement-evaluat
 export interface StoredProgramCallStack {
   /** The running programs, innermost last. */
   readonly running: readonly ProgramInfo[];
-  inside<T>(memory: MemoryTracker, body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T>;
   callFunction(run: StatementRun, program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum>;
   fireTriggers(
     run: StatementRun,
@@ -191,10 +188,6 @@ export class StatementRun extends StatementEvaluation implements StatementContex
 
   fireTriggers(triggers: readonly ProgramInfo[], table: TableInfo, row: TriggeredRow): ValueOrPromise<void> {
     return this.#programs().fireTriggers(this, triggers, table, row);
-  }
-
-  inside<T>(body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#programs().inside(this, body);
   }
 
   #programs(): StoredProgramCallStack {

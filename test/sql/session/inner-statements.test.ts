@@ -5,15 +5,16 @@ import { test } from 'node:test';
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { bigintType, SqlError, type TypedValue } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
-import type { InnerResult, InnerStatements } from '../../../sql/statement/inner-statements.ts';
+import { StoredProgramHost } from '../../../sql/session/commands/programs/body-host.ts';
+import type { SessionPrograms } from '../../../sql/session/commands/programs/session-programs.ts';
+import { CapturingWriter } from '../../../sql/session/state/capture.ts';
+import type { StatementRun } from '../../../sql/session/state/statement-run.ts';
 import type { ExecutablePlan } from '../../../sql/statement/statement-context.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { startStoreServer } from '../support/store-server.ts';
 
-type Body = (
-  run: (sql: string, ...parameters: number[]) => Promise<InnerResult>,
-  inner: InnerStatements,
-) => Promise<void>;
+type Run = (sql: string, ...parameters: number[]) => ReturnType<StoredProgramHost['query']>;
+type Body = (run: Run, inner: StoredProgramHost) => Promise<void>;
 
 function integer(value: number): TypedValue {
   return { value, type: bigintType() };
@@ -21,7 +22,8 @@ function integer(value: number): TypedValue {
 
 /** Every write of the table `watched` runs `body` before it does anything else, every query once it reads. */
 function withBody(harness: SqlHarness, body: Body): void {
-  const { planner } = harness.session.session;
+  const { session } = harness.session;
+  const { planner } = session;
   const watching = (plan: ExecutablePlan): ExecutablePlan => ({
     ...plan,
     columns: plan.columns,
@@ -31,10 +33,15 @@ function withBody(harness: SqlHarness, body: Body): void {
     fixedSlots: [],
     execute: (context) => {
       const runBody = (): ValueOrPromise<void> =>
-        context.inside((inner) => {
-          const run = (sql: string, ...parameters: number[]): Promise<InnerResult> => {
+        (session.programs as SessionPrograms).inside(() => {
+          const inner = new StoredProgramHost(session, {
+            outer: context as StatementRun,
+            writer: new CapturingWriter(),
+          });
+          const run: Run = (sql, ...parameters) => {
             const source = Buffer.from(sql);
-            return inner.run(inner.prepare(parse(source, {}), source), parameters.map(integer));
+            const statement = { statement: parse(source, {}), source, parameterCount: parameters.length };
+            return inner.query(statement, parameters.map(integer), 1);
           };
           return body(run, inner);
         });
@@ -151,7 +158,7 @@ test('statements nested beyond the depth limit fail with error 1436', async () =
     harness.query('SELECT * FROM watched'),
     (error) => error instanceof SqlError && error.errno === 1436,
   );
-  assert.equal(depth, 129);
+  assert.equal(depth, 128);
   assert.deepEqual((await harness.query('SELECT 1')).rows, [['1']]);
   await harness.close();
 });

@@ -7,6 +7,7 @@ import { isPromise, type ValueOrPromise } from '../../../../base/index.ts';
 import {
   type Batch,
   type SpillableRowBuffer,
+  SqlError,
   type SqlWarning,
   sqlErrors,
   type TypedValue,
@@ -20,6 +21,7 @@ import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
 import type { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PrivilegeRequirement } from '../../../statement/required-privileges.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
+import { checkAllowedInFunction, traitsOf } from '../../../statement/traits.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../../state/capture.ts';
 import type { Session } from '../../state/session.ts';
@@ -27,7 +29,6 @@ import { StatementRun } from '../../state/statement-run.ts';
 import { recordFailure } from '../../state/transaction-errors.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
-import type { NestedStatementRunner } from './inner-runner.ts';
 import { findProcedure, runInProgramContext } from './program-settings.ts';
 
 /** Collects the rows of a query whose result the program itself uses. */
@@ -94,9 +95,7 @@ export class ResultSetRejectingWriter implements ResultWriter {
 }
 
 export interface ProgramHostOptions {
-  /** Runs the program's statements if the program is nested in another statement. */
-  readonly inner?: NestedStatementRunner;
-  /** The enclosing statement, or that of the calling program. */
+  /** The statement in which a function or trigger is nested, together with the procedures that it calls. */
   readonly outer?: StatementRun;
   readonly writer: ResultWriter;
 }
@@ -147,7 +146,7 @@ export class StoredProgramHost implements ProgramHost {
 
   beginStatement(): void {
     this.#session.state.startDiagnostics();
-    if (this.options.inner !== undefined) return;
+    if (this.options.outer !== undefined) return;
     this.evaluation.restartClock();
     this.lenient.restartClock();
   }
@@ -162,21 +161,21 @@ export class StoredProgramHost implements ProgramHost {
   }
 
   #runIntoWriter(statement: BodySql, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
-    const { inner } = this.options;
-    const prepared = this.#prepared(statement);
-    if (inner !== undefined) return inner.runTo(prepared, parameters, writer);
-    // A procedure's statement runs like one that the client has sent.
     const { state, statements } = this.#session;
+    const isNested = this.options.outer !== undefined;
+    const prepared = this.#prepared(statement);
+    const answer = { writer, more: !isNested, isExpression: prepared.isExpression };
     const fail = (error: unknown): never => {
-      throw recordFailure(state, error);
+      if (!isNested) throw recordFailure(state, error);
+      // A condition handler may catch a SqlError. Any other error also ends the outer statement.
+      if (error instanceof SqlError) state.warnError(error);
+      throw error;
     };
-    statements.begin();
+    // Unless it is nested, a procedure's statement runs like one that the client has sent.
+    if (isNested) checkAllowedInFunction(traitsOf(prepared.statement));
+    else statements.begin();
     try {
-      const done = statements.runPrepared(prepared, parameters, {
-        writer,
-        more: true,
-        isExpression: prepared.isExpression,
-      });
+      const done = statements.runPrepared(prepared, parameters, answer);
       return isPromise(done) ? done.catch(fail) : done;
     } catch (error) {
       return fail(error);
@@ -234,7 +233,7 @@ export class StoredProgramHost implements ProgramHost {
     this.#session.statements.authorize(statement);
     const { scope, name } = assignment;
     // The calling statement is logged as a whole.
-    if (name === 'sql_log_bin' && this.options.inner !== undefined) throw sqlErrors.sqlLogBinInFunction();
+    if (name === 'sql_log_bin' && this.options.outer !== undefined) throw sqlErrors.sqlLogBinInFunction();
     if (value === undefined) return defaultAssignment(this.#session, scope, name)();
     return expressionAssignment(this.#session, scope, name, value)();
   }

@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise, withFinally } from '../../../../base/index.ts';
-import type { Datum, MemoryTracker, TableInfo, TypedValue } from '../../../../engine/index.ts';
+import type { Datum, TableInfo, TypedValue } from '../../../../engine/index.ts';
 import {
   type CompiledProgram,
   compiledProgram,
@@ -19,7 +19,6 @@ import type { ProgramRunner } from '../../state/runners.ts';
 import type { Session } from '../../state/session.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
-import { NestedStatementRunner } from './inner-runner.ts';
 import { enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
@@ -31,19 +30,19 @@ export class SessionPrograms implements ProgramRunner {
     this.#session = session;
   }
 
-  /** See `StatementContext.inside`. `memory` is the outer statement's memory tracker. */
-  inside<T>(memory: MemoryTracker, body: (statements: NestedStatementRunner) => ValueOrPromise<T>): ValueOrPromise<T> {
+  /**
+   * Runs `body`, whose statements are nested in the current one and are part of its transaction. Each sees earlier
+   * writes, commits nothing, and on failure undoes only its own changes. They share a separate diagnostics area.
+   */
+  inside<T>(body: () => ValueOrPromise<T>): ValueOrPromise<T> {
     const { state, locks } = this.#session;
     const { diagnostics } = state;
     state.diagnostics = new Diagnostics();
     locks.innerDepth++;
-    return withFinally(
-      () => body(new NestedStatementRunner(this.#session, memory)),
-      () => {
-        locks.innerDepth--;
-        state.diagnostics = diagnostics;
-      },
-    );
+    return withFinally(body, () => {
+      locks.innerDepth--;
+      state.diagnostics = diagnostics;
+    });
   }
 
   callFunction(run: StatementRun, info: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
@@ -77,7 +76,7 @@ export class SessionPrograms implements ProgramRunner {
     const leaveSavepoints = session.transaction.savepoints.enterScope();
     const writer = new ResultSetRejectingWriter(program.info.kind);
     return withFinally(
-      () => this.inside(outer, (inner) => body(new StoredProgramHost(session, { inner, outer, writer }))),
+      () => this.inside(() => body(new StoredProgramHost(session, { outer, writer }))),
       () => {
         leave();
         leaveSavepoints();
