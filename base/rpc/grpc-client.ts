@@ -6,6 +6,7 @@
 import { Client, type ClientWritableStream, connectivityState, Metadata, type requestCallback } from '@grpc/grpc-js';
 import type { Clock, Timers } from '../env/env.ts';
 import type { Logger } from '../log.ts';
+import { withResource } from '../opened.ts';
 import { ClientSecurity } from './client-security.ts';
 import { DeferredStream } from './deferred-stream.ts';
 import { DirectStreamsDefinition, openDirectStream } from './direct-handshake.ts';
@@ -236,12 +237,7 @@ export async function callOnce<S extends ServiceDefinition, T>(
   service: S,
   call: (client: ServiceClient<S>) => Promise<T>,
 ): Promise<T> {
-  const channel = new GrpcChannel(options);
-  try {
-    return await call(channel.client(service));
-  } finally {
-    channel.close();
-  }
+  return withResource(new GrpcChannel(options), (channel) => call(channel.client(service)));
 }
 
 function streamOf(

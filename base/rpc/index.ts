@@ -44,7 +44,6 @@ export {
   validityProblem,
 } from './security.ts';
 export type {
-  CallHeaders,
   CallOptions,
   Handlers,
   MessageStream,

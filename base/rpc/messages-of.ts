@@ -19,23 +19,19 @@ export function messagesOf<In>(
   let isEnded = false;
   let failure: RpcError | undefined;
   let wake: (() => void) | undefined;
-  const notify = (): void => {
-    wake?.();
-    wake = undefined;
-  };
   stream.onMessage((message) => {
     waiting.push(message);
     if (waiting.length >= maxBuffered) stream.pause();
-    notify();
+    wake?.();
   });
   stream.onEnd(() => {
     isEnded = true;
-    notify();
+    wake?.();
   });
   stream.onClose((error) => {
     failure = error;
     isEnded = true;
-    notify();
+    wake?.();
   });
   return {
     async next() {

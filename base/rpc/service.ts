@@ -37,16 +37,16 @@ type MessageOf<Type> = Type extends { decode(bytes: Uint8Array): infer T } ? T :
 export type RequestOf<M extends MethodDefinition> = MessageOf<M['requestType']>;
 export type ResponseOf<M extends MethodDefinition> = MessageOf<M['responseType']>;
 
-/** The request headers of a call, on the server side. */
-export interface CallHeaders {
+/** The peer of a call and, on the server side, its request headers. A streaming call has them too. */
+export interface UnaryCall {
+  /** The peer's host:port, or 'unknown'. */
+  readonly peer: string;
   /** Returns a value from the client's metadata. `name` must be in lower case. */
   header(name: string): string | undefined;
 }
 
 /** One side of a streaming call, which receives `In` and sends `Out`. */
-export interface MessageStream<In, Out> extends CallHeaders {
-  /** The peer's host:port, or 'unknown'. */
-  readonly peer: string;
+export interface MessageStream<In, Out> extends UnaryCall {
   /** Only on the server side, and only before the first message. */
   sendHeader(name: string, value: string): void;
   /** The number of messages that were passed to `send` and are still buffered. */
@@ -72,10 +72,6 @@ export interface MessageStream<In, Out> extends CallHeaders {
   end(): void;
   /** Ends the call immediately. A server sends the status of `error`. */
   cancel(error?: RpcError): void;
-}
-
-export interface UnaryCall extends CallHeaders {
-  readonly peer: string;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Encodes and decodes the protobuf `Any` messages inside Flight SQL commands, tickets and actions. */
 
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import { encodeMessage, flightSql, type MessageType, RpcError } from '../../../base/rpc/index.ts';
 
 const TYPE_URL_PREFIX = 'type.googleapis.com/arrow.flight.protocol.sql.';
@@ -13,13 +13,7 @@ export interface Command {
 
 /** Throws RpcError if the bytes are not a Flight SQL command. */
 export function decodeCommand(bytes: Uint8Array): Command {
-  let any: flightSql.Any;
-  try {
-    any = flightSql.Any.decode(bytes);
-  } catch (error) {
-    reportIfBug(error);
-    throw new RpcError('invalid-argument', 'the command is not a Flight SQL command');
-  }
+  const any = tryOr({ typeUrl: '', value: bytes }, () => flightSql.Any.decode(bytes));
   const name = any.typeUrl.slice(any.typeUrl.lastIndexOf('.') + 1);
   if (name === '') throw new RpcError('invalid-argument', 'the command is not a Flight SQL command');
   return { name, value: any.value };

@@ -74,7 +74,7 @@ export class FlightLogin {
 
   async #openSession(): Promise<FlightSession> {
     const { sessions, clock } = this.#context;
-    const database = this.#sessions[0]?.database ?? this.#database;
+    const { database } = this;
     let session: FlightSession | undefined;
     const control = {
       disconnect: () => void (session && this.#dropSession(session)),

@@ -3,6 +3,7 @@
  * ticket, with which DoGet fetches the rows.
  */
 
+import { withResource } from '../../../base/index.ts';
 import {
   encodeMessage,
   type flight,
@@ -11,6 +12,7 @@ import {
   type MessageStream,
   messagesOf,
   RpcError,
+  type UnaryCall,
 } from '../../../base/rpc/index.ts';
 import type { Batch } from '../../../engine/index.ts';
 import { actionOf, actions } from './actions.ts';
@@ -21,7 +23,7 @@ import { type Command, decodeCommand, encodeCommand } from './commands.ts';
 import type { FlightLogin, HandleKinds, PreparedStatement } from './flight-login.ts';
 import { ingest } from './ingest.ts';
 import { MAX_PARAMETER_ROWS } from './limits.ts';
-import type { Caller, Logins } from './logins.ts';
+import type { Logins } from './logins.ts';
 import { metadataMessages, metadataSchema } from './metadata-commands.ts';
 import { asRpcError } from './rpc-errors.ts';
 
@@ -87,7 +89,7 @@ export class FlightService {
     throw new RpcError('unimplemented', `${name} is not supported by GetFlightInfo`);
   }
 
-  async #getFlightInfo(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.FlightInfo> {
+  async #getFlightInfo(descriptor: flight.FlightDescriptor, caller: UnaryCall): Promise<flight.FlightInfo> {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
     const command = decodeCommand(descriptor.cmd);
@@ -109,7 +111,7 @@ export class FlightService {
     };
   }
 
-  async #getSchema(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.SchemaResult> {
+  async #getSchema(descriptor: flight.FlightDescriptor, caller: UnaryCall): Promise<flight.SchemaResult> {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
     const command = decodeCommand(descriptor.cmd);
@@ -120,9 +122,7 @@ export class FlightService {
     }
     const { query, transactionId } = flightSql.CommandStatementQuery.decode(command.value);
     const session = await login.sessionOf(transactionId);
-    const { statementId, columns } = await session.prepare(query);
-    await session.closeStatement(statementId);
-    return { schema: schemaMessage(arrow, schemaOf(arrow, columns)) };
+    return { schema: schemaMessage(arrow, schemaOf(arrow, await session.describe(query))) };
   }
 
   async #doGet(stream: MessageStream<never, flight.FlightData>, command: Command): Promise<void> {
@@ -139,11 +139,9 @@ export class FlightService {
     stream.onClose((error) => {
       if (error !== undefined && !fetched.result.isSettled) fetched.session.interrupt();
     });
-    try {
-      await sendAll(stream, resultMessages(arrow, await fetched.result.described(), batchesOf(login, fetched)));
-    } finally {
-      await fetched.result.close();
-    }
+    await withResource(fetched.result, async (result) =>
+      sendAll(stream, resultMessages(arrow, await result.described(), batchesOf(login, fetched))),
+    );
   }
 
   async #doPut(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {

@@ -65,6 +65,13 @@ export class FlightSession {
     return this.#enqueue(() => this.#session.prepare(Buffer.from(sql, 'utf8')));
   }
 
+  /** Returns the result columns of a query without running it. */
+  async describe(sql: string): Promise<PreparedStatementInfo['columns']> {
+    const { statementId, columns } = await this.prepare(sql);
+    await this.closeStatement(statementId);
+    return columns;
+  }
+
   async closeStatement(statementId: number): Promise<void> {
     await this.#enqueue(() => this.#session.closeStatement(statementId));
   }

@@ -25,13 +25,9 @@ export async function openFlightServer(env: Env, options: FlightOptions, opened:
   const { address, sessions, certificate, version, newConnectionId } = options;
   const arrow = await import('apache-arrow');
   const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
-  const logins = opened.add(new Logins(context, certificate !== undefined), (it) => it.close());
-  const tidying = opened.add(
-    new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.tidy() }),
-    (it) => it.close(),
-  );
-  tidying.start();
-  const server = opened.add(new GrpcServer({ security: certificate }), (it) => it.close());
+  const logins = opened.add(new Logins(context, certificate !== undefined));
+  opened.add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.tidy() })).start();
+  const server = opened.add(new GrpcServer({ security: certificate }));
   server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
   return server.listen(address);
 }

@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { LruCache } from '../../../base/index.ts';
-import { type CallHeaders, RpcError } from '../../../base/rpc/index.ts';
+import { RpcError, type UnaryCall } from '../../../base/rpc/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { type AdmittedCredentials, checkPlainPassword, isStillAdmitted } from '../mysql/auth/plain-password.ts';
 import { FlightLogin, type LoginContext } from './flight-login.ts';
@@ -14,11 +14,6 @@ import { LOGIN_IDLE_MS, MAX_LOGINS } from './limits.ts';
 const UTF8MB4_COLLATION_ID = 255;
 const BEARER = 'Bearer ';
 const BASIC = 'Basic ';
-
-export interface Caller extends CallHeaders {
-  /** host:port. */
-  readonly peer: string;
-}
 
 function hostOf(peer: string): string {
   return peer
@@ -48,7 +43,7 @@ export class Logins {
   }
 
   /** Authenticates the caller and returns a token for later calls. Throws RpcError. */
-  async enter(caller: Caller): Promise<string> {
+  async enter(caller: UnaryCall): Promise<string> {
     const header = caller.header('authorization') ?? '';
     if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user name and password are required');
     const token = Buffer.from(this.#context.random.bytes(32)).toString('hex');
@@ -83,7 +78,7 @@ export class Logins {
   }
 
   /** Throws RpcError and SqlError 1045. */
-  async of(caller: Caller): Promise<FlightLogin> {
+  async of(caller: UnaryCall): Promise<FlightLogin> {
     const header = caller.header('authorization') ?? '';
     const isToken = header.startsWith(BEARER);
     if (!isToken && !header.startsWith(BASIC)) {

@@ -1,7 +1,7 @@
 /** Serves Flight SQL's metadata commands about the catalog and the server. The command itself is the ticket. */
 
 import type { Schema } from 'apache-arrow';
-import { reportIfBug } from '../../../base/index.ts';
+import { recoverWith } from '../../../base/index.ts';
 import { flightSql } from '../../../base/rpc/index.ts';
 import type { Batch, Datum } from '../../../engine/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
@@ -50,20 +50,11 @@ async function withSchemas(arrow: Arrow, session: FlightSession, batch: Batch): 
   const values: Datum[] = [];
   for (let row = 0; row < batch.length; row++) {
     const [, database, table = ''] = batch.columns.map((column) => String(column.values[row]));
-    values.push(await schemaOfTable(arrow, session, quoteQualified(database, table)));
+    const described = session.describe(`SELECT * FROM ${quoteQualified(database, table)}`);
+    // That fails if the table is an invalid view, or has columns that the caller may not read.
+    const columns = await described.catch(recoverWith(() => []));
+    values.push(schemaMessage(arrow, schemaOf(arrow, columns)));
   }
   const [first] = batch.columns;
   return first === undefined ? batch : { ...batch, columns: [...batch.columns, { ...first, values }] };
-}
-
-async function schemaOfTable(arrow: Arrow, session: FlightSession, table: string): Promise<Uint8Array> {
-  try {
-    const { statementId, columns } = await session.prepare(`SELECT * FROM ${table}`);
-    await session.closeStatement(statementId);
-    return schemaMessage(arrow, schemaOf(arrow, columns));
-  } catch (error) {
-    reportIfBug(error);
-    // The table is an invalid view, or has columns that the caller may not read.
-    return schemaMessage(arrow, schemaOf(arrow, []));
-  }
 }

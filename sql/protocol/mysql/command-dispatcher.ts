@@ -70,13 +70,6 @@ export class CommandDispatcher {
         return this.#statements.fetch(payload);
       case Command.PING:
         return this.#writer.ok(EMPTY_OK, false);
-      default:
-        return this.#runUncommonCommand(payload, session);
-    }
-  }
-
-  #runUncommonCommand(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
-    switch (payload[0]) {
       case Command.INIT_DB:
         return this.#sendOkAfter(session.useDatabase(textOf(payload.subarray(1), session.clientCharset())));
       case Command.FIELD_LIST:

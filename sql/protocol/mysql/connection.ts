@@ -6,7 +6,7 @@
  * affect only this connection.
  */
 
-import { type Clock, defined, type Random, type Timers, type ValueOrPromise } from '../../../base/index.ts';
+import { defined, type Env, type ValueOrPromise } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
@@ -29,13 +29,8 @@ import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT
 import type { ResultCharset } from './messages/result-charset.ts';
 import { EMPTY_OK, PacketResultWriter, type ResponseOutput } from './messages/result-writer.ts';
 import type { QueryStatistics } from './query-statistics.ts';
-import type {
-  ConnectionControl,
-  ConnectionIdentity,
-  SessionFactory,
-  SessionStateChange,
-  SqlSession,
-} from './session-port.ts';
+import type { MySqlServerOptions } from './server-options.ts';
+import type { ConnectionControl, SessionFactory, SessionStateChange, SqlSession } from './session-port.ts';
 import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import type { TlsContext, Transport, TransportListener } from './transport.ts';
 import { CompressedStream } from './wire/compressed-stream.ts';
@@ -46,14 +41,11 @@ import { MalformedPacketError } from './wire/payload-reader.ts';
 
 /** What a connection shares with the others of its server. */
 export interface SharedServerResources {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly timers: Timers;
+  readonly env: Env;
+  readonly options: MySqlServerOptions;
   readonly sessions: SessionFactory;
   readonly authenticator: Authenticator;
-  readonly version: string;
   readonly secureContext: ((versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext>) | undefined;
-  readonly connectTimeoutMs: number;
   readonly proxies: TrustedProxies | undefined;
   readonly figures: QueryStatistics;
   statistics(): string;
@@ -81,7 +73,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   readonly #dispatcher: CommandDispatcher;
   #phase: Phase = 'handshake';
   #session: SqlSession | undefined;
-  #identity: ConnectionIdentity | undefined;
+  /** The collation of the last login, which COM_CHANGE_USER keeps unless it names another. */
+  #collationId = 255;
   #busy = false;
   #paused = false;
   /** Set while a multi-packet exchange (authentication, LOCAL INFILE) waits for the client. */
@@ -101,7 +94,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   constructor(connectionId: number, host: SharedServerResources) {
     this.connectionId = connectionId;
     this.#host = host;
-    this.#lastActivityMs = host.clock.monotonicMs();
+    this.#lastActivityMs = host.env.clock.monotonicMs();
     this.#writer = new PacketResultWriter(this);
     this.#dispatcher = new CommandDispatcher(this, this.#writer, () => host.statistics());
   }
@@ -133,7 +126,12 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const offersTls = secureContext !== undefined && versions.length > 0;
     const capabilities = SERVER_CAPABILITIES | (offersTls ? Capability.SSL : 0);
     const nonce = this.#newNonce();
-    writeGreeting(this.out, { version: this.#host.version, connectionId: this.connectionId, nonce, capabilities });
+    writeGreeting(this.out, {
+      version: this.#host.options.version,
+      connectionId: this.connectionId,
+      nonce,
+      capabilities,
+    });
     let payload = await this.#flushAndReceive();
     if (offersTls && isSslRequest(payload)) {
       const context = await secureContext(versions);
@@ -182,19 +180,21 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const certificate = account?.certificate && this.#transport?.clientCertificate();
     const handlesExpiredPassword = (this.capabilities & Capability.CAN_HANDLE_EXPIRED_PASSWORDS) !== 0;
     checkLoginAllowed(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
-    this.#identity = {
-      user: response.user,
+    const { user, database, collationId, attributes, capabilities } = response;
+    const identity = {
+      user,
       host,
       connectionId: this.connectionId,
-      database: response.database,
-      collationId: response.collationId,
-      attributes: response.attributes,
+      database,
+      collationId,
+      attributes,
       tls,
-      capabilities: response.capabilities,
+      capabilities,
     };
+    this.#collationId = collationId;
     await this.#session?.close();
     this.#session = undefined;
-    this.#session = await this.#host.sessions.open(this.#identity, this);
+    this.#session = await this.#host.sessions.open(identity, this);
     this.#splitter.maxPacketBytes = Number(this.#session.protocolVariable('max_allowed_packet'));
     this.#session.setMultiStatements((this.capabilities & Capability.MULTI_STATEMENTS) !== 0);
     this.#writer.ok(EMPTY_OK, false);
@@ -219,15 +219,14 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Returns a nonce of 7-bit bytes without NUL, as clients expect. */
   #newNonce(): Buffer {
-    const nonce = Buffer.from(this.#host.random.bytes(NONCE_BYTES));
+    const nonce = Buffer.from(this.#host.env.random.bytes(NONCE_BYTES));
     for (let i = 0; i < nonce.length; i++) nonce[i] = ((nonce[i] as number) % 126) + 1;
     return nonce;
   }
 
   /** COM_CHANGE_USER, which authenticates again and opens a new session. */
   async changeUser(payload: Buffer): Promise<void> {
-    const collationId = this.#identity?.collationId ?? 255;
-    const response = readChangeUser(payload, this.capabilities, collationId);
+    const response = readChangeUser(payload, this.capabilities, this.#collationId);
     try {
       // Naming no plugin forces an authentication switch, so the authenticator sends a fresh nonce.
       await this.#logIn({ ...response, plugin: '' }, this.#newNonce());
@@ -243,7 +242,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   streamEvents(): DumpClient {
     this.#closeAfterResponse = true;
-    this.#binlogEventStream = new EventStream(this, this.#host.timers);
+    this.#binlogEventStream = new EventStream(this, this.#host.env.timers);
     if (this.#phase === 'closed') this.#binlogEventStream.end();
     if (this.#paused) this.#transport?.resume();
     this.#paused = false;
@@ -254,7 +253,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   onData(chunk: Buffer): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') return;
-    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    this.#lastActivityMs = this.#host.env.clock.monotonicMs();
     if (this.#binlogEventStream !== undefined) return;
     try {
       if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
@@ -330,7 +329,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
         reject(sqlErrors.netErrorOnWrite());
         return;
       }
-      this.#lastActivityMs = this.#host.clock.monotonicMs();
+      this.#lastActivityMs = this.#host.env.clock.monotonicMs();
       this.#packetWaiter = { resolve, reject };
       this.#processBufferedPackets();
     });
@@ -375,7 +374,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   /** Records the query's latency. A pipelined query that follows is timed from now. */
   #queryDone(): void {
     if (this.#queryStartedMs === 0) return;
-    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    this.#lastActivityMs = this.#host.env.clock.monotonicMs();
     this.#host.figures.answered(this.#lastActivityMs - this.#queryStartedMs);
     this.#queryStartedMs = 0;
   }
@@ -387,7 +386,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       this.#closeSession();
       return;
     }
-    this.#lastActivityMs = this.#host.clock.monotonicMs();
+    this.#lastActivityMs = this.#host.env.clock.monotonicMs();
     if (this.#closeAfterResponse) {
       this.#flushAndClose();
       return;
@@ -439,7 +438,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const transport = this.#transport as Transport;
     this.#throwIfDisconnected();
     if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
-    this.#drainWaitStartedMs = this.#host.clock.monotonicMs();
+    this.#drainWaitStartedMs = this.#host.env.clock.monotonicMs();
     return new Promise<void>((resolve) => this.#drainWaiters.push(resolve)).then(() => {
       this.#drainWaitStartedMs = 0;
       this.#throwIfDisconnected();
@@ -542,7 +541,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (this.#phase === 'handshake') {
       // While the server looks up the account, the client is not the one that is late.
       if (this.#packetWaiter === undefined && this.#busy) return;
-      if (idleMs > this.#host.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
+      if (idleMs > this.#host.options.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
       return;
     }
     if (this.#drainWaitStartedMs > 0) {

@@ -32,8 +32,6 @@ const MAX_CONNECTION_ID = 0xffff_ffff;
 
 export class MySqlServer {
   readonly figures = new QueryStatistics();
-  readonly #env: Env;
-  readonly #options: MySqlServerOptions;
   readonly #listeners: Server[] = [];
   readonly #host: SharedServerResources;
   readonly #connections = new Set<Connection>();
@@ -47,8 +45,6 @@ export class MySqlServer {
   readonly #startedMs: number;
 
   constructor(env: Env, sessions: SessionFactory, options: MySqlServerOptions) {
-    this.#env = env;
-    this.#options = options;
     this.#startedMs = env.clock.monotonicMs();
     this.#timeoutCheckTask = new PeriodicTask({
       timers: env.timers,
@@ -58,14 +54,11 @@ export class MySqlServer {
     const { tls, proxyProtocol } = options;
     const secureContext = tls && secureContextOf(tls);
     this.#host = {
-      clock: env.clock,
-      random: env.random,
-      timers: env.timers,
+      env,
+      options,
       sessions,
       authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
-      version: options.version,
       secureContext,
-      connectTimeoutMs: options.connectTimeoutMs,
       proxies: proxyProtocol && new TrustedProxies(proxyProtocol),
       figures: this.figures,
       statistics: () => this.#statistics(),
@@ -80,7 +73,7 @@ export class MySqlServer {
 
   /** Rejects with Node's error, such as EADDRINUSE, if the address cannot be bound. */
   async listen(): Promise<Address> {
-    const { host, port, socketPath } = this.#options;
+    const { host, port, socketPath } = this.#host.options;
     const server = this.#newListener(false);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
@@ -112,7 +105,7 @@ export class MySqlServer {
   #newListener(isUnixSocket: boolean): Server {
     const server = createServer({ noDelay: true }, (socket) => {
       // libuv accepts one client per event-loop iteration, and thousands may be waiting.
-      this.#env.timers.scheduler.skipNextSlice();
+      this.#host.env.timers.scheduler.skipNextSlice();
       this.accept(socket, isUnixSocket);
     });
     this.#listeners.push(server);
@@ -131,7 +124,7 @@ export class MySqlServer {
   /** The smaller of max_connections and the process's own limit. */
   get connectionLimit(): number {
     const { maxConnections = Number.POSITIVE_INFINITY } = this.#host.sessions;
-    return Math.min(maxConnections, this.#options.maxConnections);
+    return Math.min(maxConnections, this.#host.options.maxConnections);
   }
 
   /** Connections accepted since the start: the status variable Connections. */
@@ -157,7 +150,7 @@ export class MySqlServer {
       this.#onAllClosed = resolve;
     });
     for (const connection of this.#closingConnections) connection.leave();
-    if (this.#closingConnections.size > 0) await within(this.#env.timers, limitMs, isEmpty);
+    if (this.#closingConnections.size > 0) await within(this.#host.env.timers, limitMs, isEmpty);
   }
 
   #onConnectionClosed(connection: Connection): void {
@@ -205,12 +198,12 @@ export class MySqlServer {
   }
 
   #checkTimeouts(): void {
-    const nowMs = this.#env.clock.monotonicMs();
+    const nowMs = this.#host.env.clock.monotonicMs();
     for (const connection of this.#connections) connection.checkTimeouts(nowMs);
   }
 
   #statistics(): string {
-    const uptime = Math.max(1, Math.floor((this.#env.clock.monotonicMs() - this.#startedMs) / 1000));
+    const uptime = Math.max(1, Math.floor((this.#host.env.clock.monotonicMs() - this.#startedMs) / 1000));
     const { questions = 0, slowQueries = 0 } = this.#host.sessions.status ?? {};
     return `Uptime: ${uptime}  Threads: ${this.#connections.size}  Questions: ${questions}  Slow queries: ${slowQueries}  Opens: 0  Flush tables: 1  Open tables: 0  Queries per second avg: ${(questions / uptime).toFixed(3)}`;
   }

@@ -11,7 +11,7 @@
  * its locks and closes the connections that held them, as happens when a MySQL server goes down.
  */
 
-import { type Env, type Key, keyOf, pause, recoverWith, reportIfBug, type Ts } from '../../../base/index.ts';
+import { type Env, type Key, keyOf, pause, recoverWith, type Ts } from '../../../base/index.ts';
 import { type Reader, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { decodeRecord, encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
@@ -200,12 +200,7 @@ export class ClusterLocks {
   /** Deletes the lock record. A failure is retried in the background, because other connections may be waiting. */
   async #releaseLock(name: string): Promise<void> {
     if (!this.#heldLockNames.delete(name)) return;
-    try {
-      await this.#deleteLockRecord(name);
-    } catch (error) {
-      reportIfBug(error);
-      void this.#deleteLockRecordLater(name);
-    }
+    await this.#deleteLockRecord(name).catch(recoverWith(() => void this.#deleteLockRecordLater(name)));
   }
 
   async #deleteLockRecordLater(name: string): Promise<void> {

@@ -3,7 +3,14 @@
  * statement yields to other connections between batches.
  */
 
-import { defined, InterruptibleWaits, type RandomAccessFile, type SourceFile, yieldNow } from '../../../base/index.ts';
+import {
+  defined,
+  InterruptibleWaits,
+  type RandomAccessFile,
+  type SourceFile,
+  withResource,
+  yieldNow,
+} from '../../../base/index.ts';
 import {
   type Charset,
   type ColumnInfo,
@@ -99,24 +106,20 @@ async function loadText(session: Session, statement: Load, destination: LoadDest
   const loader = new Loader(session, statement, destination);
   const format = loader.textFormat();
   let reader = loader.textReader(format);
-  const file = await openFile(session, statement);
-  try {
+  await withResource(await openFile(session, statement), async (file) => {
     const input = new InputFile(file);
     if (statement.importClauses !== undefined && !isImportStream(statement) && loader.isUtf8)
       await input.skipByteOrderMark();
     if (statement.importClauses !== undefined && statement.fields.linesTerminatedBy === undefined)
       reader = loader.textReader({ ...format, lineTerminator: await input.firstLineEnd(format.enclosure) });
     await loader.load(new TextSource(input, reader));
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
 async function loadParquet(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
   const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
-  const file = await openRandomAccess(session, statement);
-  try {
+  await withResource(await openRandomAccess(session, statement), async (file) => {
     const source = await ParquetSource.open(statement.file, file);
     const table = destination.hidden?.info ?? tableOf(session, statement);
     const { start, end } = statement;
@@ -130,9 +133,7 @@ async function loadParquet(session: Session, statement: Load, destination: LoadD
     await source.convertFor(loader.targetTypes, session.state.timeZone);
     await loader.load(source);
     for (const warning of source.warnings) addWarning(session, warning);
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 function tableOf({ planner, state }: Session, { table }: LoadData): TableInfo {

@@ -3,7 +3,7 @@
  * files of their own.
  */
 
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type {
   FlushStatement,
@@ -122,22 +122,13 @@ function isStoredTable({ planner, state }: Session, { schema, name }: TableName)
   return table !== undefined && table.view === undefined;
 }
 
-function exists(session: Session, table: TableName): boolean {
-  try {
-    session.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
-    return true;
-  } catch (error) {
-    reportIfBug(error);
-    return false;
-  }
-}
-
 async function maintainTable(
   session: Session,
   { operation, options, partitions }: TableMaintenance,
   table: TableName,
 ): Promise<readonly MaintenanceMessage[]> {
-  if (!exists(session, table))
+  const database = table.schema?.name ?? session.state.database;
+  if (tryOr(undefined, () => session.planner.fieldList(database, table.name.name)) === undefined)
     return [['Error', `Table '${qualifiedName(session, table)}' doesn't exist`], OPERATION_FAILED];
   const refusal = partitions && unknownPartitionMessages(session, table, partitions);
   if (refusal !== undefined) return refusal;

@@ -4,6 +4,7 @@
  */
 
 import type { ValueOrPromise, WritableOutputFile } from '../../../base/index.ts';
+import { withResource } from '../../../base/index.ts';
 import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { IntoClause, QueryExpression } from '../../../parser/index.ts';
 import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
@@ -37,12 +38,10 @@ export async function selectIntoFile(
       : textOutputFactory(into.kind === 'outfile' ? outfileFormatter(session, into) : dumpfileFormatter);
   const files = requireServerFiles(session.server);
   const writer = new FileWriter(files, await files.placeFor(into.file), output);
-  try {
+  await withResource(writer, async () => {
     await run({ writer, more: false });
     await writer.finish();
-  } finally {
-    await writer.close();
-  }
+  });
   session.ok(answer, writer.rowCount);
 }
 

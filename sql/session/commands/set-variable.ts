@@ -129,7 +129,13 @@ function convertAssignedValue(session: Session, target: SetTarget, given: TypedV
     return collationName(definition, given.value);
   if (name.startsWith('character_set_') && name !== 'character_sets_dir') return charsetName(definition, given.value);
   const value = convertForVariable(definition, given, (warning) => session.state.warn(warning));
-  return validateVariableValue(definition, value);
+  const text = String(value ?? 'NULL');
+  if (name === 'time_zone') return text.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : timeZoneOf(text, UTC).name;
+  const namesEngine = name === 'default_storage_engine' || name === 'default_tmp_storage_engine';
+  if (namesEngine && !ENGINES.has(text.toLowerCase())) throw sqlErrors.unknownStorageEngine(String(value));
+  if (name === 'tidb_isolation_read_engines' && !areReadEngines(value))
+    throw sqlErrors.wrongValueForVariable(name, text);
+  return value;
 }
 
 function mergeSwitches(session: Session, { scope, definition }: SetTarget, given: string) {
@@ -152,8 +158,7 @@ function localeName(value: Datum): Datum {
 
 function collationName(definition: VariableDefinition, value: Datum): Datum {
   if (value === null) throw sqlErrors.wrongValueForVariable(definition.name, 'NULL');
-  const isNumber = typeof value === 'number';
-  const collation = isNumber ? findCollation(value) : findCollation(String(value).toLowerCase());
+  const collation = findCollation(typeof value === 'number' ? value : String(value).toLowerCase());
   if (collation === undefined) throw sqlErrors.unknownCollation(String(value));
   return collation.name;
 }
@@ -177,24 +182,6 @@ function charsetName(definition: VariableDefinition, value: Datum): Datum {
 function charsetAlias(value: Datum): string {
   const name = String(value).toLowerCase();
   return name === 'utf8' ? 'utf8mb3' : name;
-}
-
-function validateVariableValue(definition: VariableDefinition, value: Datum): Datum {
-  switch (definition.name) {
-    case 'time_zone': {
-      const name = String(value ?? 'NULL');
-      return name.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : timeZoneOf(name, UTC).name;
-    }
-    case 'default_storage_engine':
-    case 'default_tmp_storage_engine':
-      if (!ENGINES.has(String(value).toLowerCase())) throw sqlErrors.unknownStorageEngine(String(value));
-      return value;
-    case 'tidb_isolation_read_engines':
-      if (!areReadEngines(value)) throw sqlErrors.wrongValueForVariable(definition.name, String(value ?? 'NULL'));
-      return value;
-    default:
-      return value;
-  }
 }
 
 async function storeVariableValue(session: Session, { scope, definition }: SetTarget, value: Datum): Promise<void> {

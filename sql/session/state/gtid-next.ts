@@ -4,21 +4,13 @@
  */
 
 import { automaticGtidTag, isTaggedSource, parseGtid, sqlErrors } from '../../../engine/index.ts';
-import type { StatementAccess } from '../../statement/statement-access.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
-import type { ServerContext } from './server-context.ts';
+import type { Session } from './session.ts';
 
 const GTID_MODE = requireVariable('gtid_mode');
 
 /** `known` means that the GTID was already executed, and `spent` that its transaction has ended. */
 type State = 'automatic' | 'owned' | 'known' | 'spent';
-
-interface GtidSession {
-  readonly server: Pick<ServerContext, 'binlog' | 'globals' | 'logSettings' | 'recentGtids'>;
-  readonly access: Pick<StatementAccess, 'holdsGlobally'>;
-  readonly transaction: { readonly inTransaction: boolean };
-  readonly xa: { readonly isPrepared: boolean };
-}
 
 export class GtidNext {
   #state: State = 'automatic';
@@ -41,7 +33,7 @@ export class GtidNext {
   }
 
   /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782, 1790 and 6038. */
-  set(text: string, session: GtidSession): string {
+  set(text: string, session: Session): string {
     if (session.transaction.inTransaction && !session.xa.isPrepared)
       throw sqlErrors.notSettableInTransaction('gtid_next');
     if (this.#state === 'owned') {
@@ -83,11 +75,11 @@ export class GtidNext {
   }
 }
 
-function checkTagAllowed({ access, server }: GtidSession): void {
+function checkTagAllowed({ access, server }: Session): void {
   if (!access.holdsGlobally('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
   server.logSettings?.requireTags();
 }
 
-function isGtidLogged({ server }: GtidSession, source: string, number: bigint): boolean {
+function isGtidLogged({ server }: Session, source: string, number: bigint): boolean {
   return server.binlog?.written.executed.has(source, number) === true;
 }

@@ -22,9 +22,7 @@ import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { readThenCatchUp } from './replicated-changes.ts';
-import type { ServerContext } from './server-context.ts';
 import type { Session } from './session.ts';
-import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';
 
 /**
@@ -37,14 +35,10 @@ function isMariaDbBinlog({ attributes }: ConnectionIdentity): boolean {
 
 export class SessionFunctionsView implements SessionFunctions {
   lastInsertIdChanges = 0;
-  readonly #server: ServerContext;
-  readonly #state: SessionState;
   /** The privileges are read through the session, because they change while a stored program runs. */
   readonly #session: Session;
 
   constructor(session: Session) {
-    this.#server = session.server;
-    this.#state = session.state;
     this.#session = session;
   }
 
@@ -54,7 +48,7 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   database(): string | null {
-    return this.#state.database;
+    return this.#session.state.database;
   }
 
   currentUser(): string {
@@ -74,38 +68,41 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   lastInsertId(): number | bigint {
-    return this.#state.lastInsertId;
+    return this.#session.state.lastInsertId;
   }
 
   setLastInsertId(value: number | bigint): void {
     this.lastInsertIdChanges++;
-    this.#state.lastInsertId = value;
+    this.#session.state.lastInsertId = value;
   }
 
   isNewWarning({ message }: { readonly message: string }): boolean {
-    const { warnings } = this.#state.diagnostics;
-    return warnings.length < this.#state.number('max_error_count') && warnings.every((old) => old.message !== message);
+    const { warnings } = this.#session.state.diagnostics;
+    return (
+      warnings.length < this.#session.state.number('max_error_count') &&
+      warnings.every((old) => old.message !== message)
+    );
   }
 
   rowCount(): number {
-    return this.#state.rowCount;
+    return this.#session.state.rowCount;
   }
 
   foundRows(): number {
-    return this.#state.foundRows;
+    return this.#session.state.foundRows;
   }
 
   version(): string {
-    const { version } = this.#server;
+    const { version } = this.#session.server;
     return isMariaDbBinlog(this.#session.identity) ? version.replace(/^8\.\d/, '5.7') : version;
   }
 
   userVariable(name: string): TypedValue {
-    return this.#state.userVariables.get(name);
+    return this.#session.state.userVariables.get(name);
   }
 
   setUserVariable(name: string, value: TypedValue): void {
-    this.#state.userVariables.set(name, value);
+    this.#session.state.userVariables.set(name, value);
   }
 
   /** Throws 1193 (unknown) and 1238 (asked for in a scope it does not have). */
@@ -118,14 +115,15 @@ export class SessionFunctionsView implements SessionFunctions {
       throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
     }
     this.#requireBinlogCaughtUp(definition.name);
-    const value = scope === 'global' ? this.#server.globals.get(definition) : this.#state.variables.get(definition);
+    const value =
+      scope === 'global' ? this.#session.server.globals.get(definition) : this.#session.state.variables.get(definition);
     return typedVariable(definition, value);
   }
 
   /** Throws BinlogLagError the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
   #requireBinlogCaughtUp(name: string): void {
-    const { binlog } = this.#server;
-    if (binlog !== undefined && GTID_SET_VARIABLES.has(name) && !this.#state.hasReadLog)
+    const { binlog } = this.#session.server;
+    if (binlog !== undefined && GTID_SET_VARIABLES.has(name) && !this.#session.state.hasReadLog)
       throw new BinlogLagError(binlog.status());
   }
 
@@ -140,7 +138,7 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   getLock(name: string, timeoutSeconds: number): number {
-    const { clusterLocks, userLocks } = this.#server;
+    const { clusterLocks, userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
@@ -148,36 +146,38 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
-    const server = this.#server;
+    const { server } = this.#session;
     return this.#waits().ask((signal) => readThenCatchUp(server, waitForGtids(server, gtids, timeoutSeconds, signal)));
   }
 
   waitForSourcePosition(wait: SourcePositionWait): number | null {
-    const server = this.#server;
+    const { server } = this.#session;
     return this.#waits().ask((signal) => readThenCatchUp(server, waitForPosition(server, wait, signal)));
   }
 
   loadFile(name: string): FileContents {
     const { access } = this.#session;
-    return this.#waits().ask(() => loadFile(this.#server, access, name, this.#state.number('max_allowed_packet')));
+    return this.#waits().ask(() =>
+      loadFile(this.#session.server, access, name, this.#session.state.number('max_allowed_packet')),
+    );
   }
 
   releaseLock(name: string): number | null {
-    const { clusterLocks, userLocks } = this.#server;
+    const { clusterLocks, userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return this.#waits().once(() => userLocks.release(name, connectionId));
     return this.#waits().ask(() => clusterLocks.release(name, connectionId));
   }
 
   releaseAllLocks(): number {
-    const { clusterLocks, userLocks } = this.#server;
+    const { clusterLocks, userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return Number(this.#waits().once(() => userLocks.releaseAll(connectionId)));
     return Number(this.#waits().ask(() => clusterLocks.releaseAll(connectionId)));
   }
 
   lockHolder(name: string): number | null {
-    const { clusterLocks, userLocks } = this.#server;
+    const { clusterLocks, userLocks } = this.#session.server;
     return clusterLocks === undefined ? userLocks.holder(name) : this.#waits().ask(() => clusterLocks.holder(name));
   }
 }

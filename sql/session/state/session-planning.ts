@@ -1,12 +1,11 @@
 /** Derives and caches what a session's plans depend on: its variables, its default database and the plan bindings. */
 
-import type { Collation, SqlMode } from '../../../engine/index.ts';
 import type { BindingStore } from '../plan-bindings/binding-store.ts';
 import { type BindingSet, NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
 import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
-import type { SessionVariables } from '../variables/variable-store.ts';
+import type { SessionState } from './session-state.ts';
 
 export interface SharedPlanningContext {
   readonly settings: PlanSettingsPool;
@@ -15,24 +14,17 @@ export interface SharedPlanningContext {
   readonly countFoundRows: boolean;
 }
 
-interface PlanningSessionState {
-  readonly variables: SessionVariables;
-  readonly database: string | null;
-  readonly sqlMode: SqlMode;
-  readonly collationConnection: Collation;
-}
-
 export class SessionPlanning {
   /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
   isLastPlanFromBinding = false;
-  readonly #source: PlanningSessionState;
+  readonly #source: SessionState;
   readonly #sharedContext: SharedPlanningContext;
   #settings: PlanSettings | undefined;
   #bindings = NO_BINDINGS;
   /** The id of the global bindings when `#settings` was built. */
   #globalBindingSetId = 0;
 
-  constructor(source: PlanningSessionState, plans: SharedPlanningContext) {
+  constructor(source: SessionState, plans: SharedPlanningContext) {
     this.#source = source;
     this.#sharedContext = plans;
   }

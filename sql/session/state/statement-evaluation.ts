@@ -138,12 +138,8 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
   }
 
   get spill(): SpillSpace | undefined {
-    const { memory, statementMemoryBytes } = this.#session.server;
-    if (this.#spill === undefined && memory.files !== undefined) {
-      const { variables } = this.#session.state;
-      const heldBytes = (): number => this.heldBytes;
-      this.#spill = new StatementSpill(memory.files, memory, statementMemoryBytes, variables, heldBytes);
-    }
+    const { files } = this.#session.server.memory;
+    if (files !== undefined) this.#spill ??= new StatementSpill(files, this.#session, () => this.heldBytes);
     return this.#spill;
   }
 

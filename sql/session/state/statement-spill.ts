@@ -7,9 +7,8 @@
 
 import { defined, type TemporaryFile, type TemporaryFiles } from '../../../base/index.ts';
 import type { SpillPurpose, SpillSpace } from '../../../engine/index.ts';
-import type { MemoryAccount } from '../../statement/memory-account.ts';
 import { findVariable } from '../variables/variable-definition.ts';
-import type { SessionVariables } from '../variables/variable-store.ts';
+import type { EvaluatingSession } from './statement-evaluation.ts';
 
 /** The share of its quota that a statement uses before spilling. The rest is for operators that cannot spill. */
 const SPILL_THRESHOLD_FRACTION = 0.5;
@@ -27,34 +26,23 @@ const LIMIT_VARIABLES_BY_USE: Readonly<Record<SpillPurpose, readonly string[]>> 
 
 export class StatementSpill implements SpillSpace {
   readonly #files: TemporaryFiles;
-  readonly #account: MemoryAccount;
-  readonly #quotaBytes: number;
-  readonly #variables: SessionVariables;
+  readonly #session: EvaluatingSession;
   /** Returns the statement's current memory use. */
   readonly #heldBytes: () => number;
   readonly #limits = new Map<SpillPurpose, number>();
 
-  constructor(
-    files: TemporaryFiles,
-    account: MemoryAccount,
-    quotaBytes: number,
-    variables: SessionVariables,
-    heldBytes: () => number,
-  ) {
+  constructor(files: TemporaryFiles, session: EvaluatingSession, heldBytes: () => number) {
     this.#files = files;
-    this.#account = account;
-    this.#quotaBytes = quotaBytes;
-    this.#variables = variables;
+    this.#session = session;
     this.#heldBytes = heldBytes;
   }
 
   isDue(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
+    const { memory, statementMemoryBytes: quotaBytes } = this.#session.server;
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;
-    if (wanted < Math.min(this.#quotaBytes * MIN_SPILL_QUOTA_FRACTION, ALWAYS_SPILLABLE_BYTES)) return false;
-    return (
-      this.#heldBytes() + moreBytes > this.#quotaBytes * SPILL_THRESHOLD_FRACTION || this.#account.isTight(moreBytes)
-    );
+    if (wanted < Math.min(quotaBytes * MIN_SPILL_QUOTA_FRACTION, ALWAYS_SPILLABLE_BYTES)) return false;
+    return this.#heldBytes() + moreBytes > quotaBytes * SPILL_THRESHOLD_FRACTION || memory.isTight(moreBytes);
   }
 
   #limitOf(use: SpillPurpose): number {
@@ -68,7 +56,7 @@ export class StatementSpill implements SpillSpace {
 
   #setting(name: string): number {
     const definition = defined(findVariable(name), name);
-    const value = this.#variables.get(definition);
+    const value = this.#session.state.variables.get(definition);
     return value === definition.default ? Number.POSITIVE_INFINITY : Number(value);
   }
 

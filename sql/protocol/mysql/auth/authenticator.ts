@@ -15,12 +15,12 @@ import {
   privateDecrypt,
 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { LruCache, reportIfBug } from '../../../../base/index.ts';
+import { LruCache, tryOr } from '../../../../base/index.ts';
 import { sqlErrors } from '../../../../engine/index.ts';
 import type { AccountCredentials } from '../../../schema/privilege/account-store.ts';
 import { MAX_CACHED_DIGESTS } from '../limits.ts';
 import { checkFastResponse, checkPassword, doubleDigest } from './caching-sha2-password.ts';
-import { checkNativePassword } from './native-password.ts';
+import { checkNativePassword, xorWithMask } from './native-password.ts';
 import { checkSha256Password } from './sha256-password.ts';
 
 export type AuthenticationPlugin = AccountCredentials['plugin'];
@@ -169,14 +169,8 @@ export class Authenticator {
       exchange.send(Buffer.concat([Buffer.from([AUTH_MORE_DATA]), Buffer.from(pem)]));
       packet = await exchange.receive();
     }
-    try {
-      const masked = privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, packet);
-      for (let i = 0; i < masked.length; i++) masked[i] = (masked[i] as number) ^ (nonce[i % nonce.length] as number);
-      return withoutNul(masked);
-    } catch (error) {
-      reportIfBug(error);
-      return undefined;
-    }
+    const masked = tryOr(undefined, () => privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, packet));
+    return masked && withoutNul(xorWithMask(masked, nonce));
   }
 
   #loadPrivateKey(): Promise<KeyObject> {

@@ -8,6 +8,7 @@
  */
 
 import { timingSafeEqual } from 'node:crypto';
+import { xorWithMask } from './native-password.ts';
 import { cryptSalt, SALT_BYTES, sha256, sha256Crypt } from './sha256-crypt.ts';
 
 const DIGEST_CHARACTERS = 43;
@@ -41,7 +42,5 @@ export function checkPassword(authenticationString: Uint8Array, password: Buffer
 export function checkFastResponse(twice: Buffer, nonce: Uint8Array, response: Uint8Array): boolean {
   if (response.length !== 32) return false;
   const mask = sha256(Buffer.concat([twice, nonce]));
-  const once = Buffer.alloc(32);
-  for (let i = 0; i < 32; i++) once[i] = (response[i] as number) ^ (mask[i] as number);
-  return timingSafeEqual(sha256(once), twice);
+  return timingSafeEqual(sha256(xorWithMask(response, mask)), twice);
 }

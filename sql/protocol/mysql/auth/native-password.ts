@@ -27,8 +27,10 @@ export function checkNativePassword(
   const stored = Buffer.from(authenticationString).toString('latin1');
   if (response.length !== 20 || !/^\*[0-9A-Fa-f]{40}$/.test(stored)) return false;
   const twice = Buffer.from(stored.slice(1), 'hex');
-  const mask = sha1(nonce, twice);
-  const once = Buffer.alloc(20);
-  for (let i = 0; i < 20; i++) once[i] = (response[i] as number) ^ (mask[i] as number);
-  return timingSafeEqual(sha1(once), twice);
+  return timingSafeEqual(sha1(xorWithMask(response, sha1(nonce, twice))), twice);
+}
+
+/** Masks or unmasks a password or its digest, as every plugin does. A shorter mask is repeated. */
+export function xorWithMask(bytes: Uint8Array, mask: Uint8Array): Buffer {
+  return Buffer.from(bytes.map((byte, i) => byte ^ (mask[i % mask.length] ?? 0)));
 }

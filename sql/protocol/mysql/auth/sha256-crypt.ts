@@ -38,9 +38,7 @@ export function sha256(bytes: Uint8Array): Buffer {
 }
 
 function repeatTo(bytes: Buffer, length: number): Buffer {
-  const out = Buffer.alloc(length);
-  for (let at = 0; at < length; at += bytes.length) bytes.copy(out, at, 0, Math.min(bytes.length, length - at));
-  return out;
+  return Buffer.alloc(length, bytes);
 }
 
 /** The first digest: password and salt, stretched over the bits of the password's length. */

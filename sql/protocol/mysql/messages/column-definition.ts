@@ -109,12 +109,7 @@ export function columnLength(type: FieldType, results: ResultCharset | undefined
     case 'enum':
       return type.elements.reduce((longest, element) => Math.max(longest, element.length), 0) * maxBytes;
     case 'set':
-      return (
-        Math.max(
-          0,
-          type.elements.reduce((sum, element) => sum + element.length + 1, -1),
-        ) * maxBytes
-      );
+      return type.elements.join(',').length * maxBytes;
     case 'null':
       return 0;
     default:

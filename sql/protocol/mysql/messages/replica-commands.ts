@@ -48,13 +48,8 @@ export function readDumpCommand(payload: Buffer): DumpCommand {
     const position = reader.u32();
     const flags = reader.u16();
     const serverId = reader.u32();
-    return {
-      serverId,
-      file: fileName(reader.rest()),
-      position,
-      gtids: undefined,
-      waits: isBlockingDump(flags, serverId),
-    };
+    const file = fileName(reader.rest());
+    return { serverId, file, position, gtids: undefined, waits: isBlockingDump(flags, serverId) };
   }
   const flags = reader.u16();
   const serverId = reader.u32();

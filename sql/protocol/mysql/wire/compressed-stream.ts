@@ -5,7 +5,7 @@
  */
 
 import { deflateSync, inflateSync } from 'node:zlib';
-import { reportIfBug } from '../../../../base/index.ts';
+import { tryOr } from '../../../../base/index.ts';
 import { MAX_FRAME_PAYLOAD } from '../limits.ts';
 import { MalformedPacketError } from './payload-reader.ts';
 
@@ -60,13 +60,8 @@ export class CompressedStream {
 
 function decodeFrame(body: Buffer, plainLength: number): Buffer {
   if (plainLength === 0) return body;
-  let plain: Buffer;
-  try {
-    plain = inflateSync(body, { maxOutputLength: plainLength });
-  } catch (error) {
-    reportIfBug(error);
-    throw new MalformedPacketError('compressed frame cannot be decompressed');
-  }
+  const plain = tryOr(undefined, () => inflateSync(body, { maxOutputLength: plainLength }));
+  if (plain === undefined) throw new MalformedPacketError('compressed frame cannot be decompressed');
   if (plain.length !== plainLength)
     throw new MalformedPacketError('compressed frame does not match its declared length');
   return plain;

@@ -1,6 +1,6 @@
 /** Translates the rows of MySQL's and MariaDB's grant tables, as a dump has them, into account statements. */
 
-import { reportIfBug } from '../../../../base/index.ts';
+import { tryOr } from '../../../../base/index.ts';
 import { quoteIdentifier, quoteString } from '../../../../parser/index.ts';
 import { accountName } from '../../../schema/privilege/account-store.ts';
 
@@ -122,12 +122,7 @@ function passwordClauses(row: DumpedRow, { Password_locking: locking }: UserAttr
 }
 
 function parseJsonObject(json: string): object {
-  try {
-    return Object(JSON.parse(json));
-  } catch (error) {
-    reportIfBug(error);
-    return {};
-  }
+  return tryOr({}, () => Object(JSON.parse(json)));
 }
 
 function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {

@@ -36,8 +36,11 @@ export function showCreate(session: Session, what: ShowTarget): ValueOrPromise<C
     case 'create table':
     case 'create view':
       return runShowCreateTable(session, what.table, what.kind);
-    case 'create database':
-      return runShowCreateDatabase(session, what.database.name, what.ifNotExists);
+    case 'create database': {
+      const { name } = what.database;
+      const text = session.planner.showCreateDatabase(name, what.ifNotExists);
+      return { columns: [textColumn('Database', 64), textColumn('Create Database', 1024)], rows: [[name, text]] };
+    }
     case 'create resource group':
       return showCreateGroup(session, what.name);
     case 'create placement policy':
@@ -163,10 +166,4 @@ function createViewResult(name: string, create: ShowCreateResult & { kind: 'view
     textColumn('collation_connection', 64),
   ];
   return { columns, rows: [[name, text, characterSetClient, collationConnection]] };
-}
-
-function runShowCreateDatabase(session: Session, name: string, ifNotExists: boolean): CommandResult {
-  const text = session.planner.showCreateDatabase(name, ifNotExists);
-  const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
-  return { columns, rows: [[name, text]] };
 }

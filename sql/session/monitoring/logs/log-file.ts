@@ -3,7 +3,7 @@
  * the disk: if the buffer is full or a write fails, entries are dropped and counted.
  */
 
-import { type Disk, type DiskFile, recoverWith, reportIfBug } from '../../../../base/index.ts';
+import { type Disk, type DiskFile, recoverWith, reportIfBug, tryOr, withResource } from '../../../../base/index.ts';
 import { MAX_UNWRITTEN_LOG_BYTES } from '../limits.ts';
 
 const LINE_FEED = 0x0a;
@@ -133,8 +133,7 @@ export class LogFile {
 
   /** Deletes the log and its rotated files. */
   async clear(): Promise<void> {
-    await this.settle();
-    await this.#close();
+    await this.reopen();
     const path = this.#options.path();
     for (const number of await this.#rotatedFileNumbers(path).catch(recoverWith(() => [])))
       await this.#disk.remove(`${path}.${number}`);
@@ -163,25 +162,16 @@ export class LogFile {
 
   /** Parses the most recent lines as JSON. A line that a crash left incomplete is skipped. */
   async records<Entry>(maxBytes: number): Promise<Entry[]> {
-    return (await this.lines(maxBytes)).flatMap((line) => {
-      try {
-        return [JSON.parse(line) as Entry];
-      } catch (error) {
-        reportIfBug(error);
-        return [];
-      }
-    });
+    return (await this.lines(maxBytes)).flatMap((line) => tryOr([], () => [JSON.parse(line) as Entry]));
   }
 
   async #readTail(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
     const file = await this.#disk.open(path, { create: false }).catch(reportIfBug);
     if (file === undefined) return { text: '', isCut: false };
-    try {
+    return withResource(file, async () => {
       const size = await file.size();
       const from = Math.max(0, size - maxBytes);
       return { text: Buffer.from(await file.read(from, size - from)).toString('utf8'), isCut: from > 0 };
-    } finally {
-      await file.close();
-    }
+    });
   }
 }

@@ -17,9 +17,7 @@ import { SlowLog } from './slow-log.ts';
 import type { StatementEnd } from './statement-end.ts';
 
 /** Administrative statements, which the slow log omits unless log_slow_admin_statements is on. */
-const ADMIN_COMMANDS: ReadonlySet<string> = new Set([
-  ...['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'],
-]);
+const ADMIN_COMMANDS = ['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'];
 
 export interface ServerLogsOptions {
   readonly env: Env;
@@ -192,7 +190,7 @@ export class ServerLogs {
     const { course } = statement;
     const isByScan = course.readsWholeTable && globals.number('log_queries_not_using_indexes') === 1;
     if ((!isSlow && !isByScan) || course.rowsExamined < minExaminedRows) return false;
-    if (ADMIN_COMMANDS.has(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
+    if (ADMIN_COMMANDS.includes(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
     return isSlow || this.slow.passes(globals.number('log_throttle_queries_not_using_indexes'));
   }
 

@@ -1,8 +1,9 @@
 /** Logs in to a source, with TLS if it is configured, and with mysql_native_password or caching_sha2_password. */
 
 import { constants, hash, publicEncrypt } from 'node:crypto';
-import { ByteWriter, type Disk, reportIfBug, type TlsClientOptions } from '../../../../base/index.ts';
+import { ByteWriter, type Disk, reportIfBug, type TlsClientOptions, withResource } from '../../../../base/index.ts';
 import { sqlErrors } from '../../../../engine/index.ts';
+import { xorWithMask } from '../../../protocol/mysql/auth/native-password.ts';
 import { Capability } from '../../../protocol/mysql/wire/constants.ts';
 import { PayloadReader } from '../../../protocol/mysql/wire/payload-reader.ts';
 import { type SourceSettings, tlsRange } from '../channels/source-settings.ts';
@@ -95,10 +96,6 @@ function nullTerminated(text: string): Buffer {
   return Buffer.from(`${text}\0`);
 }
 
-function xor(bytes: Buffer, mask: Buffer): Buffer {
-  return Buffer.from(bytes.map((byte, i) => byte ^ (mask[i % mask.length] ?? 0)));
-}
-
 function scramble({ plugin, nonce }: Challenge, password: string): Buffer {
   if (plugin !== NATIVE && plugin !== CACHING_SHA2) {
     throw sqlErrors.sourceConnection(
@@ -110,7 +107,7 @@ function scramble({ plugin, nonce }: Challenge, password: string): Buffer {
   const digest = (...parts: Buffer[]): Buffer =>
     hash(plugin === NATIVE ? 'sha1' : 'sha256', Buffer.concat(parts), 'buffer');
   const once = digest(Buffer.from(password));
-  return xor(once, plugin === NATIVE ? digest(nonce, digest(once)) : digest(digest(once), nonce));
+  return xorWithMask(once, plugin === NATIVE ? digest(nonce, digest(once)) : digest(digest(once), nonce));
 }
 
 async function publicKey(connection: SourceConnection, disk: Disk, settings: SourceSettings): Promise<Buffer> {
@@ -128,7 +125,7 @@ async function publicKey(connection: SourceConnection, disk: Disk, settings: Sou
 
 function rsaEncryptPassword(password: Buffer, { nonce }: Challenge, key: Buffer): Buffer {
   try {
-    return publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, xor(password, nonce));
+    return publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, xorWithMask(password, nonce));
   } catch (error) {
     reportIfBug(error);
     throw sqlErrors.sourceConnection(CLIENT_ERROR.login, "The source's public key is not a usable RSA key");
@@ -156,11 +153,7 @@ async function readPem(disk: Disk, path: string, errno: number): Promise<Buffer 
   if (path === '') return undefined;
   try {
     const file = await disk.open(path, { create: false, isReadOnly: true });
-    try {
-      return Buffer.from(await file.read(0, Math.min(await file.size(), MAX_PEM_BYTES)));
-    } finally {
-      await file.close();
-    }
+    return Buffer.from(await withResource(file, async () => file.read(0, Math.min(await file.size(), MAX_PEM_BYTES))));
   } catch (error) {
     reportIfBug(error);
     throw sqlErrors.sourceConnection(errno, `Unable to read '${path}' on the server that runs the channel`);
