@@ -3,7 +3,7 @@
  * are strings. A stored setting overrides the startup configuration.
  */
 
-import { parseDuration, reportIfBug, type StoreId } from '../../base/index.ts';
+import { parseDuration, type StoreId, tryOr } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
@@ -136,12 +136,8 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
 export function applyScheduleSettings(config: ScheduleConfig, settings: Settings): ScheduleConfig {
   let changed = config;
   for (const [name, text] of Object.entries(settings)) {
-    try {
-      changed = { ...changed, ...SETTINGS[name]?.read(text) };
-    } catch (error) {
-      // Another version accepted this value. Using the default is better than failing to start PD.
-      reportIfBug(error);
-    }
+    // An invalid value was accepted by another version. Using the default is better than failing to start PD.
+    changed = { ...changed, ...tryOr(undefined, () => SETTINGS[name]?.read(text)) };
   }
   return changed;
 }

@@ -3,7 +3,7 @@
  * character and cached.
  */
 
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import { caseVariants } from './case-folding.ts';
 
 export type Membership = (codePoint: number) => boolean;
@@ -97,12 +97,9 @@ export function property(name: string): Membership | undefined {
   const forms =
     right === undefined ? [left, `Script=${left}`, upperCased] : [`${left}=${right}`, `${propertyName(left)}=${right}`];
   for (const form of forms) {
-    try {
-      return membershipFromRegExp(new RegExp(`\\p{${form}}`, 'u'));
-    } catch (error) {
-      // This spelling is not a Unicode property, so try the next.
-      reportIfBug(error);
-    }
+    // If this spelling is not a Unicode property, try the next.
+    const pattern = tryOr(undefined, () => new RegExp(`\\p{${form}}`, 'u'));
+    if (pattern !== undefined) return membershipFromRegExp(pattern);
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
-import { type Key, keyFromBytes, keyToBytes, reportIfBug } from '../../../base/index.ts';
+import { type Key, keyFromBytes, keyToBytes, tryOr } from '../../../base/index.ts';
 import { rejectPdRequest } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
@@ -73,7 +73,7 @@ function hexOf(key: Key): string {
 /** Parses a rule group. Throws PdError 'invalid-value' with a description of the problem. */
 export function groupOf(value: unknown): RuleGroup {
   const fields = expectObject(value, 'a group of rules');
-  const id = nameField(fields, 'group_id');
+  const id = expectString(fields['group_id'], 'group_id');
   const rules = listField(fields, 'rules', MAX_RULES_OF_GROUP).map((rule) =>
     ruleOf({ ...expectObject(rule, `a rule of group ${id}`), group_id: id }),
   );
@@ -90,8 +90,8 @@ export function groupOf(value: unknown): RuleGroup {
 /** Parses a rule. Throws PdError 'invalid-value' with a description of the problem. */
 export function ruleOf(value: unknown): PlacementRule {
   const fields = expectObject(value, 'a rule');
-  const groupId = nameField(fields, 'group_id');
-  const id = nameField(fields, 'id');
+  const groupId = expectString(fields['group_id'], 'group_id');
+  const id = expectString(fields['id'], 'id');
   const about = `rule ${groupId}/${id}`;
   const start = hexKeyField(fields, 'start_key', about);
   const end = hexKeyField(fields, 'end_key', about);
@@ -150,18 +150,9 @@ export function groupText(group: RuleGroup): string {
 }
 
 export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {
-  return new Map(
-    groups.flatMap((value) => {
-      try {
-        const group = groupOf(value);
-        return [[group.id, group] as const];
-      } catch (error) {
-        reportIfBug(error);
-        // Another version accepted this group. Skipping it is better than failing to start PD.
-        return [];
-      }
-    }),
-  );
+  // An invalid group was accepted by another version. Skipping it is better than failing to start PD.
+  const valid = groups.flatMap((value) => tryOr([], () => [groupOf(value)]));
+  return new Map(valid.map((group) => [group.id, group]));
 }
 
 /* ------------------------------------------------------------------ fields */
@@ -185,10 +176,6 @@ function expectString(value: unknown, what: string): string {
 function expectOneOf<Name extends string>(value: unknown, names: readonly Name[], what: string): Name {
   const name = names.find((known) => known === value);
   return name ?? rejectPdRequest(`${what} must be one of ${names.join(', ')}, not ${formatForError(value)}`);
-}
-
-function nameField(fields: Fields, name: string): string {
-  return expectString(fields[name], name);
 }
 
 function listField(fields: Fields, name: string, most: number): readonly unknown[] {

@@ -39,8 +39,8 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
 
       info.leader.storeId,
     );
-    for (const { storeId } of peers) incrementStoreCount(peerCounts, storeId);
-    if (leaderStore !== undefined) incrementStoreCount(leaderCounts, leaderStore);
+    for (const { storeId } of peers) peerCounts.set(storeId, (peerCounts.get(storeId) ?? 0) + 1);
+    if (leaderStore !== undefined) leaderCounts.set(leaderStore, (leaderCounts.get(leaderStore) ?? 0) + 1);
     const learners = peers.filter((peer) => !isVoterInNewConfig(peer));
     const steps = planMembership(info, { voters, learners, leaderStore });
     if (steps !== undefined && steps.length > 0) {
@@ -86,8 +86,4 @@ export function leastLoaded(
     if (best === undefined || countOf(storeId) < countOf(best)) return storeId;
     return countOf(storeId) === countOf(best) && storeId === preferred ? storeId : best;
   }, undefined);
-}
-
-function incrementStoreCount(counts: Map<StoreId, number>, storeId: StoreId): void {
-  counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
 }
