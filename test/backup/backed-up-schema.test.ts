@@ -26,7 +26,7 @@ test('a backed-up table has its old definition if an ALTER TABLE was still runni
   assert.deepEqual([showCreateTable('d', table, 1n), table.job, table.indexes.length], [definition, undefined, 1]);
 });
 
-test('a whole backup has the extended schema while a table copy adds a global index or a vector', async (t) => {
+test('a whole-cluster backup needs the newer backup format while ALTER TABLE is adding a global index or VECTOR column', async (t) => {
   const { world, a, close } = await openTwoGateways();
   t.after(close);
   const session = a.session();

@@ -46,7 +46,7 @@ test('after adding a NOT NULL vector column, existing rows still have a zero vec
   assert.deepEqual((await copy.query('SELECT e FROM t')).rows, [{ e: Float32Array.of(0, 0) }]);
 });
 
-test('an empty VECTOR column of version 0.13.0 returns text over the wire, although it is given packed floats', async () => {
+test('a VECTOR column in an empty table from Shoal 0.13.0 returns text even if its first value is inserted as bytes', async () => {
   const file = join(import.meta.dirname, '..', '..', '..', 'test', 'embedded', 'vectors-0.13.0.snapshot');
   await using db = await Shoal.create({ from: await Snapshot.load(file) });
   await db.run('ALTER TABLE d.t MODIFY e VECTOR(1) NOT NULL, ADD f VECTOR(1)');

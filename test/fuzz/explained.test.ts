@@ -112,7 +112,7 @@ describe('the filter for known differences from MySQL', () => {
     assert.equal(await explain(query, rows([], ['1'])), 'null-safe-equal-to-nullif');
   });
 
-  it('tolerates that MySQL refuses to alter the number 0 to a date, but no other number', () => {
+  it("tolerates MySQL's error 1292 when ALTER TABLE converts 0 to DATETIME, but not for a nonzero number", () => {
     const refusing = (value: string): string | undefined =>
       explanation(
         'ALTER TABLE r1 MODIFY c1 DATETIME',

@@ -71,7 +71,7 @@ test('latency-sensitive work that always finishes quickly does not pause long ta
   assert.ok(beside >= alone - 1);
 });
 
-test('a waiting task is postponed at most 16 times in a row, however often skipNextSlice is called', async () => {
+test('a waiting task is postponed at most 16 times in a row, however often other work asks to go first', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('server');
   const { scheduler } = timers;

@@ -34,7 +34,7 @@ test('a distributed join with GROUP BY sends the small table and the groups betw
   assert.deepEqual(rowsSent(distribute({ plan, initial: [], slotCount: 0 }, 3).plan), [50, 100]);
 });
 
-test('a filter or top-N query uses one thread if rows are stored in the order of the column, and otherwise several', () => {
+test('a filter or top-N query uses one thread if rows are stored sorted by its filter or sort column, else several', () => {
   const rows = 10_000_000;
   const planner = new ParallelPlanner({
     threads: 2,

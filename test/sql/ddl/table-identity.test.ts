@@ -16,7 +16,7 @@ async function tableOf(storage: Storage, name: string): Promise<TableInfo> {
   return table;
 }
 
-test('a table keeps its original id as its identity when TRUNCATE or ALTER TABLE gives it a new table id', async (t) => {
+test('the stable id of a table stays the same when TRUNCATE or ALTER TABLE assigns a new physical table id', async (t) => {
   const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());

@@ -48,7 +48,7 @@ test('a gateway skips the AUTO_INCREMENT ids that another one has inserted, repl
   assert.equal(await generate(right, 'skipped'), high + 2);
 });
 
-test("explicit ids in another gateway's range insert quickly, and used ids need no reply from that gateway", async () => {
+test('inserting ids that another SQL server has reserved is fast, and replacing those rows works while it is stalled', async () => {
   await create('loaded');
   await generate(left, 'loaded');
   const rows = Array.from({ length: 900 }, (_, i) => `(${i + 2}, 0)`);

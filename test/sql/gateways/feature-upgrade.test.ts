@@ -60,7 +60,7 @@ test('the upgrade waits for an older binlog node and an older gateway, and names
   await gateways.close();
 });
 
-test('--hold-upgrade on one gateway holds the upgrade of the cluster until that gateway leaves', async () => {
+test('new features stay disabled in the cluster until the last SQL server with --hold-upgrade has stopped', async () => {
   const options = { holdsUpgrade: true };
   const gateways = await openTwoGateways(options);
   options.holdsUpgrade = false;

@@ -156,7 +156,7 @@ test('GLOBAL creates a local index with a warning until all gateways are upgrade
 });
 
 for (const isTikvOnly of [false, true]) {
-  test(`stores aggregate the entries of global indexes, and BATCH statements use such indexes${isTikvOnly ? ', in the TiKV-only mode' : ''}`, async () => {
+  test(`aggregates with pushdown and BATCH … DELETE give correct results on global indexes${isTikvOnly ? ', in the TiKV-only mode' : ''}`, async () => {
     const stores = await Stores.open({ seed: 7, stores: 1, segmentBytes: 64 << 20, isTikvOnly });
     const { session } = await openGateway(stores, stores.client(), [
       'CREATE DATABASE d',

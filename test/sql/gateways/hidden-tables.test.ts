@@ -44,7 +44,7 @@ test('the rows of a table that is being filled and is not yet visible are kept w
   await close();
 });
 
-test('if a gateway is lost while it fills a hidden table, another deletes the rows, and the first cannot publish it', async () => {
+test('if a SQL server stalls while loading a not yet visible table, its rows are deleted and the load fails with 8027', async () => {
   const { world, a, b, finish, close } = await startFilling();
   a.storage.hold();
   await world.run(70_000);

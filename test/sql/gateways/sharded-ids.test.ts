@@ -11,7 +11,7 @@ import { Stores } from '../../tikv-lite/client/stores.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
-test('sharded ids have one shard prefix per transaction, use all prefixes, and stay unique without the prefix', async () => {
+test('AUTO_RANDOM and SHARD_ROW_ID_BITS use one shard per transaction, cover all shards, and keep the low bits unique', async () => {
   const gateways = await openTwoGateways();
   const sessions = [gateways.a.session(), gateways.b.session()] as const;
   const [session] = sessions;

@@ -47,7 +47,7 @@ after(async () => {
 });
 
 for (const overWire of [false, true]) {
-  test(`index lookups return the same rows with and without pushdown${overWire ? ', serialized' : ''}`, async () => {
+  test(`index lookups return the same rows with and without pushdown${overWire ? ', with RPC encoding' : ''}`, async () => {
     const ways = overWire ? asMessages : inProcess;
     for (const table of ['t', 'u', 'h', 'w']) {
       for (const text of [
@@ -66,7 +66,7 @@ for (const overWire of [false, true]) {
     }
   });
 
-  test(`index lookups with pushdown see the transaction's own writes${overWire ? ', serialized' : ''}`, async () => {
+  test(`index lookups with pushdown see the transaction's own writes${overWire ? ', with RPC encoding' : ''}`, async () => {
     const ways = overWire ? asMessages : inProcess;
     const sql = ways.pushed;
     const found = async (): Promise<unknown> =>

@@ -12,7 +12,7 @@ const QUERIES = [
 ];
 
 for (const overWire of [false, true]) {
-  test(`reads with pushdown see the transaction's own writes${overWire ? ', serialized' : ''}`, async (context) => {
+  test(`reads with pushdown see the transaction's own writes${overWire ? ', with RPC encoding' : ''}`, async (context) => {
     const ways = await TwoWays.open(
       async (sql) => {
         await sql.query('create table t(a int primary key, b int, key(b))');

@@ -10,7 +10,7 @@ const FIRST_SEED = Number(process.env['PUSHDOWN_SEED'] ?? 1);
 
 for (const overWire of [false, true]) {
   const seed = FIRST_SEED + (overWire ? 1 : 0);
-  test(`pushdown changes no result of random queries, ${overWire ? 'serialized' : 'in process'}, seed ${seed}`, async (context) => {
+  test(`pushdown changes no result of random queries, ${overWire ? 'with RPC encoding' : 'in process'}, seed ${seed}`, async (context) => {
     const maker = new QueryMaker(new SeededRandom(seed));
     const cut = { stride: 23, asyncScans: !overWire, overWire };
     const ways = await TwoWays.open((sql) => maker.fill(sql, 150), cut);

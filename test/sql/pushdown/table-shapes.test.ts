@@ -23,7 +23,7 @@ const QUERIES = [
 ];
 
 for (const overWire of [false, true]) {
-  test(`pushdown changes no result for unusual columns and indexes${overWire ? ', serialized' : ''}`, async (context) => {
+  test(`pushdown changes no result for unusual columns and indexes${overWire ? ', with RPC encoding' : ''}`, async (context) => {
     const ways = await TwoWays.open(
       async (sql) => {
         await sql.query('create table added(a int primary key)');

@@ -13,7 +13,7 @@ const DIMENSION = 64;
 const LIMIT_BYTES = 2 << 20;
 const FILLER_BYTES = 4096;
 
-test('the build of a vector index takes its memory from a full cache, and returns it', async () => {
+test('building a vector index evicts entries from a full cache to get memory, and frees that memory afterwards', async () => {
   const table = tableOf([vectorType(DIMENSION)]);
   const fed = new FedReplica(new MemoryDisk(), table, { limitBytes: LIMIT_BYTES, blockRows: ROWS });
   const random = new SeededRandom(1);

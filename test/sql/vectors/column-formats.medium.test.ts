@@ -24,7 +24,7 @@ describe('the format of a VECTOR column', () => {
   const create = (): Promise<void> =>
     writer.run('DROP TABLE IF EXISTS t', 'CREATE TABLE t (id INT, e VECTOR(2), f VECTOR)');
 
-  it('is that of its first value, also for statements that another session has prepared before', async () => {
+  it('is text or binary according to the first value written, also in statements prepared earlier by another session', async () => {
     await create();
     await reader.client.execute('SELECT e, f FROM t');
     await assert.rejects(writer.run(`INSERT INTO t (e) VALUES ('${TEXT}'), ('[1]')`), { errno: 1105 });
@@ -61,7 +61,7 @@ describe('the format of a VECTOR column', () => {
       insert,
     ],
   })) {
-    it(`is decided by ${name}`, async () => {
+    it(`becomes binary if the first vector is written as bytes by ${name}`, async () => {
       await create();
       await writer.run(...statements);
       assert.deepEqual(await writer.values('SELECT DISTINCT e FROM t'), [PACKED]);
@@ -95,7 +95,7 @@ describe('the format of a VECTOR column', () => {
     'a partitioned CREATE TABLE … SELECT': recreate('(id INT, e VECTOR(2)) PARTITION BY HASH (id) SELECT 1 id, ? e'),
     'CREATE TEMPORARY TABLE … SELECT': ['DROP TABLE t', 'CREATE TEMPORARY TABLE t (e VECTOR(2)) SELECT ? e'],
   })) {
-    it(`is the form of a value that arrives through ${name}`, async () => {
+    it(`is text or binary according to the first value, when that is written through ${name}`, async () => {
       for (const [literal, expected] of [
         [HEX, PACKED],
         [`'${TEXT}'`, TEXT],
@@ -107,7 +107,7 @@ describe('the format of a VECTOR column', () => {
     });
   }
 
-  it('is not decided by assigning a column to itself', async () => {
+  it('stays unset after an UPDATE assigns the column to itself, so a later INSERT of bytes makes it binary', async () => {
     await create();
     await writer.run(...recreate('(e LONGBLOB)'), insert, 'ALTER TABLE t MODIFY e VECTOR(2)', 'UPDATE t SET e = e');
     assert.deepEqual(await reader.values('SELECT e FROM t'), [TEXT]);
@@ -115,7 +115,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED, PACKED]);
   });
 
-  it('is not decided by an autocommit INSERT that fails with a duplicate key', async () => {
+  it('stays unset after an autocommit INSERT of a text value fails with a duplicate key', async () => {
     const session = new SearchedTable(await server.connect({ database: 'd' }));
     await session.run('CREATE TABLE keyed (id INT PRIMARY KEY, e VECTOR(2))', 'INSERT INTO keyed VALUES (1, NULL)');
     await assert.rejects(session.run(`INSERT INTO keyed VALUES (1, '${TEXT}')`), { errno: 1062 });
@@ -123,7 +123,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM keyed'), [PACKED]);
   });
 
-  it('is reported in a note if a text writer decides it during a write of packed floats', async () => {
+  it('is reported in a note to a session inserting bytes if a concurrent INSERT sets it to text first', async () => {
     await create();
     await reader.run("DO GET_LOCK('finish', 0)");
     const written = writer.run(
@@ -134,7 +134,7 @@ describe('the format of a VECTOR column', () => {
     assert.match(JSON.stringify(await rowsOf(writer.client, 'SHOW WARNINGS')), /Note.*SET VECTOR FORMAT BINARY/);
   });
 
-  it('is kept by an ALTER TABLE that waits for the first write', async () => {
+  it('stays binary after an ALTER TABLE that waited for the transaction that wrote the first vector as bytes', async () => {
     await create();
     await writer.run('BEGIN', 'INSERT INTO t (id) VALUES (1)');
     const altered = reader.run('ALTER TABLE t MODIFY id CHAR(9)');
@@ -144,7 +144,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED]);
   });
 
-  it('stays undecided during an online ALTER TABLE, with a warning', async () => {
+  it('is not set by an INSERT during an online ALTER TABLE, which gets a warning, but by the next INSERT after it', async () => {
     await create();
     const rows = Array.from({ length: 1100 }, (_, id) => `(${id})`);
     await writer.run(`INSERT INTO t (id) VALUES ${rows.join()}`, 'BEGIN', 'DELETE FROM t WHERE id = 0');
@@ -158,7 +158,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM t WHERE id IS NULL'), [PACKED, PACKED]);
   });
 
-  it('does not fail an online ALTER TABLE that was planned before the first write', async (context) => {
+  it('can be set by the first INSERT without failing an online ALTER TABLE that is already planned', async (context) => {
     await create();
     await writer.run(`INSERT INTO t (id) VALUES ${Array.from({ length: 1100 }, (_, id) => `(${id})`).join()}`);
     const { catalog } = server.sql;
@@ -174,7 +174,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM t FORCE INDEX (id) WHERE id IS NULL'), [PACKED]);
   });
 
-  it('is not stored while another session holds the global read lock', async () => {
+  it('is not saved in the schema by the first INSERT until another session releases the global read lock', async () => {
     await create();
     await reader.run("DO GET_LOCK('resume', 0)");
     const written = writer.run(
@@ -192,7 +192,7 @@ describe('the format of a VECTOR column', () => {
     assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED]);
   });
 
-  it('passes through schema changes, copies, views and unions', async () => {
+  it('stays binary after ALTER TABLE and TRUNCATE, and is inherited by table copies, views and unions', async () => {
     await create();
     await writer.run(
       'CREATE VIEW w AS SELECT e FROM t',

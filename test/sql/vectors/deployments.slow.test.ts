@@ -52,7 +52,7 @@ test('a vector index serves searches in an embedded database', async (t) => {
   await checkSearches(await connect(t, (await db.listen(0)).port));
 });
 
-test('the formats of columns reach other gateways, a replica and a restored backup, and survive kill -9', async (t) => {
+test('VECTOR columns keep their text or binary format on other SQL servers, on a replica, and after RESTORE or kill -9', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-vectors-'));
   const options = { dataDirectory: join(directory, 'data') };
   const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1 });

@@ -53,7 +53,7 @@ function dieAfterPrewrites({ wire }: Client): void {
 }
 
 for (const writes of [['n'], ['n', 'x']]) {
-  test(`a commit of keys ${writes} needs no extra request if its range lock was lost but the range is unchanged`, async () => {
+  test(`a ${writes.length}-key commit needs no extra request if its range lock was lost but the range is unchanged`, async () => {
     const { own, holder, settle, prepare, loseLock } = await open();
     await prepare(writes);
     await loseLock();
@@ -62,7 +62,7 @@ for (const writes of [['n'], ['n', 'x']]) {
   });
 
   for (const moves of [false, true])
-    test(`a commit of keys ${writes} fails if it lost a range lock and the range changed on ${moves ? 'another' : 'the same'} store`, async () => {
+    test(`a ${writes.length}-key commit fails if it lost a range lock and the range changed on ${moves ? 'another' : 'the same'} store`, async () => {
       const { stores, other, holder, settle, prepare, loseLock, intrude } = await open({ moves });
       await prepare(writes);
       await loseLock();
@@ -75,7 +75,7 @@ for (const writes of [['n'], ['n', 'x']]) {
       assert.equal(await stores.read(other.storage, 'n'), 'old');
     });
 
-  test(`a commit of keys ${writes} rechecks its locked range separately if the Raft leader has moved`, async () => {
+  test(`a ${writes.length}-key commit rechecks its locked range separately if the Raft leader has moved`, async () => {
     const { stores, own, other, holder, settle, prepare } = await open({ moves: true });
     await prepare(writes);
     await stores.moveLeader('c', 2);
@@ -84,7 +84,7 @@ for (const writes of [['n'], ['n', 'x']]) {
     assert.equal(await stores.read(other.storage, 'n'), 'new');
   });
 
-  test(`a commit of keys ${writes} whose reply is lost succeeds even if its locked range changes before the retry`, async () => {
+  test(`a ${writes.length}-key commit whose reply is lost succeeds even if its locked range changes before the retry`, async () => {
     const { stores, own, other, holder, settle, prepare, loseLock, intrude } = await open();
     await prepare(writes);
     own.wire.trouble.replyLoss = 1;
@@ -126,7 +126,7 @@ test('another client rolls back an abandoned commit if its locked range changed 
 });
 
 for (const change of ['split', 'transfer'])
-  test(`a key range that a commit is checking blocks writers, and counts as changed after a region ${change}`, async () => {
+  test(`commit-time validation of a key range blocks writers, and reports a change after a region ${change}`, async () => {
     const { stores, holder, settle, regionAt, intrude } = await open({ moves: change === 'transfer' });
     const watch = regionAt('c').rangeLocks.watch(holder.startTs, [{ range: RANGE, sinceTs: holder.startTs }]);
     await settle(() => watch.searched);

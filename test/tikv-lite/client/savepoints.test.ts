@@ -72,7 +72,7 @@ type Step =
   | { readonly kind: 'back'; readonly to: number };
 
 for (const largeWrites of [undefined, 2])
-  test(`random writes and savepoint rollbacks match a model if the buffer turns compact after ${largeWrites} writes`, () => {
+  test(`random writes and savepoint rollbacks match a model if the buffer switches to a packed encoding after ${largeWrites} writes`, () => {
     const step: fc.Arbitrary<Step> = fc.oneof(
       {
         weight: 6,

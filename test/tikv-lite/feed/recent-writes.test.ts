@@ -20,7 +20,7 @@ test('the buffer of recent changes serves only subscribers that start after the 
   assert.deepEqual(recent.since(REGION, 20n as Ts), []);
 });
 
-test('checkpoints at the same Raft index get different identifiers during and after a snapshot installation', () => {
+test('at the same Raft index, the checkpoint id during a snapshot installation differs from the id after it', () => {
   const replica = { region: singleReplicaRegion(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
   assert.notEqual(
     nameOfCheckpoint([{ ...replica, state: 'applying' }]),

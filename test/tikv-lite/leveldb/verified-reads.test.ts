@@ -83,7 +83,7 @@ test('a read in the thread pool fails on a damaged block', async (t) => {
 });
 
 for (const next of ['get', 'scan', 'flush', 'close'] as const)
-  test(`damage that a compaction has copied is found by the next ${next}, and after a restart`, async (t) => {
+  test(`corrupt data that a compaction copied to a new SSTable makes the next ${next} fail, and also reopening the engine`, async (t) => {
     const opened = t.mock.method(ClassicLevel.prototype, 'open');
     const { engine, directory, options } = await engineWithRows(t, ROWS);
     await engine.flush();

@@ -31,7 +31,7 @@ test('a transaction counts as abandoned some seconds after its connection ends, 
   assert.equal(owners.isAbandoned(FIRST), false);
 });
 
-test('an abrupt disconnect abandons transactions within 3 s, unless the client is too old to announce shutdowns', async () => {
+test('transactions count as abandoned 3 s after an abrupt disconnect, unless the client predates shutdown messages', async () => {
   const { world, owners, connect } = start();
   const [dead, older] = [connect(), new TxnOwner()];
   older.promises(false);

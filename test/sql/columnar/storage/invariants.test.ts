@@ -27,7 +27,7 @@ function sealedBlock(length = 2): SealedBlock {
   return { segment, removals: new DeletedRowTracker() };
 }
 
-test('a row change at a timestamp that was already declared complete fails an assertion', () => {
+test('a row change fails an assertion if the columnar replica has already applied all commits up to its timestamp', () => {
   const replica = replicaWithTwoRows();
   follow(replica, [changeOf(table, 3, [30], ts(2))]);
   assert.throws(() => replica.resolve(ts(3)), /AssertionError: changes are applied in commit order/);

@@ -79,7 +79,7 @@ test('a read on a lagging follower waits until the missing entries are applied',
   assert.equal(await valueAt(cluster, behind), 'after');
 });
 
-test('a follower read waits until the beforeReplicaRead hook on the leader has finished with the read timestamp', async () => {
+test('a follower read sends its timestamp to the leader, and waits until an asynchronous callback there completes', async () => {
   const asked: { readonly storeId: StoreId; readonly readTs: Ts }[] = [];
   const waiting: (() => void)[] = [];
   const cluster: Cluster = await Cluster.start({
