@@ -187,3 +187,4 @@ export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from
 export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';
 export { withResolvers } from './with-resolvers.ts';
+export { memoized } from './collections/memoized.ts';

@@ -3,6 +3,7 @@
 import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetReader } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
+import { memoized } from '../../base/index.ts';
 
 /** The bytes of a file from `at` to `end`, which are stored in the object `key` starting at offset `skip`. */
 export interface ObjectSegment {
@@ -87,12 +88,7 @@ export class S3Reader implements TargetReader {
   }
 
   #fetchReadWindow(number: number): Promise<Buffer> {
-    let window = this.#cachedReadWindows.get(number);
-    if (window === undefined) {
-      window = readSegments(this.#client, this.#segments, number * READ_WINDOW_BYTES, (number + 1) * READ_WINDOW_BYTES);
-      this.#cachedReadWindows.set(number, window);
-    }
-    return window;
+    return memoized(this.#cachedReadWindows, number, () => readSegments(this.#client, this.#segments, number * READ_WINDOW_BYTES, (number + 1) * READ_WINDOW_BYTES));
   }
 
   async close(): Promise<void> {

@@ -10,6 +10,7 @@ import type { S3Location } from './s3-location.ts';
 import { abortUpload, deleteObject, listObjects, listUploads } from './s3-objects.ts';
 import { S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
+import { memoized } from '../../base/index.ts';
 
 const DELETED_AT_A_TIME = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */
@@ -73,11 +74,7 @@ export class S3Target implements BackupTarget {
   }
 
   async extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    let file = this.#appendableObjects.get(name);
-    if (file === undefined) {
-      file = new AppendableObject(this.#client, this.#key(name));
-      this.#appendableObjects.set(name, file);
-    }
+    const file = memoized(this.#appendableObjects, name, () => new AppendableObject(this.#client, this.#key(name)));
     await file.write(at, bytes);
   }
 

@@ -6,6 +6,7 @@
 import type { Collation } from '../charset/collation.ts';
 import { legacyCollationVariant } from '../charset/collations.ts';
 import { characterCount } from '../types/field-types.ts';
+import { memoized } from '../../base/index.ts';
 
 /** The parser of an index. Undefined means the built-in one. */
 export type WordParser = 'ngram' | undefined;
@@ -94,10 +95,5 @@ const tokenizerCache = new Map<string, FulltextTokenizer>();
 /** Returns a shared tokenizer, so that its key caches are reused. */
 export function tokenizerFor(collation: Collation, parser: WordParser, hasStopwords = false): FulltextTokenizer {
   const name = `${collation.name} ${parser ?? ''} ${hasStopwords}`;
-  let words = tokenizerCache.get(name);
-  if (words === undefined) {
-    words = new FulltextTokenizer(collation, parser, hasStopwords);
-    tokenizerCache.set(name, words);
-  }
-  return words;
+  return memoized(tokenizerCache, name, () => new FulltextTokenizer(collation, parser, hasStopwords));
 }

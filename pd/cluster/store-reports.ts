@@ -2,6 +2,7 @@
 
 import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
+import { memoized } from '../../base/index.ts';
 
 export interface StoreReport {
   /** Undefined until this PD instance receives a heartbeat from the store. */
@@ -27,12 +28,7 @@ export class StoreReports {
 
   /** Returns the report of a store. For a store without a heartbeat, it creates one that starts the timeout now. */
   expect(storeId: StoreId, nowMs: number): StoreReport {
-    let report = this.#reports.get(storeId);
-    if (report === undefined) {
-      report = { heartbeat: undefined, heardAtMs: nowMs, heardAtWallMs: 0 };
-      this.#reports.set(storeId, report);
-    }
-    return report;
+    return memoized(this.#reports, storeId, () => ({ heartbeat: undefined, heardAtMs: nowMs, heardAtWallMs: 0 }));
   }
 
   connected(storeId: StoreId): void {

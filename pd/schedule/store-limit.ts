@@ -3,6 +3,7 @@
 import type { StoreId } from '../../base/index.ts';
 import { MIN_REGION_BYTES } from '../cluster/region-info.ts';
 import type { ObservedCluster } from './cluster-view.ts';
+import { memoized } from '../../base/index.ts';
 
 /** The operator steps that are limited. */
 type LimitKind = 'add-learner' | 'remove-peer';
@@ -44,11 +45,7 @@ export class StoreLimits {
     const perMs = (config.storeLimitPerMinute * LARGE_REGION_MOVE_COST) / MINUTE_MS;
     const capacity = Math.max(MIN_BURST * LARGE_REGION_MOVE_COST, perMs * BURST_MS);
     const buckets = this.#buckets[kind];
-    let bucket = buckets.get(storeId);
-    if (bucket === undefined) {
-      bucket = { tokens: capacity, filledAtMs: nowMs };
-      buckets.set(storeId, bucket);
-    }
+    const bucket = memoized(buckets, storeId, () => ({ tokens: capacity, filledAtMs: nowMs }));
     bucket.tokens = Math.min(capacity, bucket.tokens + Math.max(0, nowMs - bucket.filledAtMs) * perMs);
     bucket.filledAtMs = nowMs;
     return bucket;

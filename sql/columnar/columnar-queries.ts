@@ -10,7 +10,6 @@ import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import type { TableRowCountLookup } from '../offload/plan-weight.ts';
 import { offloadedQueryFactory, type SelectExecution } from '../offload/relay.ts';
-import { memoized } from '../planning/plan/memoize.ts';
 import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
@@ -21,6 +20,7 @@ import type { ColumnarRouter } from './columnar-router.ts';
 import { rowsOf, scansReplicaPerOuterRow } from './engine-choice.ts';
 import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './limits.ts';
 import { searchReplicas } from './vector-search/remote-search.ts';
+import { memoized } from '../../base/index.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 

@@ -8,6 +8,7 @@ import { isVoterInNewConfig } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { type Labels, labelOf, type PlacementRule } from './placement-rule.ts';
+import { memoized } from '../../../base/index.ts';
 
 type Stores = ClusterView['stores'];
 
@@ -19,12 +20,7 @@ const labelsOfStores = new WeakMap<Stores, readonly string[]>();
 /** Returns the cluster's `location-labels` or, if there are none, all store labels in their order. */
 function clusterLabels({ config, stores }: ClusterView): readonly string[] {
   if (config.locationLabels.length > 0) return config.locationLabels;
-  let labels = labelsOfStores.get(stores);
-  if (labels === undefined) {
-    labels = [...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key)))];
-    labelsOfStores.set(stores, labels);
-  }
-  return labels;
+  return memoized(labelsOfStores, stores, () => [...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key)))]);
 }
 
 export function locationLabelsOf(view: ClusterView, { locationLabels }: PlacementRule): readonly string[] {

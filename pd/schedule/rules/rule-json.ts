@@ -10,6 +10,7 @@ import {
   type RuleGroup,
   type RuleGroups,
 } from './placement-rule.ts';
+import { memoized } from '../../../base/index.ts';
 
 export interface RuleJson {
   readonly group_id: string;
@@ -144,9 +145,7 @@ function constraintOf(value: unknown, about: string): LabelConstraint {
 const groupJsonCache = new WeakMap<RuleGroup, string>();
 
 export function groupText(group: RuleGroup): string {
-  let text = groupJsonCache.get(group);
-  if (text === undefined) groupJsonCache.set(group, (text = JSON.stringify(groupJson(group))));
-  return text;
+  return memoized(groupJsonCache, group, () => JSON.stringify(groupJson(group)));
 }
 
 export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {

@@ -14,7 +14,6 @@ import {
 import { compileInstrumented, currentProfiler } from '../../execution/executor/compile-plan.ts';
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import { batchesOf } from '../../execution/executor/generator-operator.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
 import { Unsupported } from './form.ts';
@@ -28,6 +27,7 @@ import { operatorStream } from './pipeline/operator-stream.ts';
 import { newNumericRowBuffer, RowsSink } from './row-writer.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';
 import { runPipeline } from './stream.ts';
+import { memoized } from '../../../base/index.ts';
 
 export { isWorthFusing } from './pipeline/fusable.ts';
 

@@ -6,7 +6,7 @@
 
 import { LruCache } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
 export class KernelState {

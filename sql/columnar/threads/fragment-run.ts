@@ -6,7 +6,6 @@ import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
 import { OperatorProfiler, type OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
 import type { TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import { type TaskRunOptions, WorkerTaskExecution } from '../../offload/task-run.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { ScanPartitioning } from '../exchange-planner.ts';
 import { typesOf } from '../plan-properties.ts';
@@ -22,6 +21,7 @@ import {
   stripedView,
   type ThreadShare,
 } from './split-view.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
 export interface FragmentWork {

@@ -8,7 +8,6 @@ import { defined, type Steps, type TableId } from '../../../base/index.ts';
 import { type EvaluationContext, recordPrefix, storedIds } from '../../../engine/index.ts';
 import { compilePartitions } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { ReplicaView, TableView } from '../storage/table-view.ts';
 import { euclideanNorm, IndexVectorSpace } from '../storage/vector-index/index-space.ts';
@@ -16,6 +15,7 @@ import { type BlockFilterFactory, compileBlockFilter, type Hold, visibilityFilte
 import { BlockSearch, type Search } from './block-search.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { SearchArguments } from './search-messages.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** The default of shoal_vector_search_effort, for which the following numbers hold. */
 const DEFAULT_EFFORT = 100;

@@ -9,7 +9,6 @@ import { encodeUint32 } from '../../offload/link.ts';
 import { packSubplan } from '../../offload/portable-query.ts';
 import { relayPacked } from '../../offload/relay.ts';
 import { requestSearch } from '../../offload/search-request.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
 import type { RunningSession, StatementRun } from '../../session/state/statement-run.ts';
@@ -18,6 +17,7 @@ import type { ColumnarRoute } from '../columnar-router.ts';
 import { MAX_VECTOR_LAG_WAIT_MS } from '../limits.ts';
 import { typesOf } from '../plan-properties.ts';
 import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSession } from './search-messages.ts';
+import { memoized } from '../../../base/index.ts';
 
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 

@@ -4,10 +4,10 @@
  */
 
 import type { ColumnId } from '../../../base/index.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import { type ColumnChunk, NO_TEXT } from '../storage/column.ts';
 import { Dictionary } from '../storage/dictionary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** It is bounded by the dictionaries that it merges. */
 class MergedDictionary extends Dictionary {

@@ -4,10 +4,10 @@ import type { TableId, Ts } from '../../../base/index.ts';
 import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
 import { compilePartitions, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { combinePartitionViews } from './joined-view.ts';
+import { memoized } from '../../../base/index.ts';
 
 /**
  * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are

@@ -3,8 +3,8 @@
 import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { QualifiedName } from './ddl-context.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_VIEW_DEPTH = 64;

@@ -5,8 +5,8 @@
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, Operator } from '../../../engine/index.ts';
 import { ForwardingOperator } from '../../../engine/index.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** Statistics over all executions of one plan node. */
 export interface OperatorStatistics {

@@ -3,10 +3,10 @@
 import { defined } from '../../../base/index.ts';
 import { type ColumnExpression, OrderedMerge } from '../../../engine/index.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
-import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 import { compilePartitions } from './partition-pruning.ts';
+import { memoized } from '../../../base/index.ts';
 
 export function compilePartitionMerge(
   plan: PhysicalScan,

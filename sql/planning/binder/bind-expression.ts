@@ -21,7 +21,6 @@ import { isLiteral, quoteIdentifier } from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
 import { COMPARISON_OPERATORS, columnOf, columnUids, coveredBy, isVolatile, uidsOf } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
-import { memoized } from '../plan/memoize.ts';
 import { type PendingApply, pendingApplyOfValue } from '../plan/plan-builders.ts';
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -42,6 +41,7 @@ import { columnDefault } from './column-default.ts';
 import { castTemporalPlaceholders, describeOperands } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
+import { memoized } from '../../../base/index.ts';
 
 export interface ExpressionBinderOptions {
   readonly context: BindContext;

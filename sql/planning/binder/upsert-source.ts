@@ -6,9 +6,9 @@
 import type { FieldType } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { nodesOfKind, plainSelectItem } from '../../../parser/index.ts';
-import { memoized } from '../plan/memoize.ts';
 import { aggregateCalls } from './ast-walk.ts';
 import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
+import { memoized } from '../../../base/index.ts';
 
 export interface UpsertSource {
   readonly query: ast.QueryExpression;

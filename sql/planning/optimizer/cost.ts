@@ -1,7 +1,6 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
-import { memoized } from '../plan/memoize.ts';
 import { bothJoinOrders, select } from '../plan/plan-builders.ts';
 import { hasSideEffects, sourcesOf } from '../plan/plan-walk.ts';
 import { usesAnyColumnar } from './access-path.ts';
@@ -10,6 +9,7 @@ import { APPLY_ROW_COST, hashJoinCost, JOIN_OUTPUT_COST, SUBPLAN_START_COST } fr
 import { choosePath } from './path-choice.ts';
 import { findLookup } from './physical-index-join.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
+import { memoized } from '../../../base/index.ts';
 
 const costCache = new WeakMap<LogicalPlan, number>();
 

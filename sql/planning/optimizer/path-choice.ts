@@ -7,7 +7,6 @@
 import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
-import { memoized } from '../plan/memoize.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
@@ -28,6 +27,7 @@ import { indexMergePaths, indexPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skipScanPaths } from './skipping-paths.ts';
 import { fulltextAccessPath } from './text-search-path.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** A longer list of keys competes with the other paths by cost. */
 const MAX_PREFERRED_POINT_LOOKUPS = 4096;

@@ -1,7 +1,6 @@
 /** Adds up the cost of a finished physical plan, in the units of `cost-units.ts`. */
 
 import type { Expression } from '../../../engine/index.ts';
-import { memoized } from '../plan/memoize.ts';
 import {
   type PhysicalHashJoin,
   type PhysicalLimit,
@@ -31,6 +30,7 @@ import {
   sortCost,
 } from './cost-units.ts';
 import { spatialRelation } from './spatial-conditions.ts';
+import { memoized } from '../../../base/index.ts';
 
 export interface PlanCost {
   readonly total: number;

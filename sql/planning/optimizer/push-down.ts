@@ -16,7 +16,6 @@ import {
   isPushableAggregate,
 } from '../../../tikv-lite/index.ts';
 import { columnAt, isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
-import { memoized } from '../plan/memoize.ts';
 import {
   findsRecords,
   mapPhysicalChildren,
@@ -35,6 +34,7 @@ import { hasWholeKeys } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { splitAggregation } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
+import { memoized } from '../../../base/index.ts';
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
 const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);

@@ -3,7 +3,7 @@
 import { appendTo } from '../../../base/index.ts';
 import type { CallExpression, Expression } from '../../../engine/index.ts';
 import { sameExpressions } from './expressions.ts';
-import { memoized } from './memoize.ts';
+import { memoized } from '../../../base/index.ts';
 
 interface Entry<T> {
   readonly key: readonly Expression[];

@@ -20,7 +20,7 @@ import type {
   WindowCall,
   WindowPlan,
 } from './logical-plan.ts';
-import { memoized } from './memoize.ts';
+import { memoized } from '../../../base/index.ts';
 
 export function nullableColumns(columns: readonly PlanColumn[]): PlanColumn[] {
   return columns.map((column) =>

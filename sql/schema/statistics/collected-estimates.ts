@@ -14,6 +14,7 @@ import {
   type ValueBound,
 } from './table-estimates.ts';
 import { keyPositionOf, valueKey } from './value-keys.ts';
+import { memoized } from '../../../base/index.ts';
 
 function withoutEstimateTracking(known: PlanTimeValues): PlanTimeValues {
   return { ...constantPlanValues, valueOf: (expression) => known.valueOf(expression) };
@@ -45,12 +46,7 @@ export class CollectedEstimates implements TableEstimates {
   }
 
   column(offset: number): ColumnEstimates {
-    let found = this.#columns.get(offset);
-    if (found === undefined) {
-      found = this.#columnAt(offset);
-      this.#columns.set(offset, found);
-    }
-    return found;
+    return memoized(this.#columns, offset, () => this.#columnAt(offset));
   }
 
   #columnAt(offset: number): ColumnEstimates {

@@ -4,8 +4,8 @@
  */
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { memoized } from '../../../planning/plan/memoize.ts';
 import type { KernelWriter } from '../kernel.ts';
+import { memoized } from '../../../../base/index.ts';
 
 /** The number that a lookup gives for a key that is not in the table, if it may not add it. */
 export const NOT_FOUND = 2 ** 30;

@@ -9,10 +9,10 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../../engine/index.ts';
-import { memoized } from '../../../planning/plan/memoize.ts';
 import { type Form, NO_ID, Unsupported } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { WideNumberTerm } from '../wide/limb-code.ts';
+import { memoized } from '../../../../base/index.ts';
 
 export interface CompiledTerm {
   /** JavaScript for the value. It is cheap enough to repeat, typically a name or a literal. */

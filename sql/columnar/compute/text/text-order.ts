@@ -4,9 +4,9 @@
  */
 
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
-import { memoized } from '../../../planning/plan/memoize.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
+import { memoized } from '../../../../base/index.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */

@@ -9,7 +9,6 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
-import { memoized } from '../../plan/memoize.ts';
 import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
@@ -21,6 +20,7 @@ import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { type JoinCondition, type JoinInput, orderColumnarJoins } from './columnar-join-order.ts';
 import { isReorderable, withFlattenedInputs } from './open-join-inputs.ts';
+import { memoized } from '../../../../base/index.ts';
 
 /** More inputs than this are ordered greedily. */
 const MAX_EXHAUSTIVE_INPUTS = 10;

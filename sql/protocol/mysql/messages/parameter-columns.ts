@@ -2,6 +2,7 @@
 
 import { type FieldType, fieldTypes } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
+import { memoized } from '../../../../base/index.ts';
 
 const MAX_TEXT_CHARACTERS = 16_383;
 const TEXT_PARAMETER_COLUMN = columnOf(fieldTypes.varchar(MAX_TEXT_CHARACTERS));
@@ -14,10 +15,5 @@ function columnOf(type: FieldType): ResultColumn {
 const cache = new WeakMap<readonly (FieldType | undefined)[], readonly ResultColumn[]>();
 
 export function parameterColumns(types: readonly (FieldType | undefined)[]): readonly ResultColumn[] {
-  let columns = cache.get(types);
-  if (columns === undefined) {
-    columns = types.map((type) => (type === undefined ? TEXT_PARAMETER_COLUMN : columnOf(type)));
-    cache.set(types, columns);
-  }
-  return columns;
+  return memoized(cache, types, () => types.map((type) => (type === undefined ? TEXT_PARAMETER_COLUMN : columnOf(type))));
 }

@@ -1,4 +1,4 @@
-/** Caches results that the planner needs repeatedly. */
+/** Get-or-create access to maps and caches. */
 
 /** Returns the entry of a Map or WeakMap, and computes and stores it first if it is missing. */
 export function memoized<K, V>(
