@@ -5,8 +5,7 @@
 
 import { type KeyRange, type KvPair, partitionPoint } from '../base/index.ts';
 import { BlockReader, pairsOf } from './block-file.ts';
-import type { IndexedBlock } from './block-index.ts';
-import { readIndex } from './block-index.ts';
+import { type IndexedBlock, readIndex } from './block-index.ts';
 import { type BackupDataFile, folderOf, type Manifest } from './layout.ts';
 import { isBelow, rangeOf, rangesWithin } from './plan.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';

@@ -36,6 +36,7 @@ export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
+export { memoized } from './collections/memoized.ts';
 export { appendTo, groupBy } from './collections/multimap.ts';
 export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
@@ -187,4 +188,3 @@ export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from
 export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';
 export { withResolvers } from './with-resolvers.ts';
-export { memoized } from './collections/memoized.ts';

@@ -4,8 +4,15 @@
  */
 
 import { resolve } from 'node:path';
-import type { Manifest } from '../backup/index.ts';
-import { BackupError, isS3, openTarget, scopeText, verifyTarget, withParametersFromEnv } from '../backup/index.ts';
+import {
+  BackupError,
+  isS3,
+  type Manifest,
+  openTarget,
+  scopeText,
+  verifyTarget,
+  withParametersFromEnv,
+} from '../backup/index.ts';
 import { realEnv } from '../base/index.ts';
 import type { LoginFlags } from './shell/login-flags.ts';
 

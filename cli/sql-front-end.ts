@@ -4,8 +4,7 @@
  */
 
 import { join, resolve } from 'node:path';
-import type { GcHold } from '../backup/index.ts';
-import { BackupService } from '../backup/index.ts';
+import { BackupService, type GcHold } from '../backup/index.ts';
 import {
   type Disk,
   keyOf,

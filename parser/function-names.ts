@@ -1,7 +1,6 @@
 /** Function names that the grammar treats specially. */
 
-import type { AggregateName } from './ast.ts';
-import { AGGREGATE_NAMES } from './ast.ts';
+import { AGGREGATE_NAMES, type AggregateName } from './ast.ts';
 
 /** Maps the lower-case names of aggregate functions to their canonical names. */
 export const AGGREGATES = new Map<string, AggregateName>([

@@ -4,22 +4,22 @@
  */
 
 import { sqlErrors } from '../engine/index.ts';
-import type {
-  AggregateFunction,
-  AggregateName,
-  CharFunction,
-  ColumnReference,
-  Expression,
-  JsonOnEmptyOrError,
-  JsonValueFunction,
-  MatchAgainst,
-  OrderItem,
-  QueryExpression,
-  Window,
-  WindowFunction,
-  WindowSpecification,
+import {
+  type AggregateFunction,
+  type AggregateName,
+  type CharFunction,
+  type ColumnReference,
+  type Expression,
+  type JsonOnEmptyOrError,
+  type JsonValueFunction,
+  type MatchAgainst,
+  type OrderItem,
+  type QueryExpression,
+  WINDOW_FUNCTION_ARITY,
+  type Window,
+  type WindowFunction,
+  type WindowSpecification,
 } from './ast.ts';
-import { WINDOW_FUNCTION_ARITY } from './ast.ts';
 import { AGGREGATES, IGNORE_SPACE_FUNCTIONS, NON_KEYWORD_AGGREGATES } from './function-names.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_IF_CHAIN, MAX_NESTED_IFS } from './limits.ts';

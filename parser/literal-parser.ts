@@ -1,19 +1,19 @@
 /** Parses literals, `?` placeholders and variables. */
 
 import { sqlErrors } from '../engine/index.ts';
-import type {
-  BytesLiteral,
-  Expression,
-  IntervalUnit,
-  Literal,
-  ParameterMarker,
-  StringLiteral,
-  SystemVariable,
-  TemporalLiteral,
-  UserVariable,
-  VariableScope,
+import {
+  type BytesLiteral,
+  type Expression,
+  INTERVAL_UNITS,
+  type IntervalUnit,
+  type Literal,
+  type ParameterMarker,
+  type StringLiteral,
+  type SystemVariable,
+  type TemporalLiteral,
+  type UserVariable,
+  type VariableScope,
 } from './ast.ts';
-import { INTERVAL_UNITS } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
 import { MAX_PARAMETERS } from './limits.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';

@@ -2,8 +2,14 @@
 
 import { AccountParser } from './account-parser.ts';
 import type { Identifier, TableName } from './ast.ts';
-import type { DescribeTable, ShowFilter, ShowLimit, ShowStatement, ShowTarget } from './ast-utility.ts';
-import { ARGUMENTLESS_SHOW_FORMS } from './ast-utility.ts';
+import {
+  ARGUMENTLESS_SHOW_FORMS,
+  type DescribeTable,
+  type ShowFilter,
+  type ShowLimit,
+  type ShowStatement,
+  type ShowTarget,
+} from './ast-utility.ts';
 import { TOKEN } from './tokens.ts';
 
 /** The first keywords of the forms that are accepted but kept as text. */

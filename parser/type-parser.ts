@@ -1,7 +1,13 @@
 /** Parses data types: column types and the target types of CAST. */
 
-import type { CastType, CastTypeName, DataType, DataTypeName } from './ast.ts';
-import { SIMPLE_CAST_TYPES, SPATIAL_TYPES } from './ast.ts';
+import {
+  type CastType,
+  type CastTypeName,
+  type DataType,
+  type DataTypeName,
+  SIMPLE_CAST_TYPES,
+  SPATIAL_TYPES,
+} from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
 import type { Keyword } from './keywords.ts';
 import { LiteralParser } from './literal-parser.ts';

@@ -1,9 +1,8 @@
 /** Reads a file that is stored as one or more S3 objects, with range requests and read-ahead for sequential access. */
 
-import { reportIfBug } from '../../base/index.ts';
+import { memoized, reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetReader } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
-import { memoized } from '../../base/index.ts';
 
 /** The bytes of a file from `at` to `end`, which are stored in the object `key` starting at offset `skip`. */
 export interface ObjectSegment {
@@ -88,7 +87,9 @@ export class S3Reader implements TargetReader {
   }
 
   #fetchReadWindow(number: number): Promise<Buffer> {
-    return memoized(this.#cachedReadWindows, number, () => readSegments(this.#client, this.#segments, number * READ_WINDOW_BYTES, (number + 1) * READ_WINDOW_BYTES));
+    return memoized(this.#cachedReadWindows, number, () =>
+      readSegments(this.#client, this.#segments, number * READ_WINDOW_BYTES, (number + 1) * READ_WINDOW_BYTES),
+    );
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,6 @@
 /** A backup target under a prefix of an S3-compatible bucket. */
 
-import type { Env } from '../../base/index.ts';
-import { LruCache } from '../../base/index.ts';
+import { type Env, LruCache, memoized } from '../../base/index.ts';
 import { LeaseLock } from '../lease-lock.ts';
 import type { BackupTarget, TargetReader, TargetWriter } from '../target.ts';
 import { AppendableObject, listSegments } from './growing-object.ts';
@@ -10,7 +9,6 @@ import type { S3Location } from './s3-location.ts';
 import { abortUpload, deleteObject, listObjects, listUploads } from './s3-objects.ts';
 import { S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
-import { memoized } from '../../base/index.ts';
 
 const DELETED_AT_A_TIME = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */

@@ -2,8 +2,7 @@
 
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { Metadata } from '@grpc/grpc-js';
-import type { RpcError } from './rpc-error.ts';
-import { RpcError as RpcFailure, rpcErrorOf } from './rpc-error.ts';
+import { type RpcError, RpcError as RpcFailure, rpcErrorOf } from './rpc-error.ts';
 import type { MessageStream } from './service.ts';
 
 /**

@@ -1,7 +1,6 @@
 /** Lists the binlog files on disk at startup and truncates them to the last checkpoint. */
 
-import type { Disk, Logger } from '../../base/index.ts';
-import { type Timers, withResource } from '../../base/index.ts';
+import { type Disk, type Logger, type Timers, withResource } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';

@@ -3,8 +3,7 @@
  * lets a lookup by timestamp or GTID set skip most of a large file.
  */
 
-import type { Ts } from '../../base/index.ts';
-import { partitionPoint } from '../../base/index.ts';
+import { partitionPoint, type Ts } from '../../base/index.ts';
 import type { GtidSet } from '../../engine/index.ts';
 
 export interface IndexedPosition {

@@ -3,8 +3,7 @@
  * are sorted and how they are encoded in spill files.
  */
 
-import type { Key, Ts } from '../../base/index.ts';
-import { SortedRuns, type TemporaryFiles } from '../../base/index.ts';
+import { type Key, SortedRuns, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
 import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 

@@ -33,8 +33,7 @@ import {
   type LogStatus,
   type ShowBinlogEventsRow,
 } from '../../sql/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
-import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
 import { startNoteCleanup } from '../note-cleanup.ts';
 import { wrapDumpClient } from '../serve/mariadb-client.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../serve-pipeline.ts';

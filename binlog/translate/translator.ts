@@ -8,8 +8,8 @@
 
 import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import { automaticGtidTag, isRecordKey, parseGtid, stableTableId, tableIdOfKey } from '../../engine/index.ts';
-import type { BatchedTransaction } from '../../sql/index.ts';
 import {
+  type BatchedTransaction,
   type BinlogMetadataRecord,
   type BinlogRewrite,
   type BinlogSettings,

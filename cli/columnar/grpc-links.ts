@@ -10,8 +10,16 @@ import {
   type ResponseOf,
   RpcError,
 } from '../../base/rpc/index.ts';
-import type { ColumnarNode, NodeStatus, NodeTransport, PartRequest, PartStream } from '../../sql/index.ts';
-import { ColumnsUnavailable, deserializeError, serializeError } from '../../sql/index.ts';
+import {
+  type ColumnarNode,
+  ColumnsUnavailable,
+  deserializeError,
+  type NodeStatus,
+  type NodeTransport,
+  type PartRequest,
+  type PartStream,
+  serializeError,
+} from '../../sql/index.ts';
 import type { PdAccess } from '../cluster-clients.ts';
 
 const TIMEOUT_MS = 2000;

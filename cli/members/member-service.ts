@@ -8,8 +8,7 @@ import { GrpcChannel, type GrpcServer, memberinfo, RpcError } from '../../base/r
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import { LastKnownValue, type RefreshResult } from '../../dashboard/index.ts';
 import { membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
-import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
-import { withColumnarNodeList } from '../../sql/index.ts';
+import { type ClusterMembers, type DetailRequest, type MemberReport, withColumnarNodeList } from '../../sql/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
 import { type LocalClusterMember, localMemberReport } from './own-report.ts';
 

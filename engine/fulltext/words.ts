@@ -3,10 +3,10 @@
  * collation treats words as equal.
  */
 
+import { memoized } from '../../base/index.ts';
 import type { Collation } from '../charset/collation.ts';
 import { legacyCollationVariant } from '../charset/collations.ts';
 import { characterCount } from '../types/field-types.ts';
-import { memoized } from '../../base/index.ts';
 
 /** The parser of an index. Undefined means the built-in one. */
 export type WordParser = 'ngram' | undefined;

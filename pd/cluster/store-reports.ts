@@ -1,8 +1,7 @@
 /** Tracks the last heartbeat of each store and how long each store has been unreachable. */
 
-import type { StoreId } from '../../base/index.ts';
+import { memoized, type StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
-import { memoized } from '../../base/index.ts';
 
 export interface StoreReport {
   /** Undefined until this PD instance receives a heartbeat from the store. */

@@ -15,8 +15,7 @@ import {
 } from '../../base/index.ts';
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
 import type { AdminRequest } from '../client/admin-requests.ts';
-import type { AdminResponse } from '../client/pd-admin.ts';
-import { longPollMsOf } from '../client/pd-admin.ts';
+import { type AdminResponse, longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import {
   type GcState,

@@ -1,3 +1,9 @@
+/**
+ * The pdpb.PD service of one member of a PD group. The leader serves requests. A follower responds with `not leader` to
+ * clients that discover the leader by themselves, and forwards the calls and streams of all other clients to the
+ * leader.
+ */
+
 import {
   GrpcChannel,
   type GrpcServer,

@@ -3,8 +3,7 @@
  * each step is resent to the leader until it is done, becomes impossible or times out.
  */
 
-import type { RegionId, StoreId } from '../../base/index.ts';
-import { LruCache } from '../../base/index.ts';
+import { LruCache, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { RegionInstruction } from '../protocol/messages.ts';

@@ -4,8 +4,7 @@
 
 import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
-import type { ClusterView, StoreView } from './cluster-view.ts';
-import { hasStoreFault, isServing } from './cluster-view.ts';
+import { type ClusterView, hasStoreFault, isServing, type StoreView } from './cluster-view.ts';
 
 const MIB = 1 << 20;
 const GIB = 2 ** 30;

@@ -3,8 +3,7 @@
  * throughput before and after it, merges the halves again if it did not help, and leaves that range alone for an hour.
  */
 
-import type { KeyRange } from '../../base/index.ts';
-import { rangesOverlap } from '../../base/index.ts';
+import { type KeyRange, rangesOverlap } from '../../base/index.ts';
 import { type HotRegion, HotRegions, leaderOnlyLoad } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { loadOfWrite } from '../protocol/load.ts';

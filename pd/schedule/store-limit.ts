@@ -1,9 +1,8 @@
 /** The store limit: token buckets that limit how many peers each store may gain, and may lose, per minute. */
 
-import type { StoreId } from '../../base/index.ts';
+import { memoized, type StoreId } from '../../base/index.ts';
 import { MIN_REGION_BYTES } from '../cluster/region-info.ts';
 import type { ObservedCluster } from './cluster-view.ts';
-import { memoized } from '../../base/index.ts';
 
 /** The operator steps that are limited. */
 type LimitKind = 'add-learner' | 'remove-peer';

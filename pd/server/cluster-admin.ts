@@ -5,19 +5,18 @@
 
 import { NEWEST_FEATURE_VERSION, type ProcessVersion, type RegionId, type StoreId } from '../../base/index.ts';
 import type { AdminOperator, AdminRequest, RuleChangeRequest } from '../client/admin-requests.ts';
-import type {
-  AdminResponse,
-  FeatureVersionResponse,
-  PdAdmin,
-  RegionResponse,
-  SafePointResponse,
-  SchedulerResponse,
-  StoreResponse,
+import {
+  type AdminResponse,
+  COLUMNAR_NODES_TOPIC,
+  type FeatureVersionResponse,
+  type PdAdmin,
+  type RegionResponse,
+  type SafePointResponse,
+  type SchedulerResponse,
+  type StoreResponse,
 } from '../client/pd-admin.ts';
-import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
-import type { RegionInfo } from '../cluster/region-info.ts';
-import { peerState } from '../cluster/region-info.ts';
+import { peerState, type RegionInfo } from '../cluster/region-info.ts';
 import { knownStore } from '../cluster/store-rules.ts';
 import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';

@@ -1,3 +1,8 @@
+/**
+ * A PdClient that calls PD directly, without gRPC. It is used when PD runs in this process or on another simulated
+ * machine.
+ */
+
 import type { PdClient } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionStatistics, RegionWithLeader } from '../protocol/messages.ts';

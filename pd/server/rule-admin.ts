@@ -2,8 +2,7 @@
  * The administration API for placement rules: listing them, and reporting whether they are satisfied.
  */
 
-import type { KeyRange } from '../../base/index.ts';
-import { type Key, keyFromBytes } from '../../base/index.ts';
+import { type Key, type KeyRange, keyFromBytes } from '../../base/index.ts';
 import type { AdminResponse, HexKeyRange, PlacementState } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';

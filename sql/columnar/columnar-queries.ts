@@ -4,7 +4,7 @@
  * columnar reads.
  */
 
-import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, memoized, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
@@ -20,7 +20,6 @@ import type { ColumnarRouter } from './columnar-router.ts';
 import { rowsOf, scansReplicaPerOuterRow } from './engine-choice.ts';
 import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './limits.ts';
 import { searchReplicas } from './vector-search/remote-search.ts';
-import { memoized } from '../../base/index.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 

@@ -3,13 +3,13 @@
  * it runs.
  */
 
+import { memoized } from '../../base/index.ts';
 import { functionTraits } from '../../engine/index.ts';
 import { callsStoredPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
 import type { CteDefinition } from '../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { SerializableQuery } from './task.ts';
-import { memoized } from '../../base/index.ts';
 
 const serializedQueryCache = new WeakMap<SelectPlan, Buffer | 'stays'>();
 

@@ -1,8 +1,7 @@
 /** The memory-intensive statements, each with MySQL's result or error. */
 
 import type { Connection as CallbackConnection } from 'mysql2';
-import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { createConnection } from 'mysql2/promise';
+import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import type { ServerProcess } from '../support/server-process.ts';
 import { ROWS, WIDE_ROWS } from './tables.ts';
 

@@ -19,8 +19,14 @@ import {
 import { type Batch, batchBytes, bytesOfPacked, drainBatches, SqlError } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
-import type { ScanPage } from '../mvcc/read.ts';
-import { type BatchRead, type BypassedLocks, LockedRead, type ReadTs, type RegionReads } from '../mvcc/read.ts';
+import {
+  type BatchRead,
+  type BypassedLocks,
+  LockedRead,
+  type ReadTs,
+  type RegionReads,
+  type ScanPage,
+} from '../mvcc/read.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
 import { DagEvaluation } from './dag-evaluation.ts';
 import { LARGE_SCAN_BATCH_ROWS, ROWS_PER_YIELD, TARGET_REPLY_BYTES } from './limits.ts';

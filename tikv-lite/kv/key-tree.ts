@@ -4,8 +4,7 @@
  */
 
 import sortedBtree from 'sorted-btree';
-import type { Key, KeyRange } from '../../base/index.ts';
-import { nextKey } from '../../base/index.ts';
+import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
 
 const { default: BTree } = sortedBtree;
 

@@ -9,8 +9,7 @@
  * in it, must therefore be kept until a newer checkpoint covers them.
  */
 
-import type { ByteReader, ByteWriter } from '../../base/index.ts';
-import { defined, type PeerId, type RegionId } from '../../base/index.ts';
+import { type ByteReader, type ByteWriter, defined, type PeerId, type RegionId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { MergeState } from './merging.ts';

@@ -9,8 +9,7 @@
  */
 
 import { assert, defined } from '../../base/index.ts';
-import type { PeerChange, PeerDescriptor, PeerRole, Region } from '../../pd/index.ts';
-import { isJoint } from '../../pd/index.ts';
+import { isJoint, type PeerChange, type PeerDescriptor, type PeerRole, type Region } from '../../pd/index.ts';
 import type { ConfChangeSingle, ConfChangeType, ConfChangeV2, ConfState } from '../../raft/index.ts';
 
 /** The members as raft's configuration. */

@@ -9,8 +9,7 @@
  */
 
 import type { KeyRange } from '../../base/index.ts';
-import type { Region, RegionEpoch } from '../../pd/index.ts';
-import { isJoint } from '../../pd/index.ts';
+import { isJoint, type Region, type RegionEpoch } from '../../pd/index.ts';
 import { type Entry, entriesSize, type Status } from '../../raft/index.ts';
 import { decodeCommand, isPrepareMerge } from './command-codec.ts';
 import { MERGE_MAX_LOG_BYTES, MERGE_MAX_LOG_GAP } from './limits.ts';

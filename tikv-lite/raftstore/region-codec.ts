@@ -1,7 +1,15 @@
 /** The binary encoding of regions and peers in admin entries and log items. */
 
-import type { ByteReader, ByteWriter } from '../../base/index.ts';
-import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../base/index.ts';
+import {
+  type ByteReader,
+  type ByteWriter,
+  defined,
+  type Key,
+  type KeyRange,
+  type PeerId,
+  type RegionId,
+  type StoreId,
+} from '../../base/index.ts';
 import type { PeerDescriptor, PeerRole, Region } from '../../pd/index.ts';
 
 /** metapb's numbers. */

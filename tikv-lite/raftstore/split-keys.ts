@@ -5,8 +5,7 @@
  * RawKV key, so all versions of a key stay in one region.
  */
 
-import type { Key, KeyRange, KvPair } from '../../base/index.ts';
-import { bytesOfPairs } from '../../base/index.ts';
+import { bytesOfPairs, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';

@@ -7,8 +7,7 @@
  * that meets the locks to treat them as expired.
  */
 
-import type { TimerHandle, Timers, Ts } from '../../base/index.ts';
-import { LruCache } from '../../base/index.ts';
+import { LruCache, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 
 const LIVENESS_CHECK_INTERVAL_MS = 250;
 /**

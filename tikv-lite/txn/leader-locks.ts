@@ -7,10 +7,10 @@
 import { chain, isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { Changes } from '../mvcc/changes.ts';
-import type { PessimisticRollbackRequest } from '../mvcc/commands/pessimistic-lock.ts';
 import {
   type PessimisticLockRequest,
   type PessimisticLockResult,
+  type PessimisticRollbackRequest,
   pessimisticLock,
   pessimisticRollback,
 } from '../mvcc/commands/pessimistic-lock.ts';

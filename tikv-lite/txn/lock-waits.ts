@@ -6,8 +6,15 @@
  * wait-for graph between two of them, so that it is neither overtaken nor made the victim of a later deadlock.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
-import { type Key, type KeyRange, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  NO_TS,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { RegionError } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';

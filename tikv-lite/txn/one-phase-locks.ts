@@ -4,8 +4,7 @@
  * itself.
  */
 
-import type { Key, KeyRange, Ts } from '../../base/index.ts';
-import { lowerBound } from '../../base/index.ts';
+import { type Key, type KeyRange, lowerBound, type Ts } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { Lock, LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';

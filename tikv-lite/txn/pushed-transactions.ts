@@ -4,8 +4,7 @@
  * the resolved ts for as long as a large transaction runs.
  */
 
-import type { Ts } from '../../base/index.ts';
-import { LruCache } from '../../base/index.ts';
+import { LruCache, type Ts } from '../../base/index.ts';
 
 export interface PushedTransaction {
   readonly startTs: Ts;

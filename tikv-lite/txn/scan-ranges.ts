@@ -1,7 +1,6 @@
 /** Reads the first page of each of many small ranges of one region, so that a client needs only one request for them. */
 
-import type { Key, KeyRange, KvPair, Ts } from '../../base/index.ts';
-import { bytesOfPairs } from '../../base/index.ts';
+import { bytesOfPairs, type Key, type KeyRange, type KvPair, type Ts } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import { locksOfPage, type RangeLockMode } from '../mvcc/range-lock.ts';

@@ -1,7 +1,6 @@
 /** Set operations on sorted arrays of keys. */
 
-import type { Key } from '../../base/index.ts';
-import { lowerBound } from '../../base/index.ts';
+import { type Key, lowerBound } from '../../base/index.ts';
 
 /** Returns whether the keys are strictly ascending. */
 export function isAscending(keys: readonly Key[]): boolean {

@@ -6,13 +6,21 @@
  * or a follower has its read index. The region itself checks the keys, and checks the epoch again after each wait.
  */
 
-import type { Key, KvPair, RegionId, StoreId } from '../../base/index.ts';
-import { chain, isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KvPair,
+  NO_TS,
+  type RegionId,
+  type StoreId,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
-import type { ScanPage } from '../mvcc/read.ts';
-import { LockedRead } from '../mvcc/read.ts';
+import { LockedRead, type ScanPage } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { ActivityMeter } from './activity-meter.ts';
 import { withLookedUpRows } from './index-lookup.ts';

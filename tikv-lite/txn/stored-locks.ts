@@ -22,8 +22,7 @@ import {
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
-import type { LockedKey } from '../mvcc/lock.ts';
-import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock } from '../mvcc/lock.ts';
+import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock, type LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead, remainingRange } from '../mvcc/read.ts';
 
 /** The page size for scans of the `l` column family. */

@@ -11,13 +11,13 @@
  * version after each wait. It fails with 'epoch-not-match' instead of acting on keys that have moved.
  */
 
-import type { TableId } from '../../base/index.ts';
 import {
   chain,
   type Key,
   type KeyRange,
   NO_TS,
   type RegionId,
+  type TableId,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -26,13 +26,12 @@ import { runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
-import type { TransactionKeys } from '../mvcc/commands/commit.ts';
-import { type CommandResult, type CommitRequest, commit } from '../mvcc/commands/commit.ts';
+import { type CommandResult, type CommitRequest, commit, type TransactionKeys } from '../mvcc/commands/commit.ts';
 import { type FlushRequest, flushToPrewriteRequest } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest, ingestFixedWidth } from '../mvcc/commands/ingest.ts';
-import type { PessimisticRollbackRequest } from '../mvcc/commands/pessimistic-lock.ts';
 import {
   type PessimisticLockRequest,
+  type PessimisticRollbackRequest,
   type TxnHeartBeatRequest,
   txnHeartBeat,
 } from '../mvcc/commands/pessimistic-lock.ts';

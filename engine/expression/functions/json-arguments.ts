@@ -1,3 +1,9 @@
+/**
+ * Argument handling for JSON functions. A function declares the role of each argument, and `readerOf` converts the
+ * values to documents, paths or JSON values according to their SQL types. SQL NULL is `undefined` here, because `null`
+ * is the JSON null.
+ */
+
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Json, type JsonNode } from '../../types/json.ts';

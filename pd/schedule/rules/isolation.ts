@@ -3,12 +3,11 @@
  * smallest (zone, rack, host). Stores in the same failure domain can fail together.
  */
 
-import type { StoreId } from '../../../base/index.ts';
+import { memoized, type StoreId } from '../../../base/index.ts';
 import { isVoterInNewConfig } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { type Labels, labelOf, type PlacementRule } from './placement-rule.ts';
-import { memoized } from '../../../base/index.ts';
 
 type Stores = ClusterView['stores'];
 
@@ -20,7 +19,9 @@ const labelsOfStores = new WeakMap<Stores, readonly string[]>();
 /** Returns the cluster's `location-labels` or, if there are none, all store labels in their order. */
 function clusterLabels({ config, stores }: ClusterView): readonly string[] {
   if (config.locationLabels.length > 0) return config.locationLabels;
-  return memoized(labelsOfStores, stores, () => [...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key)))]);
+  return memoized(labelsOfStores, stores, () => [
+    ...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key))),
+  ]);
 }
 
 export function locationLabelsOf(view: ClusterView, { locationLabels }: PlacementRule): readonly string[] {

@@ -1,6 +1,6 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
-import { type Key, keyFromBytes, keyToBytes, tryOr } from '../../../base/index.ts';
+import { type Key, keyFromBytes, keyToBytes, memoized, tryOr } from '../../../base/index.ts';
 import { rejectPdRequest } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
@@ -10,7 +10,6 @@ import {
   type RuleGroup,
   type RuleGroups,
 } from './placement-rule.ts';
-import { memoized } from '../../../base/index.ts';
 
 export interface RuleJson {
   readonly group_id: string;

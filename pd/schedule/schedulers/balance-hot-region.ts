@@ -6,8 +6,7 @@
 
 import type { Key, StoreId } from '../../../base/index.ts';
 import { type HotRegion, leaderOnlyLoad, loadOnStore } from '../../cluster/hot-regions.ts';
-import type { RegionInfo } from '../../cluster/region-info.ts';
-import { peerOnStore } from '../../cluster/region-info.ts';
+import { peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';

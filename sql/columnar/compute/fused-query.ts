@@ -4,6 +4,7 @@
  * value cannot be represented that way, the fused part is restarted with an ordinary operator at its top.
  */
 
+import { memoized } from '../../../base/index.ts';
 import {
   type Batch,
   type FieldType,
@@ -27,7 +28,6 @@ import { operatorStream } from './pipeline/operator-stream.ts';
 import { newNumericRowBuffer, RowsSink } from './row-writer.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';
 import { runPipeline } from './stream.ts';
-import { memoized } from '../../../base/index.ts';
 
 export { isWorthFusing } from './pipeline/fusable.ts';
 

@@ -4,9 +4,8 @@
  * slots.
  */
 
-import { LruCache } from '../../../base/index.ts';
+import { LruCache, memoized } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
 export class KernelState {

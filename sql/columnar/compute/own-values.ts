@@ -3,8 +3,7 @@
  * in random order, which would decode the same blocks again and again if the table does not fit into the cache.
  */
 
-import type { MemoryTracker } from '../../../engine/index.ts';
-import { bigintType } from '../../../engine/index.ts';
+import { bigintType, type MemoryTracker } from '../../../engine/index.ts';
 import { NO_ID } from './form.ts';
 import type { ColumnShape, NumberColumn, NumericRowBuffer } from './number-rows.ts';
 import { sortedRowNumbers } from './sort/row-order.ts';

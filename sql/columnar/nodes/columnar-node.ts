@@ -6,10 +6,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles, tryOr } from '../../../base/index.ts';
-import type { PdAdmin } from '../../../pd/index.ts';
-import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
-import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
+import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../../tikv-lite/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { unpack } from '../../offload/packing.ts';
 import type { WorkerQueryTask } from '../../offload/task.ts';

@@ -4,8 +4,7 @@
  */
 
 import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts';
-import type { PdAdmin } from '../../../pd/index.ts';
-import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
+import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { QueryWorkerPool, type QueryWorkerSettings } from '../../offload/helper-pool.ts';

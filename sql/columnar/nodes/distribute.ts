@@ -3,6 +3,7 @@
  * is the number of rows that it sends.
  */
 
+import { memoized } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import { outputRows } from '../../planning/optimizer/physical-cost.ts';
@@ -17,7 +18,6 @@ import {
 import type { PlanOf } from '../compute/pipeline/fusable.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, nodesOf } from '../exchange-planner.ts';
 import { shardColumnOf } from '../shard.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** A subplan that gives all its rows to the process that runs it, through the exchanges in it. */
 interface GatheredSubplan {

@@ -1,12 +1,11 @@
 /** The shared dictionaries of a replica. They stay in memory, so the quota limits their growth. */
 
-import type { ColumnId } from '../../../base/index.ts';
+import { type ColumnId, memoized } from '../../../base/index.ts';
 import { Dictionary } from './dictionary.ts';
 import { MAX_DICTIONARY_ENTRIES } from './limits.ts';
 import type { SavedDictionary, TableStorage } from './saved-table.ts';
 import { decodeArray, encodeArray } from './segments/array-codec.ts';
 import { ChunkWriter, readChunk } from './segments/segment-file.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** A dictionary that takes no new strings once it has reached a size. */
 export class BoundedDictionary extends Dictionary {

@@ -1,6 +1,6 @@
 /** Runs one thread's share of a fragment. The thread that owns the query runs its own share in the same way. */
 
-import type { TableId } from '../../../base/index.ts';
+import { memoized, type TableId } from '../../../base/index.ts';
 import { compileInstrumented, compileWith } from '../../execution/executor/compile-plan.ts';
 import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
 import { OperatorProfiler, type OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
@@ -21,7 +21,6 @@ import {
   stripedView,
   type ThreadShare,
 } from './split-view.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
 export interface FragmentWork {

@@ -4,7 +4,7 @@
  * to the filter, and it never ends early with too few rows.
  */
 
-import { defined, type Steps, type TableId } from '../../../base/index.ts';
+import { defined, memoized, type Steps, type TableId } from '../../../base/index.ts';
 import { type EvaluationContext, recordPrefix, storedIds } from '../../../engine/index.ts';
 import { compilePartitions } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
@@ -15,7 +15,6 @@ import { type BlockFilterFactory, compileBlockFilter, type Hold, visibilityFilte
 import { BlockSearch, type Search } from './block-search.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { SearchArguments } from './search-messages.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** The default of shoal_vector_search_effort, for which the following numbers hold. */
 const DEFAULT_EFFORT = 100;

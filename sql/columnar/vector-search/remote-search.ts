@@ -3,6 +3,7 @@
  * the session for that query costs as much as the search, so one that needs no session is sent as a single request.
  */
 
+import { memoized } from '../../../base/index.ts';
 import type { Batch } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { encodeUint32 } from '../../offload/link.ts';
@@ -17,7 +18,6 @@ import type { ColumnarRoute } from '../columnar-router.ts';
 import { MAX_VECTOR_LAG_WAIT_MS } from '../limits.ts';
 import { typesOf } from '../plan-properties.ts';
 import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSession } from './search-messages.ts';
-import { memoized } from '../../../base/index.ts';
 
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 

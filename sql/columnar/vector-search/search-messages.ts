@@ -1,8 +1,7 @@
 /** The arguments and the result of a search in a vector index, and their encoding in a `search` frame and its response. */
 
 import { readBinary, type Ts } from '../../../base/index.ts';
-import type { Batch, Datum, FieldType } from '../../../engine/index.ts';
-import { batchOf } from '../../../engine/index.ts';
+import { type Batch, batchOf, type Datum, type FieldType } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';

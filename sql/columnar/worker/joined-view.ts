@@ -3,11 +3,10 @@
  * codes of each partition are translated to a merged dictionary when a block is read.
  */
 
-import type { ColumnId } from '../../../base/index.ts';
+import { type ColumnId, memoized } from '../../../base/index.ts';
 import { type ColumnChunk, NO_TEXT } from '../storage/column.ts';
 import { Dictionary } from '../storage/dictionary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** It is bounded by the dictionaries that it merges. */
 class MergedDictionary extends Dictionary {

@@ -1,13 +1,12 @@
 /** The views that one query reads. The view of a partitioned table has the blocks of the partitions left by pruning. */
 
-import type { TableId, Ts } from '../../../base/index.ts';
+import { memoized, type TableId, type Ts } from '../../../base/index.ts';
 import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
 import { compilePartitions, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { combinePartitionViews } from './joined-view.ts';
-import { memoized } from '../../../base/index.ts';
 
 /**
  * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are

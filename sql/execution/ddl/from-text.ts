@@ -1,7 +1,12 @@
 /** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
-import type { Join, JsonTableColumn, TableReference } from '../../../parser/index.ts';
-import { printReference, quoteIdentifier } from '../../../parser/index.ts';
+import {
+  type Join,
+  type JsonTableColumn,
+  printReference,
+  quoteIdentifier,
+  type TableReference,
+} from '../../../parser/index.ts';
 import { findNamed } from './ddl-context.ts';
 
 /** A column that a query may reference, with its qualified name. */

@@ -15,8 +15,7 @@ import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/c
 import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { changeSchema, type DdlContext, type TableChange } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
-import type { OnlineChange } from './online-job.ts';
-import { newJobWork } from './online-job.ts';
+import { newJobWork, type OnlineChange } from './online-job.ts';
 import { replaceTable } from './reference-check.ts';
 import { needsTableCopy } from './stored-form.ts';
 import { completeUniqueIndex, mayLackIndexEntries } from './unique-index-check.ts';

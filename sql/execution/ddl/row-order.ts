@@ -20,8 +20,7 @@ import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
 import { batchesOf, GeneratorOperator } from '../executor/generator-operator.ts';
-import type { DdlContext } from './ddl-context.ts';
-import { findNamed, type TableChange } from './ddl-context.ts';
+import { type DdlContext, findNamed, type TableChange } from './ddl-context.ts';
 
 const PAGE_ROWS = 512;
 

@@ -2,8 +2,7 @@
 
 import type { TableId, ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, recordRange, storedIds, type TableInfo } from '../../../engine/index.ts';
-import type { Reader, ScanOptions } from '../../../tikv-lite/index.ts';
-import { RangesScanner } from '../../../tikv-lite/index.ts';
+import { RangesScanner, type Reader, type ScanOptions } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';

@@ -4,8 +4,7 @@
  */
 
 import { type IndexInfo, indexRanges, isGlobalIndex, type TableInfo } from '../../../engine/index.ts';
-import type { Scanner, Snapshot } from '../../../tikv-lite/index.ts';
-import { RangesScanner } from '../../../tikv-lite/index.ts';
+import { RangesScanner, type Scanner, type Snapshot } from '../../../tikv-lite/index.ts';
 import { hasPrefix } from '../../schema/table/promoted-key.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';

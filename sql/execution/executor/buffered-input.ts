@@ -1,8 +1,7 @@
 /** Read-ahead for joins that must see the first rows of one input before they start the other. */
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, Operator } from '../../../engine/index.ts';
-import { ForwardingOperator } from '../../../engine/index.ts';
+import { type Batch, ForwardingOperator, type Operator } from '../../../engine/index.ts';
 
 /** Reads the first rows of an input ahead, and then returns them in their order. */
 export class BufferedInput extends ForwardingOperator {

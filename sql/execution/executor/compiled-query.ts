@@ -4,8 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import type { FieldType, Operator } from '../../../engine/index.ts';
-import { LazyOperator } from '../../../engine/index.ts';
+import { type FieldType, LazyOperator, type Operator } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compilePlan } from './compile-plan.ts';

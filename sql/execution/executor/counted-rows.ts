@@ -1,3 +1,8 @@
+/**
+ * COUNT(*) of a whole table. It uses the store's cached row count if there is one. Otherwise, it counts the rows and
+ * reports the result to the store.
+ */
+
 import { MappedBatches, Values } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';

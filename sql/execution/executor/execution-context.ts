@@ -1,13 +1,13 @@
 /** The state of one execution of a plan: the statement's context, its parameters and its reader. */
 
 import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '../../../base/index.ts';
-import type { TableInfo } from '../../../engine/index.ts';
 import {
   type Datum,
   deriveEvaluation,
   type EvaluationContext,
   type Operator,
   type Spool,
+  type TableInfo,
 } from '../../../engine/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';

@@ -4,15 +4,15 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import type {
-  Batch,
-  CompiledExpression,
-  Datum,
-  EvaluationContext,
-  FieldType,
-  Operator,
+import {
+  type Batch,
+  batchOf,
+  type CompiledExpression,
+  type Datum,
+  type EvaluationContext,
+  type FieldType,
+  type Operator,
 } from '../../../engine/index.ts';
-import { batchOf } from '../../../engine/index.ts';
 
 export interface GroupingSets {
   readonly groups: readonly CompiledExpression[];

@@ -2,11 +2,9 @@
  * Operator instrumentation for EXPLAIN ANALYZE. It counts rows, and measures time including that of child operators.
  */
 
-import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, Operator } from '../../../engine/index.ts';
-import { ForwardingOperator } from '../../../engine/index.ts';
+import { chain, memoized, type ValueOrPromise } from '../../../base/index.ts';
+import { type Batch, ForwardingOperator, type Operator } from '../../../engine/index.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** Statistics over all executions of one plan node. */
 export interface OperatorStatistics {

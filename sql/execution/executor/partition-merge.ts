@@ -1,12 +1,11 @@
 /** An ordered scan of a partitioned table. Each partition has a scan of its own, and their rows are merged. */
 
-import { defined } from '../../../base/index.ts';
+import { defined, memoized } from '../../../base/index.ts';
 import { type ColumnExpression, OrderedMerge } from '../../../engine/index.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 import { compilePartitions } from './partition-pruning.ts';
-import { memoized } from '../../../base/index.ts';
 
 export function compilePartitionMerge(
   plan: PhysicalScan,

@@ -6,8 +6,7 @@
 
 import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, batchOf, emptyVectors, type FieldType, gatherRows, type Operator } from '../../../engine/index.ts';
-import type { Scanner } from '../../../tikv-lite/index.ts';
-import { BATCH_BYTES, KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
+import { BATCH_BYTES, KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';

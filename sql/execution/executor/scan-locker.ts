@@ -14,14 +14,12 @@ import {
   type KvPair,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import type { Batch, EntryLayout, EvaluationContext } from '../../../engine/index.ts';
-import { gatherRows } from '../../../engine/index.ts';
+import { type Batch, type EntryLayout, type EvaluationContext, gatherRows } from '../../../engine/index.ts';
 import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../../tikv-lite/index.ts';
 import type { RowLock } from '../../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
-import type { StatementLocks } from '../../schema/table/statement-locks.ts';
-import { inKeyOrder, keyLocks } from '../../schema/table/statement-locks.ts';
+import { inKeyOrder, keyLocks, type StatementLocks } from '../../schema/table/statement-locks.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { KEYS_PER_LOCK_REQUEST } from '../../schema/table/write-session.ts';
 import { type ExecutionContext, locksOf } from './execution-context.ts';

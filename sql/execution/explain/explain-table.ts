@@ -14,8 +14,8 @@ import {
 import { suffixColumns } from '../../planning/optimizer/access-path.ts';
 import { columnUids } from '../../planning/plan/expressions.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
-import type { KeyCondition } from '../../planning/plan/physical-plan.ts';
 import {
+  type KeyCondition,
   type PhysicalPlan,
   type PhysicalPointGet,
   type PhysicalScan,

@@ -1,7 +1,6 @@
 /** Computes when a scheduled event is due. Times are Unix seconds, and months follow the event's time zone. */
 
-import type { TimeZone } from '../../../engine/index.ts';
-import { MICROS_PER_SECOND } from '../../../engine/index.ts';
+import { MICROS_PER_SECOND, type TimeZone } from '../../../engine/index.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
 
 const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {

@@ -4,8 +4,13 @@
  */
 
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import type { ColumnReference, Expression, Identifier, ParameterMarker } from '../../../parser/index.ts';
-import { plainColumn } from '../../../parser/index.ts';
+import {
+  type ColumnReference,
+  type Expression,
+  type Identifier,
+  type ParameterMarker,
+  plainColumn,
+} from '../../../parser/index.ts';
 import type { TriggerInfo } from '../../statement/program-info.ts';
 import { type PrivilegeRequirement, requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import type { HandledCondition } from './conditions.ts';

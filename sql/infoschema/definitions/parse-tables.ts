@@ -9,15 +9,15 @@
  * returns the same columns as in MySQL.
  */
 
-import type { IndexId } from '../../../base/index.ts';
-import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
-import type { Datum, IndexInfo } from '../../../engine/index.ts';
+import { type DatabaseId, defined, type IndexId, type TableId } from '../../../base/index.ts';
 import {
   type Collation,
   type ColumnInfo,
+  type Datum,
   type FieldType,
   fieldTypes,
   findCollation,
+  type IndexInfo,
   plainColumn,
   type TableInfo,
   tableWithDefaults,

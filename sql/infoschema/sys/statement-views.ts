@@ -1,3 +1,5 @@
+/** The sys views that analyze statement digests. See `parse-views.ts` for the format. */
+
 const SEEN_AND_DIGEST_COLUMNS = `first_seen timestamp(6) NOT NULL = first_seen
   last_seen timestamp(6) NOT NULL = last_seen
   digest varchar(64) COLLATE utf8mb4_0900_ai_ci = digest`;
@@ -5,7 +7,6 @@ const SEEN_AND_DIGEST_COLUMNS = `first_seen timestamp(6) NOT NULL = first_seen
 const QUERY_AND_DATABASE_COLUMNS = `query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text
   db varchar(64) COLLATE utf8mb4_0900_ai_ci = schema_name`;
 
-/** The sys views that analyze statement digests. See `parse-views.ts` for the format. */
 export const STATEMENT_VIEWS = `
 statement_analysis x$
   ${QUERY_AND_DATABASE_COLUMNS}

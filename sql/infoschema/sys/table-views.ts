@@ -1,3 +1,5 @@
+/** The sys views about tables, indexes and AUTO_INCREMENT usage. See `parse-views.ts` for the format. */
+
 const ROW_AND_IO_COLUMNS = `rows_fetched bigint unsigned NOT NULL = t.count_fetch
   fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
   rows_inserted bigint unsigned NOT NULL = t.count_insert
@@ -15,7 +17,6 @@ const ROW_AND_IO_COLUMNS = `rows_fetched bigint unsigned NOT NULL = t.count_fetc
   io_misc_requests decimal(42,0) = f.count_misc
   io_misc_latency decimal(42,0) as time = f.sum_timer_misc`;
 
-/** The sys views about tables, indexes and AUTO_INCREMENT usage. See `parse-views.ts` for the format. */
 export const TABLE_VIEWS = `
 schema_object_overview
   db varchar(64) COLLATE utf8mb3_bin NOT NULL = db

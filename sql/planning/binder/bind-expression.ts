@@ -6,6 +6,7 @@
  * "initial subquery", which runs once before the main plan.
  */
 
+import { memoized } from '../../../base/index.ts';
 import {
   binaryCollation,
   coercibilityOf,
@@ -41,7 +42,6 @@ import { columnDefault } from './column-default.ts';
 import { castTemporalPlaceholders, describeOperands } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
-import { memoized } from '../../../base/index.ts';
 
 export interface ExpressionBinderOptions {
   readonly context: BindContext;

@@ -1,7 +1,6 @@
 /** Binds LIMIT and OFFSET, which must be constants or parameters. */
 
-import type { Expression } from '../../../engine/index.ts';
-import { sqlErrors } from '../../../engine/index.ts';
+import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { limit } from '../plan/plan-builders.ts';

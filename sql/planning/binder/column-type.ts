@@ -13,8 +13,7 @@ import {
   trimEndSpaces,
   vectorType,
 } from '../../../engine/index.ts';
-import type { DataType } from '../../../parser/index.ts';
-import { SPATIAL_TYPES } from '../../../parser/index.ts';
+import { type DataType, SPATIAL_TYPES } from '../../../parser/index.ts';
 
 /** The defaults for a column that declares no character set. */
 export interface CharsetDefaults {

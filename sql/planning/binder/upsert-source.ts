@@ -3,12 +3,12 @@
  * appends them to the list, after the inserted columns.
  */
 
+import { memoized } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { nodesOfKind, plainSelectItem } from '../../../parser/index.ts';
 import { aggregateCalls } from './ast-walk.ts';
 import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
-import { memoized } from '../../../base/index.ts';
 
 export interface UpsertSource {
   readonly query: ast.QueryExpression;

@@ -1,5 +1,6 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
+import { memoized } from '../../../base/index.ts';
 import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, select } from '../plan/plan-builders.ts';
 import { hasSideEffects, sourcesOf } from '../plan/plan-walk.ts';
@@ -9,7 +10,6 @@ import { APPLY_ROW_COST, hashJoinCost, JOIN_OUTPUT_COST, SUBPLAN_START_COST } fr
 import { choosePath } from './path-choice.ts';
 import { findLookup } from './physical-index-join.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-import { memoized } from '../../../base/index.ts';
 
 const costCache = new WeakMap<LogicalPlan, number>();
 

@@ -4,6 +4,7 @@
  * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
  */
 
+import { memoized } from '../../../base/index.ts';
 import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
@@ -27,7 +28,6 @@ import { indexMergePaths, indexPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skipScanPaths } from './skipping-paths.ts';
 import { fulltextAccessPath } from './text-search-path.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** A longer list of keys competes with the other paths by cost. */
 const MAX_PREFERRED_POINT_LOOKUPS = 4096;

@@ -1,5 +1,6 @@
 /** Adds up the cost of a finished physical plan, in the units of `cost-units.ts`. */
 
+import { memoized } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
 import {
   type PhysicalHashJoin,
@@ -30,7 +31,6 @@ import {
   sortCost,
 } from './cost-units.ts';
 import { spatialRelation } from './spatial-conditions.ts';
-import { memoized } from '../../../base/index.ts';
 
 export interface PlanCost {
   readonly total: number;

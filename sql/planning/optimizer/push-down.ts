@@ -8,6 +8,7 @@
  * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
  */
 
+import { memoized } from '../../../base/index.ts';
 import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import {
   type CoprocessorAbilities,
@@ -34,7 +35,6 @@ import { hasWholeKeys } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { splitAggregation } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
 const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);

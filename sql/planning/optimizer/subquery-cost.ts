@@ -3,6 +3,7 @@
  * differs between those ways: early stops, sorts, repeated runs, and the speed of each engine.
  */
 
+import { memoized } from '../../../base/index.ts';
 import { type Apply, childrenOf, type Join, type Limit, type LogicalPlan } from '../plan/logical-plan.ts';
 import { bothJoinOrders, firstRow } from '../plan/plan-builders.ts';
 import { isCorrelated, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
@@ -25,7 +26,6 @@ import { minMaxRowsPlan } from './min-max.ts';
 import { chooseOrderedPlan } from './ordered-plan.ts';
 import { findLookup } from './physical-index-join.ts';
 import { reorderJoins } from './rules/join-reorder.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** Returns the share of its input that a LIMIT reads, with the cost of that, if a plan can stop early. */
 export function limitEarlyStopEstimate(plan: Limit): { readonly share: number; readonly cost: number } | undefined {

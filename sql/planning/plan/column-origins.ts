@@ -1,8 +1,8 @@
 /** Traces plan columns back to the table columns that they come from, for looking up statistics. */
 
+import { memoized } from '../../../base/index.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn } from './logical-plan.ts';
 import { computedColumns } from './plan-walk.ts';
-import { memoized } from '../../../base/index.ts';
 
 export interface ColumnOrigin {
   readonly source: DataSource;

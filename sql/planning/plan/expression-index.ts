@@ -1,9 +1,8 @@
 /** A hash table that finds items by the structure of their expressions, so that long lists bind in linear time. */
 
-import { appendTo } from '../../../base/index.ts';
+import { appendTo, memoized } from '../../../base/index.ts';
 import type { CallExpression, Expression } from '../../../engine/index.ts';
 import { sameExpressions } from './expressions.ts';
-import { memoized } from '../../../base/index.ts';
 
 interface Entry<T> {
   readonly key: readonly Expression[];

@@ -1,5 +1,6 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
+import { memoized } from '../../../base/index.ts';
 import { type Expression, roundedToDeclaredScale } from '../../../engine/index.ts';
 import { columnOf, integerConstant, mapSortItems, uidsOf } from './expressions.ts';
 import type {
@@ -20,7 +21,6 @@ import type {
   WindowCall,
   WindowPlan,
 } from './logical-plan.ts';
-import { memoized } from '../../../base/index.ts';
 
 export function nullableColumns(columns: readonly PlanColumn[]): PlanColumn[] {
   return columns.map((column) =>

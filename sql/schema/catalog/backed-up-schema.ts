@@ -12,8 +12,7 @@ import {
   type TableInfo,
   tableRanges,
 } from '../../../engine/index.ts';
-import type { Reader } from '../../../tikv-lite/index.ts';
-import { rangeContains } from '../../../tikv-lite/index.ts';
+import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';

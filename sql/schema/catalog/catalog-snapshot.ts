@@ -4,8 +4,7 @@
  * compares case-insensitively, such as information_schema.
  */
 
-import type { Ts } from '../../../base/index.ts';
-import { appendTo } from '../../../base/index.ts';
+import { appendTo, type Ts } from '../../../base/index.ts';
 import {
   type DatabaseInfo,
   type ForeignKeyInfo,

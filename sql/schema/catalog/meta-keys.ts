@@ -3,8 +3,15 @@
  * hash field has the key 'm' ‖ memcomparable(name) ‖ u64(type) ‖ memcomparable(field).
  */
 
-import type { Key, KeyRange } from '../../../base/index.ts';
-import { decodeBytes, encodeBytes, encodeUint64, keyOf, prefixRange } from '../../../base/index.ts';
+import {
+  decodeBytes,
+  encodeBytes,
+  encodeUint64,
+  type Key,
+  type KeyRange,
+  keyOf,
+  prefixRange,
+} from '../../../base/index.ts';
 
 const META_PREFIX = 'm';
 const STRING_KEY_TYPE_FLAG = encodeUint64(BigInt('s'.charCodeAt(0)));

@@ -13,8 +13,7 @@ import {
   prefixRange,
 } from '../../../base/index.ts';
 import { isGlobalIndex, isVector, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { rangeContains } from '../../../tikv-lite/index.ts';
+import { rangeContains, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';

@@ -1,8 +1,15 @@
 /** The interface of virtual schemas, whose rows are computed: information_schema, performance_schema, mysql and sys. */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import type { Collation, DatabaseInfo, Datum, GroupKey, TableInfo } from '../../../engine/index.ts';
-import { type SqlError, sqlErrors } from '../../../engine/index.ts';
+import {
+  type Collation,
+  type DatabaseInfo,
+  type Datum,
+  type GroupKey,
+  type SqlError,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 

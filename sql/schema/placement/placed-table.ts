@@ -1,7 +1,6 @@
 /** Derives PD placement rules from the placement policies of a table and its partitions. */
 
-import type { KeyRange, TableId } from '../../../base/index.ts';
-import { keyToBytes } from '../../../base/index.ts';
+import { type KeyRange, keyToBytes, type TableId } from '../../../base/index.ts';
 import { isGlobalIndex, partitionLeaves, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { HexKeyRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
 import { regionRangeOf } from '../../../tikv-lite/index.ts';

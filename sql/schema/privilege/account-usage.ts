@@ -3,8 +3,7 @@
  * MySQL, they are not persisted.
  */
 
-import type { Clock } from '../../../base/index.ts';
-import { LruCache } from '../../../base/index.ts';
+import { type Clock, LruCache } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { UNBOUNDED_LOCK_TIME } from './account-options.ts';
 import { type Account, accountName } from './account-store.ts';

@@ -1,5 +1,6 @@
 /** Estimates based on collected statistics, scaled to the table's current row count. */
 
+import { memoized } from '../../../base/index.ts';
 import type { Expression, FieldType, TableInfo } from '../../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
 import { DefaultEstimates } from './default-estimates.ts';
@@ -14,7 +15,6 @@ import {
   type ValueBound,
 } from './table-estimates.ts';
 import { keyPositionOf, valueKey } from './value-keys.ts';
-import { memoized } from '../../../base/index.ts';
 
 function withoutEstimateTracking(known: PlanTimeValues): PlanTimeValues {
   return { ...constantPlanValues, valueOf: (expression) => known.valueOf(expression) };

@@ -3,7 +3,7 @@
  * by comparing all columns.
  */
 
-import { chain, defined, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, defined, type Key, memoized, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -22,7 +22,6 @@ import { KeylessRowFinder } from './keyless-rows.ts';
 import type { RowImage, StoredRow } from './stored-row.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
-import { memoized } from '../../../base/index.ts';
 
 /** Decoders cache their work by the identity of a table's column list. */
 const replicatedColumnsCache = new WeakMap<TableInfo, readonly ColumnInfo[]>();
@@ -100,7 +99,9 @@ function uniqueIndexRowFinder(session: WriteSession, writer: TableWriter, index:
 
 /** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */
 export function replicatedColumns(table: TableInfo): readonly ColumnInfo[] {
-  return memoized(replicatedColumnsCache, table, () => table.columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true));
+  return memoized(replicatedColumnsCache, table, () =>
+    table.columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true),
+  );
 }
 
 /** Rearranges an image from the event's column order to the table's column offsets. */

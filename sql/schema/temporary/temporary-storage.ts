@@ -4,8 +4,7 @@
  * writes, so statements must finish reading before they write.
  */
 
-import type { Key, KeyRange, KvPair, Ts } from '../../../base/index.ts';
-import { NO_TS } from '../../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
   type BulkWrite,

@@ -3,8 +3,7 @@
  * A module with several related commands exports one object that maps their statement kinds to handlers.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
-import { chain } from '../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import type { SchemaChange, StatementOf } from '../../statement/traits.ts';
 import type { ResultDestination, Session } from '../state/session.ts';

@@ -6,8 +6,7 @@ import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../../p
 import { traitsOf } from '../../statement/traits.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
-import type { Commands } from './command.ts';
-import { handlerOf } from './command.ts';
+import { type Commands, handlerOf } from './command.ts';
 import { describePrepared } from './describe-prepared.ts';
 
 export const SESSION_COMMANDS = {

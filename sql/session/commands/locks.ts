@@ -3,8 +3,7 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { FlushStatement } from '../../../parser/index.ts';
 import type { Session } from '../state/session.ts';
-import type { Commands } from './command.ts';
-import { handlerOf } from './command.ts';
+import { type Commands, handlerOf } from './command.ts';
 
 export const LOCK_COMMANDS = {
   'lock-tables': handlerOf(({ locks }, { tables }) => locks.lockTables(tables)),

@@ -5,12 +5,10 @@
 import { DdlTextEditor, type Statement, statementSource } from '../../../parser/index.ts';
 import { ddlSessionSettings } from '../../execution/ddl/statement-job.ts';
 import { statementLogger, type TextNote } from '../../schema/catalog/binlog-records.ts';
-import type { TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
-import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
+import { changeKeys, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { Session } from '../state/session.ts';
-import type { Handler } from './command.ts';
-import { type Command, handlerOf } from './command.ts';
+import { type Command, type Handler, handlerOf } from './command.ts';
 
 /**
  * Returns a function that logs the text in the transaction that carries out the statement, or undefined if the session

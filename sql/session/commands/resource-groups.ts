@@ -20,8 +20,7 @@ import {
   withOptions,
 } from '../resource-groups/resource-group.ts';
 import type { Session } from '../state/session.ts';
-import type { Commands } from './command.ts';
-import { type CommandResult, handlerOf } from './command.ts';
+import { type CommandResult, type Commands, handlerOf } from './command.ts';
 import { addNote, resultColumn, textColumn } from './rows.ts';
 
 export const RESOURCE_GROUP_COMMANDS = {

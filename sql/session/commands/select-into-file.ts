@@ -3,8 +3,7 @@
  * statement leaves its partial file behind.
  */
 
-import type { ValueOrPromise, WritableOutputFile } from '../../../base/index.ts';
-import { withResource } from '../../../base/index.ts';
+import { type ValueOrPromise, type WritableOutputFile, withResource } from '../../../base/index.ts';
 import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { IntoClause, QueryExpression } from '../../../parser/index.ts';
 import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';

@@ -1,3 +1,8 @@
+/**
+ * Assigns a system variable: scope rules, type conversion, validation of individual variables, and the side effects of
+ * the change.
+ */
+
 import {
   type Datum,
   findCharset,

@@ -18,8 +18,7 @@ import { transactionFailure } from '../state/transaction-errors.ts';
 import type { IsolationLevel } from '../state/transaction-mode.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
-import type { Commands } from './command.ts';
-import { handlerOf } from './command.ts';
+import { type Commands, handlerOf } from './command.ts';
 import { addWarning } from './rows.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 

@@ -1,3 +1,7 @@
+/**
+ * Values of system variables: one array of globals per server, copied into each session when it opens, as MySQL does.
+ */
+
 import type { Datum } from '../../../engine/index.ts';
 import { findVariable, requireVariable, type VariableDefinition, variableDefinitions } from './variable-definition.ts';
 

@@ -7,8 +7,7 @@
  * WHERE or reads something twice is caught here.
  */
 
-import type { Expression, Identifier } from '../../../parser/ast.ts';
-import { INTERVAL_UNITS } from '../../../parser/ast.ts';
+import { type Expression, type Identifier, INTERVAL_UNITS } from '../../../parser/ast.ts';
 import { isCharacterSetName } from '../../../parser/charset-names.ts';
 import { LiteralParser, type ParameterizedLiteralOffsets } from '../../../parser/literal-parser.ts';
 import type { ParserMode } from '../../../parser/sql-mode.ts';

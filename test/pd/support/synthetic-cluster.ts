@@ -6,22 +6,20 @@
 
 import assert from 'node:assert/strict';
 import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type {
-  ReadWriteTraffic,
-  RegionTraffic,
-  StoreActivity,
-  StoreHeartbeat,
-  StoreTraffic,
-} from '../../../pd/index.ts';
 import {
   localPdClient,
   type PdClient,
   type PeerChange,
   type PeerDescriptor,
   PlacementDriver,
+  type ReadWriteTraffic,
   type Region,
   type RegionInstruction,
+  type RegionTraffic,
   type ScheduleConfig,
+  type StoreActivity,
+  type StoreHeartbeat,
+  type StoreTraffic,
 } from '../../../pd/index.ts';
 import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { aRegion, aStore } from './fixtures.ts';

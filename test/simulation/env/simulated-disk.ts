@@ -6,8 +6,7 @@
  * errors.
  */
 
-import type { SeededRandom } from '../../../base/index.ts';
-import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../../../base/index.ts';
+import { type Disk, DiskError, type DiskErrorCode, type DiskFile, type SeededRandom } from '../../../base/index.ts';
 import type { EventQueue } from './event-queue.ts';
 
 type Operation = 'write' | 'sync' | 'read';

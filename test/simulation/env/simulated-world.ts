@@ -5,8 +5,15 @@
  * promises is as deterministic as plain callbacks. Two runs of one seed on one V8 version are identical.
  */
 
-import type { Clock, Disk, Env, Host, Network } from '../../../base/index.ts';
-import { SeededRandom, withScheduler } from '../../../base/index.ts';
+import {
+  type Clock,
+  type Disk,
+  type Env,
+  type Host,
+  type Network,
+  SeededRandom,
+  withScheduler,
+} from '../../../base/index.ts';
 import { EventQueue } from './event-queue.ts';
 import { HostEvents } from './host-events.ts';
 import { SimulatedDisk } from './simulated-disk.ts';

@@ -5,8 +5,7 @@
  */
 
 import { type Key, type PeerId, rangesOverlap, SeededRandom, type StoreId } from '../../../base/index.ts';
-import type { TableInfo } from '../../../engine/index.ts';
-import { tablePrefix } from '../../../engine/index.ts';
+import { type TableInfo, tablePrefix } from '../../../engine/index.ts';
 import { compareEpochs, type Region, type StoreDescriptor } from '../../../pd/index.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';

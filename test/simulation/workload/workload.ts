@@ -1,7 +1,6 @@
 /** The interface of a simulation workload: clients that resume after every restart, and checks of their history. */
 
-import type { Random } from '../../../base/index.ts';
-import { DiskError } from '../../../base/index.ts';
+import { DiskError, type Random } from '../../../base/index.ts';
 import { type ReadOptions, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 

@@ -3,8 +3,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
-import type { ReadOptions, Snapshot, Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
-import { type BulkWrite, type BulkWriteOptions, TransactionalBulkWrite } from '../../../tikv-lite/index.ts';
+import {
+  type BulkWrite,
+  type BulkWriteOptions,
+  type ReadOptions,
+  type Snapshot,
+  type Storage,
+  type Transaction,
+  TransactionalBulkWrite,
+  type TransactionOptions,
+} from '../../../tikv-lite/index.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
 import { openRegions } from '../pushdown/regions.ts';
 import { SqlHarness } from '../support/sql-harness.ts';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { EchoServer } from './echo-session.ts';
-import { startEchoServer } from './echo-session.ts';
+import { type EchoServer, startEchoServer } from './echo-session.ts';
 import { loggedIn, packet, type RawClient } from './raw-client.ts';
 
 const PING = packet(0, Buffer.from([0x0e]));

@@ -31,8 +31,7 @@ import {
 import { type Mutation, type PrewriteRequest, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { resolveLock } from '../../../tikv-lite/mvcc/commands/resolve-lock.ts';
 import { batchRollback, cleanup } from '../../../tikv-lite/mvcc/commands/rollback.ts';
-import type { Lock } from '../../../tikv-lite/mvcc/lock.ts';
-import { decodeLock, encodeLock } from '../../../tikv-lite/mvcc/lock.ts';
+import { decodeLock, encodeLock, type Lock } from '../../../tikv-lite/mvcc/lock.ts';
 import { MaxTs } from '../../../tikv-lite/mvcc/max-ts.ts';
 import { readPage, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { MvccReader } from '../../../tikv-lite/mvcc/reader.ts';

@@ -25,8 +25,7 @@ import { type Mutation, type PrewriteResult, prewrite } from '../../../tikv-lite
 import { resolveLock } from '../../../tikv-lite/mvcc/commands/resolve-lock.ts';
 import { batchRollback } from '../../../tikv-lite/mvcc/commands/rollback.ts';
 import { dataKey, userKeyOfVersionedKey } from '../../../tikv-lite/mvcc/keys.ts';
-import type { MutationOp } from '../../../tikv-lite/mvcc/lock.ts';
-import { usesAsyncCommit } from '../../../tikv-lite/mvcc/lock.ts';
+import { type MutationOp, usesAsyncCommit } from '../../../tikv-lite/mvcc/lock.ts';
 import { blocksRead, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace } from './key-space.ts';
 

@@ -6,8 +6,7 @@
  * lock. A late or duplicate flush changes nothing.
  */
 
-import type { Key, KvPair, Ts } from '../../../base/index.ts';
-import { NO_TS } from '../../../base/index.ts';
+import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import { lockKey } from '../keys.ts';
 import { decodeLock } from '../lock.ts';

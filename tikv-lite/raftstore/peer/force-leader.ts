@@ -8,8 +8,7 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import type { PeerChange, PeerDescriptor } from '../../../pd/index.ts';
-import { isJoint } from '../../../pd/index.ts';
+import { isJoint, type PeerChange, type PeerDescriptor } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
 import type { PeerView } from './peer-view.ts';
 

@@ -3,8 +3,7 @@
  * applier has applied a region change, so they may briefly lag behind the applier's own state.
  */
 
-import type { KeyRange, PeerId } from '../../../base/index.ts';
-import { LruCache } from '../../../base/index.ts';
+import { type KeyRange, LruCache, type PeerId } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import { userRangeOf } from '../region-keys.ts';
 

@@ -5,8 +5,14 @@
  */
 
 import type { PeerId } from '../../../base/index.ts';
-import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
-import { isFromLeader } from '../../../raft/index.ts';
+import {
+  type EntryId,
+  type HardState,
+  isFromLeader,
+  type Message,
+  type RawNode,
+  type Ready,
+} from '../../../raft/index.ts';
 import { ELECTION_TICKS, KEEPALIVE_MS, LEASE_MS, UNHEALTHY_ELECTION_TICKS } from '../limits.ts';
 import { StoreError } from '../store-error.ts';
 import { ElectionClock } from './election-clock.ts';

@@ -3,9 +3,9 @@
  * is a fixed number of 32-bit words, and the lookup is generated into the loop.
  */
 
+import { memoized } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { memoized } from '../../../../base/index.ts';
 
 /** The number that a lookup gives for a key that is not in the table, if it may not add it. */
 export const NOT_FOUND = 2 ** 30;

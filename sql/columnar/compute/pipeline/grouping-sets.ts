@@ -16,8 +16,7 @@ import {
 import { columnOf } from '../../plan-properties.ts';
 import { NO_ID, Unsupported } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
-import type { ColumnShape } from '../number-rows.ts';
-import { idShape } from '../number-rows.ts';
+import { type ColumnShape, idShape } from '../number-rows.ts';
 import { SortedValuePool } from '../sort/id-order.ts';
 import type { ComputedRows } from '../source.ts';
 import { NO_ROWS, newSlotScope, type Stream, streamOf, withStep } from '../stream.ts';

@@ -5,8 +5,7 @@
 
 import { type Form, NO_ID, Unsupported, ValueList, type ValuePool, valueDecoderFor } from '../form.ts';
 import { KernelWriter } from '../kernel.ts';
-import type { ColumnShape } from '../number-rows.ts';
-import { idShape } from '../number-rows.ts';
+import { type ColumnShape, idShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
 import { emitPipelineSteps, type Stream } from '../stream.ts';
 import { type Columns, type CompiledTerm, isNull } from '../term.ts';

@@ -6,8 +6,7 @@
 import type { SpillBlock, SpillFile } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import { type ColumnShape, fitsInt32, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
-import type { Chunk, ComputedRows, Source } from '../source.ts';
-import { RowsSource } from '../source.ts';
+import { type Chunk, type ComputedRows, RowsSource, type Source } from '../source.ts';
 
 /** Where the loops of one attempt spill to. */
 export interface SpillTarget {

@@ -1,5 +1,6 @@
 /** Terms, and what the modules that compile expressions to them have in common. */
 
+import { memoized } from '../../../../base/index.ts';
 import {
   type CallExpression,
   type CompiledExpression,
@@ -12,7 +13,6 @@ import {
 import { type Form, NO_ID, Unsupported } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { WideNumberTerm } from '../wide/limb-code.ts';
-import { memoized } from '../../../../base/index.ts';
 
 export interface CompiledTerm {
   /** JavaScript for the value. It is cheap enough to repeat, typically a name or a literal. */

@@ -3,10 +3,10 @@
  * characters, and leaves to the collation's own functions whatever those do not decide.
  */
 
+import { memoized } from '../../../../base/index.ts';
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
 import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
-import { memoized } from '../../../../base/index.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */

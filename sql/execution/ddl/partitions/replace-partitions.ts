@@ -20,8 +20,7 @@ import {
   type TimeZone,
   tableRange,
 } from '../../../../engine/index.ts';
-import type { Transaction } from '../../../../tikv-lite/index.ts';
-import { RangesScanner } from '../../../../tikv-lite/index.ts';
+import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
 import { tableKey } from '../../../schema/catalog/meta-keys.ts';

@@ -24,14 +24,12 @@ import {
   rowIdKey,
 } from '../../../schema/catalog/meta-keys.ts';
 import type { Policies } from '../../../schema/catalog/policy-store.ts';
-import type { RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
-import { listRecycled, oldestRecoverable } from '../../../schema/catalog/recycle-bin.ts';
+import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../../schema/catalog/table-ttl.ts';
 import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/placed-table.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import { ConstraintNames } from '../constraint-names.ts';
-import type { DdlContext } from '../ddl-context.ts';
-import { findNamed } from '../ddl-context.ts';
+import { type DdlContext, findNamed } from '../ddl-context.ts';
 import { checkDanglingReferences, checkReferences } from '../reference-check.ts';
 import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
 

@@ -9,8 +9,7 @@ import {
   type RowGroup,
   type SchemaTree,
 } from 'hyparquet';
-import type { RandomAccessFile } from '../../../../base/index.ts';
-import { messageOf } from '../../../../base/index.ts';
+import { messageOf, type RandomAccessFile } from '../../../../base/index.ts';
 import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';

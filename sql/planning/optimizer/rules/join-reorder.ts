@@ -5,6 +5,7 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
+import { memoized } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -20,7 +21,6 @@ import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { type JoinCondition, type JoinInput, orderColumnarJoins } from './columnar-join-order.ts';
 import { isReorderable, withFlattenedInputs } from './open-join-inputs.ts';
-import { memoized } from '../../../../base/index.ts';
 
 /** More inputs than this are ordered greedily. */
 const MAX_EXHAUSTIVE_INPUTS = 10;

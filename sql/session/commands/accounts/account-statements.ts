@@ -37,8 +37,7 @@ import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-nam
 import { grantedRoles, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
 import type { Session } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
-import type { Commands } from '../command.ts';
-import { type CommandResult, handlerOf } from '../command.ts';
+import { type CommandResult, type Commands, handlerOf } from '../command.ts';
 import { statementTextLogger } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
 import { addNote, addWarning } from '../rows.ts';

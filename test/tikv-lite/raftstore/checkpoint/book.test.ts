@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Key, PeerId, RegionId, StoreId } from '../../../../base/index.ts';
-import { ByteWriter } from '../../../../base/index.ts';
+import { ByteWriter, type Key, type PeerId, type RegionId, type StoreId } from '../../../../base/index.ts';
 import {
   CheckpointTracker,
   checkpointItems,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Timers } from '../../../../base/index.ts';
-import { realEnv } from '../../../../base/index.ts';
+import { realEnv, type Timers } from '../../../../base/index.ts';
 import { IdleCheckpoint } from '../../../../tikv-lite/raftstore/idle-checkpoint.ts';
 
 const MIB = 1 << 20;
