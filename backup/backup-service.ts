@@ -47,7 +47,7 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 type BackupJobBody = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
 
-function progressOf(options: BackupOptions | RestoreOptions, record: Writable<BackupRecord>): JobControl {
+function jobControlOf(options: BackupOptions | RestoreOptions, record: Writable<BackupRecord>): JobControl {
   return {
     concurrency: options.concurrency ?? CONCURRENCY,
     checkInterrupted: () => options.checkInterrupted(),
@@ -89,14 +89,14 @@ export class BackupService implements Backups {
       const lock = await target.lock();
       try {
         const source = {
-          ...this.#place,
-          systemTimeZone: this.#place.sql.context.systemTimeZone.name,
+          ...this.#context,
+          systemTimeZone: this.#context.sql.context.systemTimeZone.name,
           serverUuid: await serverUuid(storage, env.random),
         };
         return await takeBackup(source, target, {
           scope: options.objects,
           sinceMs: options.sinceMs,
-          ...progressOf(options, record),
+          ...jobControlOf(options, record),
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
         });
       } finally {
@@ -113,7 +113,7 @@ export class BackupService implements Backups {
     return this.#runRestore(options, options.objects, (job) => restoreObjects(job, options, this.#options.scratch));
   }
 
-  get #place(): RestoreDestination & BackupServiceOptions & Env {
+  get #context(): RestoreDestination & BackupServiceOptions & Env {
     return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
   }
 
@@ -122,7 +122,7 @@ export class BackupService implements Backups {
     scope: Scope,
     restore: (job: RestoreJob) => Promise<void>,
   ): Promise<BackupRecord> {
-    const place = this.#place;
+    const place = this.#context;
     return this.#runJob('restore', options, (target, record) =>
       withResource(place.sql.sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT), async (session) => {
         // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
@@ -141,7 +141,7 @@ export class BackupService implements Backups {
           place.logger.warn({ target: target.url }, message);
         };
         const report = (message: string): unknown => Object.assign(record, { message });
-        await restore({ ...place, ...progressOf(options, record), target, manifest, log, warn, report });
+        await restore({ ...place, ...jobControlOf(options, record), target, manifest, log, warn, report });
         report(firstWarning);
         return manifest;
       }),

@@ -46,7 +46,7 @@ class BlockChecksums {
     this.checksum = crc32(Buffer.of(kind));
   }
 
-  takeUpTo(block: Buffer, end: number): void {
+  hashUpTo(block: Buffer, end: number): void {
     if (end === this.#hashedBytes) return;
     const bytes = block.subarray(this.#hashedBytes, end);
     this.checksum = crc32(bytes, this.checksum);
@@ -81,13 +81,13 @@ export class BlockWriter {
   }
 
   /** Returns the number of bytes added since the last call. */
-  takeBytes(): number {
+  takeAddedByteCount(): number {
     const added = this.#newlyAddedBytes;
     this.#newlyAddedBytes = 0;
     return added;
   }
 
-  async addPacked(rows: PackedRows): Promise<void> {
+  async addPackedRows(rows: PackedRows): Promise<void> {
     const base = this.#baseBackupBlocks;
     for (let from = 0; from < rows.count; ) {
       if (base !== undefined && rowCrossesBlockBoundary(rows, from, base)) await this.#flush(BLOCK_KIND.pairs);
@@ -95,7 +95,7 @@ export class BlockWriter {
       await this.#addRows(rows, from, to);
       from = to;
     }
-    this.#blockChecksums.takeUpTo(this.#block, this.#usedBytes);
+    this.#blockChecksums.hashUpTo(this.#block, this.#usedBytes);
   }
 
   async #addRows({ bytes, places }: PackedRows, from: number, to: number): Promise<void> {
@@ -150,7 +150,7 @@ export class BlockWriter {
     block[0] = kind;
     block.writeUInt32BE(this.#usedBytes - HEADER_BYTES, 1);
     const sums = kind === BLOCK_KIND.pairs ? this.#blockChecksums : new BlockChecksums(kind);
-    sums.takeUpTo(block, block.length);
+    sums.hashUpTo(block, block.length);
     block.writeUInt32BE(sums.checksum, 5);
     this.#usedBytes = HEADER_BYTES;
     this.#blockChecksums = new BlockChecksums(BLOCK_KIND.pairs);

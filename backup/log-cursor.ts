@@ -2,9 +2,9 @@
 
 import {
   DamagedLog,
+  EVENT_LENGTH_OFFSET,
   gtidText,
   isGtidEvent,
-  LENGTH_AT,
   MAGIC,
   type ParsedEvent,
   type ParsedGtidEvent,
@@ -36,7 +36,10 @@ export interface LoggedEvent extends ParsedEvent {
 
 function* splitIntoEvents(events: Buffer): Generator<LoggedEvent> {
   for (const event of readEvents(events, 0))
-    yield { ...event, bytes: events.subarray(event.at, event.at + events.readUInt32LE(event.at + LENGTH_AT)) };
+    yield {
+      ...event,
+      bytes: events.subarray(event.at, event.at + events.readUInt32LE(event.at + EVENT_LENGTH_OFFSET)),
+    };
 }
 
 export class LogCursor {
@@ -70,7 +73,7 @@ export class LogCursor {
       try {
         // Each file begins with a format description event, which is needed to decode the others.
         for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, shown)) {
-          yield* splitIntoEvents(start.subarray(0, start.readUInt32LE(LENGTH_AT)));
+          yield* splitIntoEvents(start.subarray(0, start.readUInt32LE(EVENT_LENGTH_OFFSET)));
           break;
         }
         const begin = file === from.file ? from.position : MAGIC.length;

@@ -1,6 +1,6 @@
 /** Helpers for reading the binlog files in a backup target. */
 
-import { DamagedLog, EVENT, HEADER_BYTES, LENGTH_AT, MAGIC, readEvents } from '../binlog/index.ts';
+import { DamagedLog, EVENT, EVENT_LENGTH_OFFSET, HEADER_BYTES, MAGIC, readEvents } from '../binlog/index.ts';
 import { GtidSet } from '../engine/index.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
@@ -10,11 +10,11 @@ const CHUNK_BYTES = 1 << 20;
 export async function* eventsOf(reader: TargetReader, from: number, end: number, name: string): AsyncGenerator<Buffer> {
   for (let at = from; at < end; ) {
     let piece = await reader.read(at, Math.min(CHUNK_BYTES, end - at));
-    const first = piece.length < HEADER_BYTES ? 0 : piece.readUInt32LE(LENGTH_AT);
+    const first = piece.length < HEADER_BYTES ? 0 : piece.readUInt32LE(EVENT_LENGTH_OFFSET);
     if (first > piece.length && at + first <= end) piece = await reader.read(at, first);
     let whole = 0;
     while (whole + HEADER_BYTES <= piece.length) {
-      const length = piece.readUInt32LE(whole + LENGTH_AT);
+      const length = piece.readUInt32LE(whole + EVENT_LENGTH_OFFSET);
       if (length < HEADER_BYTES || whole + length > piece.length) break;
       whole += length;
     }

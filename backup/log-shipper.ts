@@ -45,7 +45,7 @@ import {
   readUploadProgress,
   type SettingsFile,
   type SettingsSnapshot,
-  writeShipped,
+  writeUploadProgress,
 } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -165,7 +165,7 @@ class LogUpload {
     const nowMs = env.clock.monotonicMs();
     const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
     if (text !== this.#lastSavedProgress || nowMs - this.#progressSavedAtMs >= LEASE_RENEW_MS) {
-      await writeShipped(this.target, this.start, {
+      await writeUploadProgress(this.target, this.start, {
         ...place,
         reachedMs,
         ...(skewedPeriods.length > 0 && { skewedPeriods }),
@@ -177,7 +177,7 @@ class LogUpload {
   }
 
   /** Makes the next round record its progress even if the binlog is idle. */
-  saveSoon(): void {
+  forceProgressSave(): void {
     this.#progressSavedAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -252,7 +252,7 @@ export class LogShipper {
   async close(): Promise<void> {
     this.#pollTask.close();
     await this.#pollTask.untilIdle();
-    this.#activeUpload?.saveSoon();
+    this.#activeUpload?.forceProgressSave();
     await this.#activeUpload?.round().catch(reportIfBug);
     await this.#stopShipping();
   }
@@ -291,7 +291,7 @@ export class LogShipper {
     const { storage } = this.#options;
     const order = await readLogBackupTask(storage);
     if (order === undefined) return undefined;
-    this.#activeUpload?.saveSoon();
+    this.#activeUpload?.forceProgressSave();
     const known = this.own ?? (await readShipperRecord(storage))?.status;
     return this.#withCurrentLag(known?.target === order.target ? known : this.#initialStatus(order));
   }

@@ -118,7 +118,7 @@ async function restoreRows(job: RestoreJob): Promise<KvPair[]> {
       done.pairs += pairs.length;
       job.progress(done.bytes, done.pairs / Math.max(1, manifest.pairs));
       job.checkInterrupted();
-      workers.checkOthers();
+      workers.throwIfFailed();
       await yieldNow(timers);
     }
   });

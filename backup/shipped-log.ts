@@ -43,7 +43,11 @@ export function readUploadProgress(target: BackupTarget, start: string): Promise
   return readRecord<UploadProgress>(target, progressFileName(start));
 }
 
-export function writeShipped(target: BackupTarget, start: string, to: Omit<UploadProgress, 'format'>): Promise<void> {
+export function writeUploadProgress(
+  target: BackupTarget,
+  start: string,
+  to: Omit<UploadProgress, 'format'>,
+): Promise<void> {
   return target.put(progressFileName(start), encodeRecord({ format: FORMAT, ...to }));
 }
 

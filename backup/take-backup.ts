@@ -79,14 +79,14 @@ export interface BackupSource {
   readonly systemTimeZone?: string | undefined;
 }
 
-export interface CopyOptions extends JobControl {
+export interface SnapshotBackupOptions extends JobControl {
   readonly scope?: Scope;
   /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
   readonly maxBytesPerSecond: number;
 }
 
-interface BackupJob extends BackupSource, CopyOptions {
+interface BackupJob extends BackupSource, SnapshotBackupOptions {
   readonly target: BackupTarget;
   /** The base of an incremental backup. */
   readonly base: Manifest | undefined;
@@ -96,7 +96,11 @@ const GC_HOLD_RENEW_MS = 60_000;
 /** The number of pairs to read between yields to the event loop. */
 const KV_PAIRS_PER_PAGE = 256;
 
-export async function takeBackup(source: BackupSource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
+export async function takeBackup(
+  source: BackupSource,
+  target: BackupTarget,
+  options: SnapshotBackupOptions,
+): Promise<Manifest> {
   try {
     const base = await findBaseBackup(target, options);
     const job = { ...source, ...options, target, base };
@@ -127,7 +131,10 @@ export async function takeBackup(source: BackupSource, target: BackupTarget, opt
  * Returns the base for an incremental backup, which has the same scope. If no such backup is old enough, the new one is
  * a full backup.
  */
-async function findBaseBackup(target: BackupTarget, { sinceMs, scope }: CopyOptions): Promise<Manifest | undefined> {
+async function findBaseBackup(
+  target: BackupTarget,
+  { sinceMs, scope }: SnapshotBackupOptions,
+): Promise<Manifest | undefined> {
   if (sinceMs === undefined) return undefined;
   return (await manifestsIn(target)).findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
@@ -298,14 +305,14 @@ class SnapshotBackup {
         // three times as much.
         const packed = (await scanner.nextPacked?.(KV_PAIRS_PER_PAGE)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
         if (packed !== undefined && packed.count > 0) {
-          await file.addPacked(packed);
+          await file.addPackedRows(packed);
           packed.release?.();
         } else {
           const pairs = await scanner.next(KV_PAIRS_PER_PAGE);
           if (pairs.length === 0) return;
           await file.addPairs(pairs);
         }
-        await this.#throttle(file.takeBytes());
+        await this.#throttle(file.takeAddedByteCount());
       }
     } finally {
       scanner.close();
@@ -320,7 +327,7 @@ class SnapshotBackup {
     this.#processedBytes += bytes;
     progress(this.#processedBytes, this.#completedCount / this.#plan.ranges.length);
     checkInterrupted();
-    this.#workers.checkOthers();
+    this.#workers.throwIfFailed();
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#gcHoldRenewedMs > GC_HOLD_RENEW_MS) {
       this.#gcHoldRenewedMs = nowMs;

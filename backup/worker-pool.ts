@@ -11,7 +11,7 @@ export class WorkerPool {
   #failure: { readonly error: unknown } | undefined;
 
   /** Throws the error of a worker that has failed, so that the others stop early. */
-  checkOthers(): void {
+  throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
@@ -33,6 +33,6 @@ export class WorkerPool {
       }),
     );
     await Promise.all(all);
-    this.checkOthers();
+    this.throwIfFailed();
   }
 }

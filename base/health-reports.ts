@@ -44,7 +44,7 @@ export class HealthReports<Id, Trouble, Report extends { readonly trouble: Troub
   }
 
   /** Returns the member's trouble if it is worse than `own`. */
-  troubleWorseThan(own: Trouble | undefined, id: Id): Trouble | undefined {
+  faultWorseThan(own: Trouble | undefined, id: Id): Trouble | undefined {
     const trouble = this.get(id)?.trouble;
     return this.severityOf(trouble) > this.severityOf(own) ? trouble : undefined;
   }

@@ -40,7 +40,7 @@ export { memoized } from './collections/memoized.ts';
 export { appendTo, groupBy } from './collections/multimap.ts';
 export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
-export { counted } from './counted.ts';
+export { formatCount } from './counted.ts';
 export { detachString } from './detach-string.ts';
 export { parseDuration } from './duration.ts';
 export type {
@@ -61,10 +61,10 @@ export type {
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
 export {
+  clearSoftMapsIfHeapLow,
   hasHeapHeadroom,
   isHeapTight,
   registerHeapCache,
-  relieveHeap,
   YOUNG_GENERATION_BYTES,
 } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
@@ -77,7 +77,7 @@ export {
   type SourceFile,
   type WritableOutputFile,
 } from './env/outside-files.ts';
-export { pause, within } from './env/pauses.ts';
+export { awaitWithTimeout, pause } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
 export type { ChildProcess, ProcessExit, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
@@ -150,7 +150,7 @@ export {
 } from './memory/memory-plan.ts';
 export { heapBytesFor, memoryShares } from './memory/memory-shares.ts';
 export { Metrics, type MetricValue } from './metrics.ts';
-export { Opened, withResource } from './opened.ts';
+export { ResourceStack, withResource } from './opened.ts';
 export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
@@ -185,6 +185,6 @@ export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './sp
 export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
-export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
+export { chain, isPromise, suppressUnhandled, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';
 export { withResolvers } from './with-resolvers.ts';

@@ -3,7 +3,7 @@ interface Closable {
 }
 
 /** A stack of open resources, which are closed in reverse order. */
-export class Opened {
+export class ResourceStack {
   readonly #closers: (() => Promise<void>)[] = [];
 
   /** Without `close`, the resource is closed by its own method. */

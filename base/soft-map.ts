@@ -26,6 +26,6 @@ export class SoftMap<K extends object, V> {
   }
 }
 
-export function forgetSoftMaps(): void {
+export function clearSoftMaps(): void {
   for (const map of allSoftMaps) map.forget();
 }

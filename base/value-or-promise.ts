@@ -20,7 +20,7 @@ export function chain<T, U>(value: ValueOrPromise<T>, next: (value: T) => ValueO
  * Marks a result that the caller may ignore. A failure is seen by code that awaits it, but is not an unhandled
  * rejection.
  */
-export function optional<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
+export function suppressUnhandled<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
   if (value instanceof Promise) value.catch(reportIfBug);
   return value;
 }

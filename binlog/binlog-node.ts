@@ -5,6 +5,7 @@
 
 import {
   assert,
+  awaitWithTimeout,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -13,7 +14,6 @@ import {
   reportIfBug,
   type Timers,
   type Ts,
-  within,
 } from '../base/index.ts';
 import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
 import {
@@ -38,7 +38,7 @@ import {
 import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
 import { eventFormatAt, useNewestFormat } from './event-format.ts';
 import { IncompleteLog } from './files/recover-log.ts';
-import { startNoteCleanup } from './note-cleanup.ts';
+import { startMetadataCleanup } from './note-cleanup.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
@@ -74,7 +74,7 @@ export class BinlogNode implements BinaryLog {
   readonly #options: BinlogOptions;
   readonly #runLoop: Promise<void>;
   /** The most recently opened pipeline. After it has ended, its files still report their last state. */
-  #current: RunningLog | undefined;
+  #currentLog: RunningLog | undefined;
   /** Settles with the next attempt to open the log. */
   #opening: Promise<RunningLog>;
   /** Set when the changes needed to continue the binlog are no longer available. */
@@ -94,7 +94,7 @@ export class BinlogNode implements BinaryLog {
     this.#opening = this.#open();
     this.#runLoop = this.#run();
     const { storage, env, logger } = options;
-    this.#metadataCleanupTask = startNoteCleanup(storage, env.timers, logger, () => this.neededAfter);
+    this.#metadataCleanupTask = startMetadataCleanup(storage, env.timers, logger, () => this.neededAfter);
     const round = (): Promise<void> => this.#applyBinlogReset();
     this.#binlogResetPollTask = new PeriodicTask({ timers: env.timers, intervalMs: RETRY_MS, round });
     if (options.others !== undefined) this.#binlogResetPollTask.start();
@@ -113,7 +113,7 @@ export class BinlogNode implements BinaryLog {
       () => undefined,
       (error: unknown) => (error instanceof IncompleteLog ? error : reportIfBug(error)),
     );
-    const refusal = await within(options.env.timers, OPEN_TIMEOUT_MS, failure);
+    const refusal = await awaitWithTimeout(options.env.timers, OPEN_TIMEOUT_MS, failure);
     if (refusal === undefined) return node;
     await node.close();
     throw refusal;
@@ -133,7 +133,7 @@ export class BinlogNode implements BinaryLog {
 
   /** GC must keep all changes committed after this timestamp. */
   get neededAfter(): Ts {
-    return this.#sideLogs.neededAfter(this.#current?.pipeline.files.neededAfter ?? NO_TS);
+    return this.#sideLogs.neededAfter(this.#currentLog?.pipeline.files.neededAfter ?? NO_TS);
   }
 
   /**
@@ -157,17 +157,17 @@ export class BinlogNode implements BinaryLog {
     if (this.#isClosed) return 'it is stopping';
     if (this.#isCopyingFromPeer && !this.#hasLostHistory)
       return 'it has yet to copy missing files from another binlog node';
-    return this.#sideLogs.hasLost(name) ? `${name} is not being written` : undefined;
+    return this.#sideLogs.hasLostHistoryOf(name) ? `${name} is not being written` : undefined;
   }
 
   /** Every transaction committed at or before this timestamp is in the binlog. */
   get writtenUpTo(): Ts {
-    return this.#current?.pipeline.files.resumeAfter ?? NO_TS;
+    return this.#currentLog?.pipeline.files.resumeAfter ?? NO_TS;
   }
 
   /** The reason why the change feed is not advancing, if any. */
   get holdUp(): FeedStall | undefined {
-    return this.#current?.pipeline.holdUp;
+    return this.#currentLog?.pipeline.holdUp;
   }
 
   async #open(): Promise<RunningLog> {
@@ -241,9 +241,9 @@ export class BinlogNode implements BinaryLog {
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, this.#options, serverUuid);
-    this.#current = { pipeline, served, start };
+    this.#currentLog = { pipeline, served, start };
     this.#isCopyingFromPeer = false;
-    return this.#current;
+    return this.#currentLog;
   }
 
   /** Reopens the pipeline whenever it ends. */
@@ -270,7 +270,7 @@ export class BinlogNode implements BinaryLog {
 
   /** A pipeline learns of RESET MASTER through its change feed. If that is held up, the pipeline has to be ended here. */
   async #applyBinlogReset(): Promise<void> {
-    const running = this.#current;
+    const running = this.#currentLog;
     if (running?.pipeline.holdUp === undefined) return;
     const { start } = await readBinlogStart(this.#options.storage);
     if (start.after !== running.start.after) await running.pipeline.close();
@@ -295,7 +295,7 @@ export class BinlogNode implements BinaryLog {
 
   async #servedLog(): Promise<ServedLog> {
     try {
-      const running = await within(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, this.#opening);
+      const running = await awaitWithTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, this.#opening);
       if (running === undefined) throw new Error('the binlog is still being opened');
       return running.served;
     } catch (error) {
@@ -328,7 +328,7 @@ export class BinlogNode implements BinaryLog {
   }
 
   get written(): LogStatus {
-    return this.#current?.served.written ?? EMPTY_STATUS;
+    return this.#currentLog?.served.written ?? EMPTY_STATUS;
   }
 
   async status(at?: Ts, log = ''): Promise<LogStatus> {

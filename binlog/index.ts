@@ -9,15 +9,15 @@ export {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
+  EVENT_LENGTH_OFFSET,
   HEADER_BYTES,
   isGtidEvent,
-  LENGTH_AT,
   MAGIC,
   ROWS_FLAG,
 } from './format/event-types.ts';
 export { gtid, previousGtids, type QueryEvent, query, rotate, xid } from './format/events.ts';
 export { assignEventPositions, writeEventChecksum } from './format/place-events.ts';
-export { beginRows, imagesOf, writeImage } from './format/rows-event.ts';
+export { beginRows, rowImageColumnsOf, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
 export { gtidText, type ParsedGtidEvent, readGtid, readQuery } from './format/statement-reader.ts';
 export { isReplicated, tableFormat } from './format/table-format.ts';
@@ -32,5 +32,5 @@ export { SourceDecoder } from './replay/stream-decoder.ts';
 export { xaPrepareInfo } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
 export type { PeerBinlogNodes } from './take-over.ts';
-export { type DefinitionChange, definitionChange, TrackedSchema } from './translate/followed-schema.ts';
+export { parseSchemaRecordChange, type SchemaRecordChange, TrackedSchema } from './translate/followed-schema.ts';
 export { Translator } from './translate/translator.ts';

@@ -10,11 +10,11 @@ import {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
+  EVENT_FLAGS_OFFSET,
+  EVENT_POSITION_OFFSET,
   EVENT_TYPE_OFFSET,
-  FLAGS_AT,
   HEADER_BYTES,
   MAGIC,
-  POSITION_AT,
 } from './format/event-types.ts';
 
 export interface LogCopyOptions {
@@ -36,7 +36,7 @@ export class LogCopy implements DumpClient {
   readonly #unwrittenBuffers: Buffer[] = [];
   #unwrittenBytes = 0;
   #writing: Promise<void> = Promise.resolve();
-  #written: LogPosition = { file: '', position: 0 };
+  #writtenPosition: LogPosition = { file: '', position: 0 };
   readonly #wakeCallbacks: (() => void)[] = [];
   isGone = false;
 
@@ -46,10 +46,10 @@ export class LogCopy implements DumpClient {
 
   /** The position up to which the copy is written. The file name is empty until the first write. */
   get written(): LogPosition {
-    return this.#written;
+    return this.#writtenPosition;
   }
 
-  onGone(wake: () => void): void {
+  onDisconnect(wake: () => void): void {
     this.#wakeCallbacks.push(wake);
   }
 
@@ -64,10 +64,10 @@ export class LogCopy implements DumpClient {
     const bytes = Buffer.from(event);
     const type = bytes[EVENT_TYPE_OFFSET];
     if (type === EVENT.heartbeat) return undefined;
-    if (type === EVENT.rotate && (bytes.readUInt16LE(FLAGS_AT) & EVENT_FLAG.artificial) !== 0)
+    if (type === EVENT.rotate && (bytes.readUInt16LE(EVENT_FLAGS_OFFSET) & EVENT_FLAG.artificial) !== 0)
       return this.#handleRotateEvent(bytes);
     // A dump that starts in the middle of a file repeats the format description, which must not be copied.
-    if (type === EVENT.formatDescription && bytes.readUInt32LE(POSITION_AT) === 0) return undefined;
+    if (type === EVENT.formatDescription && bytes.readUInt32LE(EVENT_POSITION_OFFSET) === 0) return undefined;
     if (this.#options.isEnd?.(bytes) === true) {
       this.leave();
       return undefined;
@@ -108,6 +108,6 @@ export class LogCopy implements DumpClient {
     const from = this.#position - this.#unwrittenBytes;
     this.#unwrittenBytes = 0;
     await this.#options.write(end.file, from, this.#unwrittenBuffers.splice(0));
-    this.#written = end;
+    this.#writtenPosition = end;
   }
 }

@@ -17,7 +17,7 @@ const MAX_DELETION_BYTES = 16 << 20;
  * Starts the periodic deletion. `readUpTo` returns the timestamp up to which notes are consumed, or undefined if
  * another process deletes them.
  */
-export function startNoteCleanup(
+export function startMetadataCleanup(
   storage: Storage,
   timers: Timers,
   logger: Logger,

@@ -1,7 +1,7 @@
 /** Opens a binlog node in a process's data directory, with the default settings. */
 
 import { join } from 'node:path';
-import { type Env, memoryShares, type Opened, TemporaryFiles, version } from '../base/index.ts';
+import { type Env, memoryShares, type ResourceStack, TemporaryFiles, version } from '../base/index.ts';
 import { type BinlogSettings, binlogStartKey, decodeBinlogStart, serverUuid, serverVersion } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { BinlogNode, type BinlogOptions } from './binlog-node.ts';
@@ -35,7 +35,7 @@ export interface BinlogNodeHost
 }
 
 /** Opens the node and registers it with `opened`, which closes it. */
-export async function openBinlogNode(place: BinlogNodeHost, opened: Opened): Promise<BinlogNode> {
+export async function openBinlogNode(place: BinlogNodeHost, opened: ResourceStack): Promise<BinlogNode> {
   const { env, directory, storage } = place;
   const temporaryFiles = opened.add(
     await TemporaryFiles.open(env.disk, {

@@ -26,7 +26,7 @@ import { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 import { TransactionMerge } from './merge/transaction-merge.ts';
 import { type SecondaryLogFormat, Translator } from './translate/translator.ts';
 
-/** The name, sync UUID and form are set only for a side log; see `SideLog`. */
+/** The name, sync UUID and form are set only for a side log; see `SecondaryBinlog`. */
 export interface PipelineOptions
   extends Pick<LogFilesOptions, 'logger' | 'directory' | 'reserveBytes' | 'name' | 'syncUuid' | 'used'> {
   readonly env: Pick<Env, 'clock' | 'disk' | 'host' | 'timers'>;
@@ -137,7 +137,7 @@ export class Pipeline {
   /** Resolves when every transaction committed up to `ts` is in the files. Rejects if the pipeline is closed first. */
   async reach(ts: Ts): Promise<void> {
     await this.#subscription.reach(ts);
-    await this.files.untilReached(ts);
+    await this.files.waitForCommitTs(ts);
   }
 
   close(): Promise<void> {

@@ -5,9 +5,9 @@
  * files.
  */
 
-import { pause, type Ts, within } from '../base/index.ts';
+import { awaitWithTimeout, pause, type Ts } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
-import { type BinlogSettings, MARIADB_LOG, type SideLog } from '../sql/index.ts';
+import { type BinlogSettings, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
@@ -18,16 +18,16 @@ const RETRY_MS = 2000;
 type SecondaryLogOptions = PipelineOptions & { readonly others?: PeerBinlogNodes | undefined };
 
 class SecondaryLogWriter {
-  readonly side: SideLog;
+  readonly side: SecondaryBinlog;
   readonly #options: SecondaryLogOptions;
   readonly #runLoop: Promise<void>;
   #pipeline: Pipeline | undefined;
-  #served: ServedLog | undefined;
+  #servedLog: ServedLog | undefined;
   hasLostHistory = false;
   #isClosed = false;
   #wakeCallbacks: (() => void)[] = [];
 
-  constructor(options: SecondaryLogOptions, side: SideLog) {
+  constructor(options: SecondaryLogOptions, side: SecondaryBinlog) {
     this.side = side;
     this.#options = options;
     this.#runLoop = this.#run();
@@ -38,14 +38,15 @@ class SecondaryLogWriter {
   }
 
   async served(): Promise<ServedLog> {
-    if (this.#served === undefined)
-      await within(
+    if (this.#servedLog === undefined)
+      await awaitWithTimeout(
         this.#options.env.timers,
         CATCH_UP_TIMEOUT_MS,
         new Promise<void>((resolve) => this.#wakeCallbacks.push(resolve)),
       );
-    if (this.#served === undefined) throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);
-    return this.#served;
+    if (this.#servedLog === undefined)
+      throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);
+    return this.#servedLog;
   }
 
   async close(): Promise<void> {
@@ -65,7 +66,7 @@ class SecondaryLogWriter {
         try {
           if (!this.#isClosed) await pipeline.ended;
         } finally {
-          if (others !== undefined) this.#served = undefined;
+          if (others !== undefined) this.#servedLog = undefined;
           await pipeline.close();
         }
       } catch (error) {
@@ -99,7 +100,7 @@ class SecondaryLogWriter {
     const settings = start.settings as BinlogSettings;
     const pipeline = await Pipeline.open({ ...this.#options, name, syncUuid, form }, start, settings);
     this.#pipeline = pipeline;
-    this.#served = servePipeline(pipeline, this.#options, start.uuid);
+    this.#servedLog = servePipeline(pipeline, this.#options, start.uuid);
     for (const wake of this.#wakeCallbacks.splice(0)) wake();
     return pipeline;
   }
@@ -129,7 +130,7 @@ export class SecondaryBinlogs {
   }
 
   /** Returns whether this node cannot open the side log with this name or file, because GC has removed its history. */
-  hasLost(name: string): boolean {
+  hasLostHistoryOf(name: string): boolean {
     return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.hasLostHistory === true;
   }
 

@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
+import { quoteIdentifier, quoteShowCreateString } from '../parser/quoting.ts';
 import { integerParser } from './config-flags.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
@@ -37,7 +37,7 @@ const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(:\w+)?:\d+$/i;
 const parsePositiveNumber = integerParser(/^[1-9]\d{0,5}$/, 'a positive integer');
 
 function keyOption({ keyFile }: EncryptionKeyFlags): string {
-  return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShownString(resolve(keyFile))}`;
+  return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShowCreateString(resolve(keyFile))}`;
 }
 
 function databaseOption(verb: string): Option {
@@ -87,8 +87,8 @@ export function addBackupCommands(program: Command): void {
     .option('--rate-limit <MB/s>', 'the maximum backup speed', parsePositiveNumber)
     .action(async (target: string | undefined, flags: BackupFlags) => {
       if (target === undefined) return runStatements(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
-      const { urlFor } = await import('./backup-targets.ts');
-      const url = quoteShownString(urlFor(flags, target));
+      const { targetUrlForServer } = await import('./backup-targets.ts');
+      const url = quoteShowCreateString(targetUrlForServer(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
       const copy = `BACKUP ${objectSelectionSql(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
@@ -112,11 +112,11 @@ export function addBackupCommands(program: Command): void {
       const objects = server.table ?? server.database ?? [];
       if (server.as !== undefined && objects.length !== 1)
         command.error('error: --as needs exactly one --database or --table');
-      const backup = backupTime === undefined ? '' : ` BACKUP_TS = ${quoteShownString(backupTime)}`;
+      const backup = backupTime === undefined ? '' : ` BACKUP_TS = ${quoteShowCreateString(backupTime)}`;
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
-      const option = until === undefined ? '' : ` ${name} = ${quoteShownString(until)}`;
-      const { urlFor } = await import('./backup-targets.ts');
-      const restore = `RESTORE ${objectSelectionSql(server)} FROM ${quoteShownString(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
+      const option = until === undefined ? '' : ` ${name} = ${quoteShowCreateString(until)}`;
+      const { targetUrlForServer } = await import('./backup-targets.ts');
+      const restore = `RESTORE ${objectSelectionSql(server)} FROM ${quoteShowCreateString(targetUrlForServer(server, target))}${backup}${option}${keyOption(server)}`;
       await runStatements(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 

@@ -22,12 +22,12 @@ function urlOf(target: string): string {
 }
 
 /** Adds the AWS credentials of this shell only for a server on this machine; any other server uses its own. */
-export function urlFor({ host }: LoginFlags, target: string): string {
+export function targetUrlForServer({ host }: LoginFlags, target: string): string {
   const isHere = ['127.0.0.1', '::1', 'localhost'].includes(host);
   return isHere && isS3(target) ? withParametersFromEnv(target, process.env) : urlOf(target);
 }
 
-function timeOf({ timeMs }: Pick<Manifest, 'timeMs'>): string {
+function formatBackupTime({ timeMs }: Pick<Manifest, 'timeMs'>): string {
   return new Date(timeMs).toISOString().replace('T', ' ').replace(/\..*/, ' UTC');
 }
 
@@ -41,10 +41,12 @@ export async function printVerified(path: string, keyFile: string | undefined): 
     const { copies, faults, unfinished, logs } = await verifyTarget(target);
     for (const copy of copies) {
       const scope = copy.scope === undefined ? '' : ` of ${scopeText(copy.scope)}`;
-      process.stdout.write(`${timeOf(copy)}: backup${scope} verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`);
+      process.stdout.write(
+        `${formatBackupTime(copy)}: backup${scope} verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`,
+      );
     }
     for (const { first, to } of logs) {
-      const time = timeOf({ timeMs: to.reachedMs });
+      const time = formatBackupTime({ timeMs: to.reachedMs });
       process.stdout.write(
         `${time}: binlog verified up to this time, from ${first} to ${to.file} position ${to.position}\n`,
       );

@@ -1,6 +1,6 @@
 /** Opens the Arrow Flight SQL endpoint according to the configuration. */
 
-import type { Address, Opened } from '../base/index.ts';
+import type { Address, ResourceStack } from '../base/index.ts';
 import type { MySqlServer, SqlLayer, TlsCredentials } from '../sql/index.ts';
 import { isLoopback } from './certificates/exposure.ts';
 import type { ProcessContext } from './run-role.ts';
@@ -15,7 +15,7 @@ export interface FlightFrontEnd {
 export async function openFlight(
   { env, config: { flight } }: ProcessContext,
   { sql, server, certificate }: FlightFrontEnd,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<Address | undefined> {
   if (flight.mode === 'off') return undefined;
   const { host, port, tls } = flight;

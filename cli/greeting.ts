@@ -15,7 +15,7 @@ function urlAuthority({ host, port }: Address): string {
 }
 
 /** Returns indented lines that name the shell, other clients and the dashboard. */
-export function waysToConnect(sql: Address, status: Address): string {
+export function connectionHints(sql: Address, status: Address): string {
   const host = reachableHost(sql.host);
   const flags = `${host === DEFAULT.host ? '' : ` --host ${host}`}${sql.port === DEFAULT.port ? '' : ` --port ${sql.port}`}`;
   return [
@@ -26,5 +26,5 @@ export function waysToConnect(sql: Address, status: Address): string {
 }
 
 export function serverGreeting(sql: Address, status: Address): string {
-  return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${waysToConnect(sql, status)}`;
+  return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${connectionHints(sql, status)}`;
 }

@@ -1,5 +1,5 @@
 /** The entry point of a helper process, which runs expensive queries or holds columnar replicas for a server. */
 
-import { runHelper } from '../sql/columnar/worker/index.ts';
+import { runQueryWorker } from '../sql/columnar/worker/index.ts';
 
-runHelper();
+runQueryWorker();

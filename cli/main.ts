@@ -73,8 +73,8 @@ addServerCommand('start', 'run a complete database server, alone or as a node of
       const config = configOf('start', flags);
       checkNodeSettings(config, flags);
       if (config.node.addr !== '') return runRole('start', config, flags, (await import('./node/node.ts')).openNode);
-      const { storesOf } = await import('./several-stores/store-count.ts');
-      const stores = await storesOf(config);
+      const { resolveStoreCount } = await import('./several-stores/store-count.ts');
+      const stores = await resolveStoreCount(config);
       if (stores === 1) return runRole('start', config, flags, (await import('./single-server.ts')).openSingleServer);
       const { runSeveralStores } = await import('./several-stores/run.ts');
       await runSeveralStores(config, { stores, ...flags });
@@ -102,8 +102,8 @@ const ctl = withConfigFlags(program.command('ctl'), 'ctl')
 addCtlCommands(ctl, async (question) => {
   const flags = ctl.opts<CommonFlags>();
   await withErrorReport(async () => {
-    const { askPd } = await import('./ctl/pd-request.ts');
-    await askPd(configOf('ctl', flags), question, flags.json === true);
+    const { runCtlRequest } = await import('./ctl/pd-request.ts');
+    await runCtlRequest(configOf('ctl', flags), question, flags.json === true);
   });
 });
 

@@ -10,8 +10,8 @@ import {
   type Env,
   type Logger,
   type MemoryBudget,
-  Opened,
   RECOVERED_BUG,
+  ResourceStack,
   realEnv,
   reportBugsTo,
   startHeapGrowthTuning,
@@ -63,7 +63,7 @@ export interface ProcessContext {
 }
 
 /** If it rejects, the caller closes `opened`. */
-export type OpenRole = (parts: ProcessContext, opened: Opened) => Promise<RunningRole>;
+export type OpenRole = (parts: ProcessContext, opened: ResourceStack) => Promise<RunningRole>;
 
 /** Prints the output of `--json`: one line for each listener or process, and then the line that says it is ready. */
 export function printReady(lines: readonly object[]): void {
@@ -145,7 +145,7 @@ export async function runRole(
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = startHeapGrowthTuning(env.host, env.timers);
-  const opened = new Opened();
+  const opened = new ResourceStack();
   const opening = open({ env, config, log, memory }, opened).catch(async (error: unknown) => {
     await opened.close();
     throw error;

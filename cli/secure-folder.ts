@@ -7,7 +7,7 @@ import { ExpectedError, OutsideFileError, type OutsideFiles } from '../base/inde
  * Returns null if file access is disabled, '' if it is unrestricted, and otherwise the real path with a trailing
  * separator. Throws ExpectedError if the path cannot be resolved.
  */
-export async function secureFolder(files: OutsideFiles, given: string): Promise<string | null> {
+export async function resolveSecureFilePriv(files: OutsideFiles, given: string): Promise<string | null> {
   if (given.toUpperCase() === 'NULL') return null;
   if (given === '') return '';
   try {

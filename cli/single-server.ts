@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { LocalGcHold } from '../backup/index.ts';
-import { type Env, MemoryDisk, type Opened } from '../base/index.ts';
+import { type Env, MemoryDisk, type ResourceStack } from '../base/index.ts';
 import { type BinlogNode, endLog, gcLimitOf, openBinlogNode } from '../binlog/index.ts';
 import { HeatHistory } from '../dashboard/index.ts';
 import {
@@ -29,7 +29,7 @@ import { registerStoreMetrics } from './status/store-metrics.ts';
 async function openStore(
   parts: ProcessContext,
   heat: HeatHistory,
-  opened: Opened,
+  opened: ResourceStack,
 ): ReturnType<typeof openStandaloneStore> {
   const { env, config } = parts;
   const engine = config.server.memory ? new MemoryEngine() : undefined;
@@ -56,14 +56,14 @@ async function openStore(
 }
 
 /** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
-function inMemoryConfig({ disk, host, random }: Env, config: Config, opened: Opened): Config {
+function inMemoryConfig({ disk, host, random }: Env, config: Config, opened: ResourceStack): Config {
   const name = `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`;
   const directory = opened.add(join(host.temporaryDirectory, name), (it) => disk.remove(it));
   return { ...config, server: { ...config.server, 'data-dir': directory } };
 }
 
 /** Opens the store, PD, the SQL layer and its listeners. Rejects with StoreError, DiskError or a listen error. */
-export async function openSingleServer(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openSingleServer(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
   const config = given.server.memory ? inMemoryConfig(env, given, opened) : given;
   const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;

@@ -10,8 +10,8 @@ import {
   keyOf,
   Metrics,
   memoryShares,
-  type Opened,
   pause,
+  type ResourceStack,
   realOutsideFiles,
   TemporaryFiles,
   version,
@@ -40,12 +40,12 @@ import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
 import type { ProcessContext, RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
-import { secureFolder } from './secure-folder.ts';
+import { resolveSecureFilePriv } from './secure-folder.ts';
 import { MetricHistory } from './status/metric-history.ts';
 import { registerProcessMetrics } from './status/process-metrics.ts';
 import { registerSqlMetrics } from './status/sql-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
-import { certificateIn, passwordKeyIn } from './tls-files.ts';
+import { loadPasswordKey, loadServerCertificate } from './tls-files.ts';
 
 /** The health check reads this key, which is at the start of the schema metadata. */
 const CATALOG_KEY = keyOf('m');
@@ -182,7 +182,7 @@ async function openConfiguredSqlLayer(
       datadir: `${config.server['data-dir']}/`,
       bind_address: config.server.host,
       tmpdir: directory,
-      secure_file_priv: await secureFolder(realOutsideFiles, config.server['secure-file-priv']),
+      secure_file_priv: await resolveSecureFilePriv(realOutsideFiles, config.server['secure-file-priv']),
       max_allowed_packet: Math.min(MAX_ALLOWED_PACKET, Math.floor(shares.valueBytes / 1024) * 1024),
     },
     temporaryFiles,
@@ -191,7 +191,7 @@ async function openConfiguredSqlLayer(
     memoryBudget,
   });
   const { offload } = layer;
-  if (offload !== undefined) memoryBudget.measureProcesses('helpers', () => offload.helpers.processIds);
+  if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);
   backups.attach(layer);
   sqlTopics = gatewayReportProviders(layer);
   const close = async (): Promise<void> => {
@@ -204,7 +204,7 @@ async function openConfiguredSqlLayer(
 /** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
   parts: ProcessContext,
-  opened: Opened,
+  opened: ResourceStack,
   options: SqlFrontEndOptions,
 ): Promise<RunningRole> {
   const { env, config, log } = parts;
@@ -214,7 +214,7 @@ export async function openSqlFrontEnd(
   const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, history));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
-  const certificate = await certificateIn(keys, env.clock, settings['data-dir']);
+  const certificate = await loadServerCertificate(keys, env.clock, settings['data-dir']);
   const server = new MySqlServer(env, sql.sessions, {
     host: settings.host,
     port: settings['sql-port'],
@@ -224,7 +224,7 @@ export async function openSqlFrontEnd(
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: certificate,
-    passwordKey: () => passwordKeyIn(keys, settings['data-dir']),
+    passwordKey: () => loadPasswordKey(keys, settings['data-dir']),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
   const sqlAddress = await server.listen();

@@ -40,7 +40,7 @@ function isPasswordKey(key: string): boolean {
  * Returns a function that yields the key and certificate in `directory`. If there are none, they are generated on first
  * use, which takes about 100 ms. Rejects with ConfigError if they are invalid.
  */
-export async function certificateIn(
+export async function loadServerCertificate(
   disk: Disk,
   clock: Clock,
   directory: string,
@@ -78,7 +78,7 @@ export async function certificateIn(
  * Returns the RSA key with which clients encrypt passwords on connections without TLS. Clients may have saved the
  * public key, so it must not change: the RSA TLS key of an earlier version, which served both purposes, is still used.
  */
-export async function passwordKeyIn(disk: Disk, directory: string): Promise<string> {
+export async function loadPasswordKey(disk: Disk, directory: string): Promise<string> {
   const shared = await readText(disk, join(directory, KEY_FILE));
   if (shared !== undefined && isPasswordKey(shared)) return shared;
   const path = join(directory, PASSWORD_KEY_FILE);

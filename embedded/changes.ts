@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { realEnv, reportIfBug, TemporaryFiles, type Ts, withResolvers } from '../base/index.ts';
 import {
   type CommittedTransaction,
-  type DefinitionChange,
-  definitionChange,
   isReplicated,
   type KeyChange,
+  parseSchemaRecordChange,
+  type SchemaRecordChange,
   TrackedSchema,
   TransactionMerge,
 } from '../binlog/index.ts';
@@ -139,12 +139,12 @@ async function* changesInTransaction(
   const { commitTs, startTs } = transaction;
   const isKnown = commitTs === from.commitTs && startTs === from.startTs;
   const isBehind = commitTs === from.commitTs && startTs < from.startTs;
-  const definitions: DefinitionChange[] = [];
+  const definitions: SchemaRecordChange[] = [];
   let count = 0;
   for (let items = await transaction.next(); items.length > 0; items = await transaction.next()) {
     for (const item of items) {
       if (item.kind === 'note') continue;
-      const definition = definitionChange(item);
+      const definition = parseSchemaRecordChange(item);
       if (definition !== undefined) definitions.push(definition);
       const row = changeOf(item, schema, zone);
       if (row === undefined) continue;

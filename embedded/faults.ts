@@ -28,12 +28,12 @@ interface PlannedFault {
 }
 
 export class Faults {
-  #planned: PlannedFault[] = [];
+  #plannedFaults: PlannedFault[] = [];
   #commitDelayMs = 0;
 
   /** Schedules a fault. */
   next(fault: Fault, { on, times = 1 }: FaultOptions = {}): void {
-    this.#planned.push({ fault, on, times });
+    this.#plannedFaults.push({ fault, on, times });
   }
 
   /** Delays every durable disk write by `delayMs` from now on. 0 removes the delay. */
@@ -43,7 +43,7 @@ export class Faults {
 
   /** Cancels all scheduled faults and the disk delay. */
   clear(): void {
-    this.#planned = [];
+    this.#plannedFaults = [];
     this.#commitDelayMs = 0;
   }
 
@@ -54,15 +54,15 @@ export class Faults {
 
   /** @internal */
   get isPlanned(): boolean {
-    return this.#planned.length > 0;
+    return this.#plannedFaults.length > 0;
   }
 
   /** Returns and consumes the fault for this statement, if any. @internal */
   take(statement: string): Fault | undefined {
     // Use `search` rather than `test`, which is stateful for patterns with the flag g or y.
-    const planned = this.#planned.find(({ on }) => on === undefined || statement.search(on) >= 0);
+    const planned = this.#plannedFaults.find(({ on }) => on === undefined || statement.search(on) >= 0);
     if (planned === undefined) return undefined;
-    if (--planned.times <= 0) this.#planned = this.#planned.filter((other) => other !== planned);
+    if (--planned.times <= 0) this.#plannedFaults = this.#plannedFaults.filter((other) => other !== planned);
     return planned.fault;
   }
 }

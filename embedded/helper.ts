@@ -3,6 +3,6 @@
  * start` uses the same file for its workers.
  */
 
-import { runHelper } from '../sql/columnar/worker/index.ts';
+import { runQueryWorker } from '../sql/columnar/worker/index.ts';
 
-runHelper();
+runQueryWorker();

@@ -8,9 +8,9 @@ import {
   createLogger,
   type Env,
   type MemoryBudget,
-  Opened,
   pause,
   type Random,
+  ResourceStack,
   realEnv,
   runtime,
   SeededRandom,
@@ -93,7 +93,7 @@ const ADDRESS = '127.0.0.1:0';
 const IN_MEMORY_DATADIR = 'shoal-data';
 
 export async function openInstance(options: InstanceOptions): Promise<Instance> {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   try {
     return await open(options, opened);
   } catch (error) {
@@ -112,7 +112,12 @@ function uniqueTempDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`);
 }
 
-function storeInMemory(env: Env, engine: MemoryEngine, options: InstanceOptions, opened: Opened): StorageBackend {
+function storeInMemory(
+  env: Env,
+  engine: MemoryEngine,
+  options: InstanceOptions,
+  opened: ResourceStack,
+): StorageBackend {
   const { clock, timers } = env;
   const { faults, shortcuts } = options;
   const delay = (): Promise<void> | undefined =>
@@ -127,7 +132,7 @@ async function openDiskBackend(
   directory: string,
   { shortcuts, holdUpgrade }: InstanceOptions,
   memory: MemoryBudget,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<StorageBackend> {
   const lone = opened.add(
     await openStandaloneStore(env, {
@@ -168,7 +173,7 @@ async function copyWithBinlogDisabled({ clock, timers }: Env, engine: MemoryEngi
   return copy;
 }
 
-async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
+async function open(options: InstanceOptions, opened: ResourceStack): Promise<Instance> {
   const { place, timeZone, now, seed, faults } = options;
   const random = seed === undefined ? undefined : new SeededRandom(seed);
   const memory = embeddedBudget(options.memoryBudgetMb, typeof place === 'string' ? 'disk' : 'memory');

@@ -17,7 +17,10 @@ const DIRECTORY = 'shoal-data';
 /**
  * Recovers the store and returns its contents. `next` returns the pages of the files, followed by the keys and values.
  */
-export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: () => Buffer): Promise<MemoryEngine> {
+export async function readFormat1Snapshot(
+  { files = [], pairs }: ContentsWithLog,
+  next: () => Buffer,
+): Promise<MemoryEngine> {
   const images = new Map<string, FileImage>();
   for (const { path, size, pages } of files) {
     images.set(path, { size, pages: new Map(pages.map((number) => [number, next()])) });

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
 import { type Key, type KvPair, runtime, unavailableInBrowser } from '../base/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
-import { readWithLog } from './snapshot-with-log.ts';
+import { readFormat1Snapshot } from './snapshot-with-log.ts';
 
 const MAGIC = 'SHOALSNP';
 /**
@@ -129,7 +129,7 @@ async function decode(compressed: Uint8Array, format: number): Promise<Snapshot>
   };
   const contents = JSON.parse(next().toString()) as Contents;
   const { database } = contents;
-  if (format === 1 && runtime !== 'browser') return snapshotOf(await readWithLog(contents, next), database);
+  if (format === 1 && runtime !== 'browser') return snapshotOf(await readFormat1Snapshot(contents, next), database);
   const pairs: KvPair[] = [];
   for (let i = 0; i < contents.pairs; i++) pairs.push({ key: next().toString('latin1') as Key, value: next() });
   return snapshotOf(new MemoryEngine(pairs), database);

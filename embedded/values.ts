@@ -13,8 +13,8 @@ import {
   type Json,
   localTimeAt,
   type TimeZone,
-  textFunction,
   unpackVector,
+  valueFormatterOf,
 } from '../engine/index.ts';
 import { type BoundParameter, boundBytes, boundText } from '../sql/index.ts';
 import { ArgumentError } from './errors.ts';
@@ -30,7 +30,7 @@ export type JsValueConverter = (value: Exclude<Datum, null>) => unknown;
 
 /** Returns the function that converts a column's values to JavaScript values. */
 export function jsValueConverter(type: FieldType, zone: TimeZone): JsValueConverter {
-  const textOf = textFunction(type);
+  const textOf = valueFormatterOf(type);
   switch (type.class) {
     case 'int':
       return type.name === 'bit' && type.inDigits !== true

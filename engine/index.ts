@@ -37,10 +37,10 @@ export { type PackedRowsToColumns, packedAppender } from './encoding/packed-appe
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,
-  bytesOfPacked,
   handleLayoutOf,
   isStoredInHandle,
   type PackedRows,
+  packedRowsBytes,
   RowDecoder,
 } from './encoding/row-decoder.ts';
 export { RowEncoder } from './encoding/row-encoder.ts';
@@ -66,7 +66,14 @@ export {
   tablePrefix,
   tableRange,
 } from './encoding/table-keys.ts';
-export { indexRanges, keyUnder, rangeIds, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
+export {
+  indexRanges,
+  keyRangeTableIds,
+  physicalTableIds,
+  recordRanges,
+  tableRanges,
+  withTablePrefix,
+} from './encoding/table-ranges.ts';
 export {
   instantOf,
   isInDstGap,
@@ -97,7 +104,7 @@ export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
-export { textFunction } from './expression/cast/text-of.ts';
+export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
@@ -141,7 +148,7 @@ export { operandsOf } from './expression/expression.ts';
 export { evaluateIfWarningFree } from './expression/fold.ts';
 export type { ComparisonOperator } from './expression/functions/comparison.ts';
 export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
-export { MAX_UNIX_SECONDS, zoneNamed } from './expression/functions/date-convert.ts';
+export { MAX_UNIX_SECONDS, resolveTimeZoneName } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { resolveJsonValue } from './expression/functions/json-value.ts';
@@ -178,7 +185,7 @@ export {
 } from './expression/result-types.ts';
 export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
-export { aggregateTypes, castToResultColumn, withAllDigits } from './expression/type-aggregation.ts';
+export { aggregateTypes, castToResultColumn, padToCommonScale } from './expression/type-aggregation.ts';
 export {
   type Frame,
   type FrameBound,
@@ -286,9 +293,9 @@ export {
   isTaggedSource,
   parseGtid,
   readGtidTag,
-  sourceBytes,
-  sourceText,
   taggedSource,
+  uuidFromBytes,
+  uuidToBytes,
 } from './types/gtid-set.ts';
 export {
   isJsonArray,

@@ -3,7 +3,7 @@
 import { type FieldType, fieldTypes, SqlError, UTC } from '../engine/index.ts';
 import { ParquetSource } from '../sql/execution/files/parquet/index.ts';
 import { columnNames } from './columns/names.ts';
-import { type ColumnNameAndType, declarations } from './columns/plan.ts';
+import { type ColumnNameAndType, declaredColumns } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';
 import type { RowImportResult } from './import-rows.ts';
 import { ImportError, quoteForMessage, type ReadContext } from './reading.ts';
@@ -38,7 +38,7 @@ async function dryRun(
 ): Promise<LoadResult> {
   const targetOf = ({ type }: ColumnNameAndType): FieldType | undefined =>
     /^json/i.test(type) ? fieldTypes.json() : /^time\b/i.test(type) ? fieldTypes.time(6) : undefined;
-  await source.convertFor(columns.map(targetOf), UTC);
+  await source.setTargetTypes(columns.map(targetOf), UTC);
   let rowCount = 0;
   await source.eachRow(() => {
     settings.signal?.throwIfAborted();
@@ -54,16 +54,18 @@ export async function importParquet(reading: ReadContext, target: TargetTable): 
   const types = await withImportErrors(source.sqlTypes());
   const notes: string[] = [];
   const key = (settings.primaryKey ?? []).map((name) => name.toLowerCase());
-  const columns = declarations(columnNames(source.namesFor(target.existing), notes), target.existing, settings).map(
-    ({ name, type }, at) => {
-      const stored = types[at] as string;
-      if (type !== undefined && mayRound(stored, type))
-        notes.push(
-          `Column ${quoteForMessage(name)} is ${stored} in the file and ${type} in the table, so its values may have been rounded.`,
-        );
-      return { name, type: type ?? (key.includes(name.toLowerCase()) ? KEY_TYPES[stored] : undefined) ?? stored };
-    },
-  );
+  const columns = declaredColumns(
+    columnNames(source.importedFieldNames(target.existing), notes),
+    target.existing,
+    settings,
+  ).map(({ name, type }, at) => {
+    const stored = types[at] as string;
+    if (type !== undefined && mayRound(stored, type))
+      notes.push(
+        `Column ${quoteForMessage(name)} is ${stored} in the file and ${type} in the table, so its values may have been rounded.`,
+      );
+    return { name, type: type ?? (key.includes(name.toLowerCase()) ? KEY_TYPES[stored] : undefined) ?? stored };
+  });
   if (columns.length === 0) throw new ImportError('the file has no columns');
   async function* chunks(): AsyncGenerator<Buffer> {
     for await (const chunk of fileChunks(reading)) {

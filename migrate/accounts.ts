@@ -4,7 +4,7 @@ import { SqlError } from '../engine/index.ts';
 import { quoteAccount, quoteString } from '../parser/index.ts';
 import { filterStatementText, isInternalAccount, parseSqlMode, selectsAccount } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
+import { ERRNO, hasErrno, ServerError, ignoreErrnos } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
 import type { MigrationProblem } from './schema.ts';
 import { effectiveSelection } from './selection.ts';
@@ -74,11 +74,11 @@ export async function readAccounts(migration: Migration): Promise<readonly Accou
       );
       continue;
     }
-    const account = await unlessErrno(readAccount(source, name, migration), ERRNO.noSuchGrant, ERRNO.accountFailed);
+    const account = await ignoreErrnos(readAccount(source, name, migration), ERRNO.noSuchGrant, ERRNO.accountFailed);
     if (account !== undefined) accounts.push(account);
   }
   const secondaryPasswords = "SELECT User, Host FROM mysql.user WHERE User_attributes LIKE '%additional_password%'";
-  for (const row of (await unlessErrno(source.rows(secondaryPasswords), ERRNO.unknownColumn)) ?? []) {
+  for (const row of (await ignoreErrnos(source.rows(secondaryPasswords), ERRNO.unknownColumn)) ?? []) {
     progress.warn(`account ${row.join('@')}: its secondary password is not copied, only the current one`);
   }
   return accounts;
@@ -128,7 +128,7 @@ async function runAndGetError(target: Connection, statement: string): Promise<st
 }
 
 /** Returns the part of a grant that concerns migrated objects and roles. */
-function selectedGrant({ state, progress }: Migration, grant: string): string | undefined {
+function restrictGrantToSelection({ state, progress }: Migration, grant: string): string | undefined {
   // A partial revoke limits a global privilege, which also covers the target's own databases.
   if (grant.startsWith('REVOKE')) return grant;
   const origin = { database: '', invoker: undefined, sqlMode: parseSqlMode('') };
@@ -158,13 +158,13 @@ export async function grantPrivileges(
   const problems: MigrationProblem[] = [];
   for (const { name, grants, defaultRoles } of accounts) {
     const roles = defaultRoles === undefined ? [] : [`ALTER USER ${sqlAccount(name)} DEFAULT ROLE ${defaultRoles}`];
-    for (const statement of [...grants, ...roles].flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
+    for (const statement of [...grants, ...roles].flatMap((grant) => restrictGrantToSelection(migration, grant) ?? [])) {
       if ((await runAndGetError(target, statement)) === undefined) continue;
       if (statement.startsWith('REVOKE')) {
         problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${statement}` });
         continue;
       }
-      for (const single of splitGrantByPrivilege(statement).flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
+      for (const single of splitGrantByPrivilege(statement).flatMap((grant) => restrictGrantToSelection(migration, grant) ?? [])) {
         const reason = await runAndGetError(target, single);
         if (reason !== undefined) progress.warn(`not copied: ${single}: ${reason}`);
       }

@@ -1,6 +1,6 @@
 /** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
 
-import { counted } from '../base/index.ts';
+import { formatCount } from '../base/index.ts';
 import { quoteAccount, quoteString } from '../parser/index.ts';
 import { isSystemDatabase, selectsDatabase, selectsObject } from '../sql/index.ts';
 import { readAccounts } from './accounts.ts';
@@ -28,11 +28,11 @@ const COMPARED_SETTINGS = ['sql_mode', 'time_zone', 'transaction_isolation', 'lo
 /** A source that keeps its binlog for less time may purge the snapshot's position during a long copy. */
 const MIN_RETENTION_SECONDS = 24 * 3600;
 
-export function failIfAny(problems: readonly MigrationProblem[], outcome: string): void {
+export function throwIfProblems(problems: readonly MigrationProblem[], outcome: string): void {
   if (problems.length === 0) return;
   const names = new Set(problems.flatMap(({ excludable }) => excludable ?? []));
   const lines = [
-    `found ${counted(problems.length, 'problem')}; ${outcome}`,
+    `found ${formatCount(problems.length, 'problem')}; ${outcome}`,
     ...problems.map(({ text }) => `  - ${text}`),
   ];
   if (names.size > 0) lines.push(`Change these on the source, or leave them out with --exclude '${[...names].join()}'`);
@@ -86,10 +86,10 @@ async function checkTarget({ source, target, progress, state }: Migration): Prom
   if (missing.length > 0) {
     problems.push({ text: `the account on the target lacks ${missing.join(', ')}; use one with all privileges` });
   }
-  return [...problems, ...(await occupiedDatabases(target, state))];
+  return [...problems, ...(await checkTargetDatabasesEmpty(target, state))];
 }
 
-async function occupiedDatabases(target: Connection, state: Migration['state']): Promise<readonly MigrationProblem[]> {
+async function checkTargetDatabasesEmpty(target: Connection, state: Migration['state']): Promise<readonly MigrationProblem[]> {
   const selected = state.ownDatabases.filter((name) => selectsDatabase(state.selection, name));
   const objects = await listObjects(target, selected);
   return selected.flatMap((database) => {
@@ -136,8 +136,12 @@ export async function checkForeignKeys({
 
 function summarizeSchema({ databases, tables, programs }: Schema, accounts: number): string {
   const views = programs.filter(({ kind }) => kind === 'VIEW').length;
-  const parts = [counted(databases.length, 'database'), counted(tables.length, 'table'), counted(views, 'view')];
-  return `${parts.join(', ')}, ${counted(programs.length - views, 'stored program')} and ${counted(accounts, 'account')}`;
+  const parts = [
+    formatCount(databases.length, 'database'),
+    formatCount(tables.length, 'table'),
+    formatCount(views, 'view'),
+  ];
+  return `${parts.join(', ')}, ${formatCount(programs.length - views, 'stored program')} and ${formatCount(accounts, 'account')}`;
 }
 
 /** Leaves the target as it was before the trial. */
@@ -193,5 +197,5 @@ export async function runChecks(migration: Migration): Promise<void> {
     );
     if (problems.length > 0) await undoSchemaDryRun(migration);
   }
-  failIfAny(problems, 'nothing was copied');
+  throwIfProblems(problems, 'nothing was copied');
 }

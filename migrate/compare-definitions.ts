@@ -100,7 +100,7 @@ function sqlModeOf(object: SchemaObject): string | undefined {
   return 'settings' in object ? /sql_mode = '(.*?),?'/.exec(object.settings)?.[1] : undefined;
 }
 
-function isSame(theirs: SchemaObject, ours: SchemaObject): boolean {
+function isSameDefinition(theirs: SchemaObject, ours: SchemaObject): boolean {
   return (
     sqlModeOf(theirs) === sqlModeOf(ours) &&
     definitionClauses(theirs).toSorted().join('\n') === definitionClauses(ours).toSorted().join('\n')
@@ -155,8 +155,8 @@ async function differenceOf(
   original: SchemaObject,
   ours: SchemaObject,
 ): Promise<string | undefined> {
-  const theirs = isSame(original, ours) ? original : await normalizeOnTarget(migration, original);
-  if (isSame(theirs, ours)) return undefined;
+  const theirs = isSameDefinition(original, ours) ? original : await normalizeOnTarget(migration, original);
+  if (isSameDefinition(theirs, ours)) return undefined;
   if (ours.kind === 'VIEW' && (await replaceRewrittenView(migration, original, ours))) return undefined;
   // The body of a program may contain secrets.
   if (ours.kind !== 'TABLE') return `${labelOf(ours)} has another definition on the target`;

@@ -4,14 +4,14 @@
  * while the two snapshots are read.
  */
 
-import { counted, defined } from '../base/index.ts';
+import { defined, formatCount } from '../base/index.ts';
 import { replicateUpToPosition, startChannel, stopChannel, waitForPosition } from './channel.ts';
 import { storedColumns } from './column-values.ts';
 import { compareAccounts } from './compare-accounts.ts';
 import { compareDefinitions } from './compare-definitions.ts';
 import type { Connection } from './connection.ts';
 import { MAX_PASSES, repeatedSchemaChangeError } from './copy.ts';
-import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
+import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
 import {
@@ -38,7 +38,7 @@ interface Comparison {
 
 /** The target's checksum is undefined if DDL has changed its table since the snapshot. */
 function checksumsOf(source: Connection, target: Connection, table: Table): Promise<[Checksum, Checksum | undefined]> {
-  return Promise.all([checksum(source, table), unlessErrno(checksum(target, table), ...SCHEMA_CHANGE_ERRNOS)]);
+  return Promise.all([checksum(source, table), ignoreErrnos(checksum(target, table), ...SCHEMA_CHANGE_ERRNOS)]);
 }
 
 /** A new copy would not remove such a difference. */
@@ -66,7 +66,7 @@ async function compareTable(
       `table ${plainName(table)}: the target computes other values for its virtual columns; ${remedy}`,
     );
   } else {
-    const counts = `${counted(theirs.rows, 'row')} on the source and ${ours.rows.toLocaleString('en-US')} on the target`;
+    const counts = `${formatCount(theirs.rows, 'row')} on the source and ${ours.rows.toLocaleString('en-US')} on the target`;
     comparison.differences.push(`table ${plainName(table)} has different checksums, with ${counts}`);
   }
 }
@@ -106,7 +106,7 @@ async function comparePass(migration: Migration, comparison: Comparison): Promis
   const { snapshot, readers } = await openSnapshots(migration, comparison);
   if (differences.length > 0) return true;
   const { tables } = snapshot;
-  progress.line(`Comparing ${counted(tables.length, 'table')} at ${describePosition(snapshot.position)}`);
+  progress.line(`Comparing ${formatCount(tables.length, 'table')} at ${describePosition(snapshot.position)}`);
   const total = compared.size + tables.length;
   const compare = (worker: number, table: Table): Promise<void> =>
     compareTable(
@@ -115,7 +115,7 @@ async function comparePass(migration: Migration, comparison: Comparison): Promis
       table,
       comparison,
     );
-  const status = (): string => `Comparing: ${compared.size} of ${counted(total, 'table')}`;
+  const status = (): string => `Comparing: ${compared.size} of ${formatCount(total, 'table')}`;
   await progress.during(status, () => readTables(migration, snapshot, compare));
   for (const name of tables.map(plainName)) if (!compared.has(name)) changed.add(name);
   servers.close(readers);
@@ -132,9 +132,9 @@ export async function compareServers(migration: Migration): Promise<void> {
   if (differences.length > 0) {
     const lines = differences.slice(0, MAX_LISTED_DIFFERENCES).map((text) => `  - ${text}`);
     const remedy = 'Make sure that nothing else writes to the target, then repair it with shoal migrate --resync';
-    throw new MigrationError([`found ${counted(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
+    throw new MigrationError([`found ${formatCount(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
   }
   const rows = [...compared.values()].reduce((sum, count) => sum + count, 0);
   migration.progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
-  migration.progress.line(`Checksums are equal: ${counted(rows, 'row')} in ${counted(compared.size, 'table')}`);
+  migration.progress.line(`Checksums are equal: ${formatCount(rows, 'row')} in ${formatCount(compared.size, 'table')}`);
 }

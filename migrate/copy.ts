@@ -5,12 +5,12 @@
  * pass starts with a new snapshot and verifies every table against it, so the result never mixes snapshots.
  */
 
-import { counted, defined, reportIfBug } from '../base/index.ts';
-import { checkForeignKeys, failIfAny } from './checks.ts';
+import { defined, formatCount, reportIfBug } from '../base/index.ts';
+import { checkForeignKeys, throwIfProblems } from './checks.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
-import { type BinlogPosition, describePosition, isSmall, openSnapshot, readTables, type Snapshot } from './snapshot.ts';
+import { type BinlogPosition, describePosition, isSmallTable, openSnapshot, readTables, type Snapshot } from './snapshot.ts';
 import { plainName } from './sql-text.ts';
 import { copyTable } from './table-copy.ts';
 import { createStoredPrograms, createTables, dropStoredPrograms, raiseAutoIncrementCounters } from './target-schema.ts';
@@ -35,8 +35,8 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
   const done = { rows: 0, tables: 0, kept: 0 };
   const status = (): string => {
     const percent = Math.min(99, Math.floor((100 * done.rows) / Math.max(estimate, 1)));
-    const rate = `${counted(Math.round(done.rows / seconds()), 'row')}/s`;
-    return `Copying: about ${percent}%, ${done.tables} of ${counted(tables.length, 'table')}, ${counted(done.rows, 'row')}, ${rate}`;
+    const rate = `${formatCount(Math.round(done.rows / seconds()), 'row')}/s`;
+    return `Copying: about ${percent}%, ${done.tables} of ${formatCount(tables.length, 'table')}, ${formatCount(done.rows, 'row')}, ${rate}`;
   };
   const copy = async (worker: number, table: Table): Promise<void> => {
     const [source, target] = [defined(readers[worker], 'a reader'), defined(writers[worker], 'a writer')];
@@ -49,7 +49,7 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
   servers.close(writers);
   const kept = done.kept === 0 ? '' : `; ${done.kept} of the tables were already there and are now up to date`;
   progress.line(
-    `Copied ${counted(done.rows, 'row')} of ${counted(done.tables, 'table')} in ${seconds().toFixed(1)} s${kept}`,
+    `Copied ${formatCount(done.rows, 'row')} of ${formatCount(done.tables, 'table')} in ${seconds().toFixed(1)} s${kept}`,
   );
   return changed;
 }
@@ -62,18 +62,18 @@ async function copyInPasses(migration: Migration): Promise<BinlogPosition> {
   for (let pass = 1; pass <= MAX_PASSES; pass++) {
     // A pinned table makes DDL on the source wait, so more tables are pinned only as passes fail.
     const pins = (table: Table): boolean =>
-      changed.has(plainName(table)) || known?.has(plainName(table)) === false || (pass > 2 && isSmall(table));
+      changed.has(plainName(table)) || known?.has(plainName(table)) === false || (pass > 2 && isSmallTable(table));
     const snapshot = await openSnapshot(migration, { wants: () => true, pins });
     const { schema, accounts, position } = snapshot;
     progress.line(`Copying the snapshot at ${describePosition(position)}`);
-    failIfAny(
+    throwIfProblems(
       [...schema.unreadable, ...(await checkForeignKeys(migration)), ...(await createTables(migration, schema))],
       RESUME_HINT,
     );
     const unread = (await copyTables(migration, snapshot)).map(plainName);
     if (unread.length === 0) {
       await raiseAutoIncrementCounters(target, schema.tables);
-      failIfAny(await createStoredPrograms(migration, schema, accounts), RESUME_HINT);
+      throwIfProblems(await createStoredPrograms(migration, schema, accounts), RESUME_HINT);
       return position;
     }
     progress.line(`DDL has changed ${unread.join(', ')} since the snapshot; continuing with a new one`);

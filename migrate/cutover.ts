@@ -1,6 +1,6 @@
 /** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
 
-import { counted, pause } from '../base/index.ts';
+import { formatCount, pause } from '../base/index.ts';
 import { quoteAccount, quoteString } from '../parser/index.ts';
 import { selectsObject } from '../sql/index.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
@@ -71,7 +71,7 @@ export async function cutOver(migration: Migration, targetLogin: Login, allowsWr
   const statements = await prepareFailback(migration, targetLogin, events);
   for (const alter of events) await target.run(`${alter} ENABLE`);
   progress.line(
-    `Stopped replication and enabled ${counted(events.length, 'event')}. Applications can now write to Shoal.`,
+    `Stopped replication and enabled ${formatCount(events.length, 'event')}. Applications can now write to Shoal.`,
   );
   progress.line(
     "For a way back, run these statements on the source. Fill in Shoal's password, and its address as the source sees it.",

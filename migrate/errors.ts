@@ -22,7 +22,7 @@ export function hasErrno(error: unknown, ...numbers: readonly number[]): boolean
 }
 
 /** Returns undefined if the server refuses the work with one of the given errors. */
-export async function unlessErrno<Result>(
+export async function ignoreErrnos<Result>(
   work: Promise<Result>,
   ...numbers: readonly number[]
 ): Promise<Result | undefined> {

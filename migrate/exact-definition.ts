@@ -5,7 +5,7 @@
 
 import { quoteIdentifier, quoteString } from '../parser/index.ts';
 import { type Connection, toBinaryString } from './connection.ts';
-import { ERRNO, unlessErrno } from './errors.ts';
+import { ERRNO, ignoreErrnos } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { type Column, type MigrationProblem, problemWith, type Table } from './schema.ts';
 import { sqlName } from './sql-text.ts';
@@ -30,7 +30,7 @@ async function exactMembers(
   const copy = sqlName({ database: table.database, name: 'shoal_migration_probe' });
   const create = `CREATE TEMPORARY TABLE ${copy} (n INT PRIMARY KEY DEFAULT 0)
     SELECT ${quoteIdentifier(column.name)} AS v FROM ${sqlName(table)} LIMIT 0`;
-  if ((await unlessErrno(source.run(create), ERRNO.databaseDenied)) === undefined) return undefined;
+  if ((await ignoreErrnos(source.run(create), ERRNO.databaseDenied)) === undefined) return undefined;
   try {
     const values = [...shown.matchAll(ENUM_MEMBER_PATTERN)].map(
       (_, n) => `(${n}, ${column.type === 'set' ? 1n << BigInt(n) : n + 1})`,
@@ -86,7 +86,7 @@ async function restoreColumns({ source, progress }: Migration, table: Table): Pr
 export async function exactDefinition(migration: Migration, table: Table): Promise<Buffer | MigrationProblem> {
   // If DDL has removed the column since the snapshot, the table is read again from a later one.
   const gone = [ERRNO.badDatabase, ERRNO.noSuchTable, ERRNO.unknownColumn];
-  return (await unlessErrno(restoreColumns(migration, table), ...gone)) ?? table.definition;
+  return (await ignoreErrnos(restoreColumns(migration, table), ...gone)) ?? table.definition;
 }
 
 /**

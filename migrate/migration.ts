@@ -1,7 +1,7 @@
 /** What the steps of a migration share: the connections to both servers, the state and the output. */
 
 import { Connection } from './connection.ts';
-import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
+import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
 import { type Login, MAX_THREADS, type MigrationHost } from './options.ts';
 import { type MigrationState, saveState } from './state.ts';
 
@@ -42,7 +42,7 @@ export class MigrationConnections {
   async openSource(login: Login): Promise<Connection> {
     const connection = this.#track(await Connection.open(this.#host, 'source', login));
     await connection.run(`SET lock_wait_timeout = ${SOURCE_LOCK_TIMEOUT_SECONDS}`);
-    for (const setting of SOURCE_SETTINGS) await unlessErrno(connection.run(`SET ${setting}`), ERRNO.unknownVariable);
+    for (const setting of SOURCE_SETTINGS) await ignoreErrnos(connection.run(`SET ${setting}`), ERRNO.unknownVariable);
     return connection;
   }
 

@@ -4,7 +4,7 @@ import { appendTo } from '../base/index.ts';
 import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
-import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
+import { ERRNO, hasErrno, ServerError, ignoreErrnos } from './errors.ts';
 import { plainName, type QualifiedName, replaceInBytes, sqlName } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';
@@ -237,7 +237,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
 
 /** Returns whether the table still has the identity and the definition that it had when it was read. */
 export async function isUnchanged(server: Connection, table: Table): Promise<boolean> {
-  const now = await unlessErrno(showCreateTable(server, table), ...NOT_FOUND_ERRNOS);
+  const now = await ignoreErrnos(showCreateTable(server, table), ...NOT_FOUND_ERRNOS);
   const createTime = await server.value(`SELECT CREATE_TIME FROM information_schema.TABLES
     WHERE TABLE_SCHEMA = ${quoteString(table.database)} AND TABLE_NAME = ${quoteString(table.name)}`);
   return now?.definition.equals(table.definition) === true && createTime === table.createTime;

@@ -2,7 +2,7 @@
 
 import { CHANNEL } from './channel.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, unlessErrno } from './errors.ts';
+import { ERRNO, ignoreErrnos } from './errors.ts';
 import type { Migration } from './migration.ts';
 
 const MAX_LISTED_OBJECTS = 20;
@@ -20,7 +20,7 @@ const UNCOPIED_OBJECT_KINDS: Readonly<Record<string, string>> = {
 export async function warnAboutShoalObjects({ source, target, progress }: Migration): Promise<void> {
   for (const [kind, query] of Object.entries(UNCOPIED_OBJECT_KINDS)) {
     // An earlier version may lack the feature, and the account may lack the privilege.
-    const theirs = await unlessErrno(source.rows(query), ERRNO.accessDenied, ERRNO.syntax, ERRNO.noSuchTable);
+    const theirs = await ignoreErrnos(source.rows(query), ERRNO.accessDenied, ERRNO.syntax, ERRNO.noSuchTable);
     const ours = new Set((await target.rows(query)).map(([name]) => name));
     const names = theirs?.map(([name]) => name).filter((name) => !ours.has(name));
     if (names === undefined) progress.warn(`${kind} are not copied, and those of the source cannot be listed`);

@@ -13,7 +13,7 @@
 import { pause } from '../base/index.ts';
 import { type Account, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, hasErrno, MigrationError, unlessErrno } from './errors.ts';
+import { ERRNO, hasErrno, MigrationError, ignoreErrnos } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { hasNonInnoDbTables, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
 import { sqlName } from './sql-text.ts';
@@ -44,7 +44,7 @@ export function describePosition({ file, offset }: BinlogPosition): string {
 }
 
 export async function readPosition(server: Connection): Promise<BinlogPosition> {
-  const rows = await unlessErrno(server.namedRows('SHOW BINARY LOG STATUS'), ERRNO.syntax);
+  const rows = await ignoreErrnos(server.namedRows('SHOW BINARY LOG STATUS'), ERRNO.syntax);
   const [status] = rows ?? (await server.namedRows('SHOW MASTER STATUS'));
   if (status === undefined) throw new MigrationError('the source has no binlog; restart it with --log-bin');
   const hasGtids = (await server.variables('gtid_mode'))['gtid_mode'] === 'ON';
@@ -56,10 +56,10 @@ export async function readPosition(server: Connection): Promise<BinlogPosition> 
 async function blockWrites(locker: Connection): Promise<{ hasBackupLock: boolean } | string> {
   try {
     const backupLock = locker.run('LOCK INSTANCE FOR BACKUP');
-    const hasBackupLock = (await unlessErrno(backupLock, ERRNO.syntax, ERRNO.accessDenied)) !== undefined;
+    const hasBackupLock = (await ignoreErrnos(backupLock, ERRNO.syntax, ERRNO.accessDenied)) !== undefined;
     await locker.run('FLUSH TABLES WITH READ LOCK');
     // The rows of a prepared transaction are neither in the snapshot nor in the binlog after its position.
-    const prepared = await unlessErrno(locker.rawRows('XA RECOVER'), ERRNO.accessDenied, ERRNO.xaDenied);
+    const prepared = await ignoreErrnos(locker.rawRows('XA RECOVER'), ERRNO.accessDenied, ERRNO.xaDenied);
     return prepared?.length ? 'it has prepared XA transactions; see XA RECOVER' : { hasBackupLock };
   } catch (error) {
     if (!hasErrno(error, ERRNO.lockWaitTimeout, ERRNO.deadlock)) throw error;
@@ -94,7 +94,7 @@ async function lockTables({ servers, sourceLogin }: Migration, tables: readonly 
   return holder;
 }
 
-export function isSmall(table: Table): boolean {
+export function isSmallTable(table: Table): boolean {
   return table.estimatedRows <= SMALL_TABLE_ROWS;
 }
 
@@ -103,15 +103,15 @@ export function isSmall(table: Table): boolean {
  * the largest down, so that the readers finish at about the same time.
  */
 function inReadingOrder(tables: readonly Table[]): readonly Table[] {
-  const rank = (table: Table): number => (table.isTransactional ? (isSmall(table) ? 1 : 2) : 0);
-  const size = (table: Table): number => (isSmall(table) ? table.estimatedRows : -table.estimatedRows);
+  const rank = (table: Table): number => (table.isTransactional ? (isSmallTable(table) ? 1 : 2) : 0);
+  const size = (table: Table): number => (isSmallTable(table) ? table.estimatedRows : -table.estimatedRows);
   return tables.toSorted((a, b) => rank(a) - rank(b) || size(a) - size(b));
 }
 
 /** Takes a metadata lock on the table. Returns false if the transaction cannot read it. */
 async function openTable(reader: Connection, table: Table): Promise<boolean> {
   return (
-    (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${sqlName(table)} LIMIT 1`), ...SCHEMA_CHANGE_ERRNOS)) !==
+    (await ignoreErrnos(reader.rawRows(`SELECT 1 FROM ${sqlName(table)} LIMIT 1`), ...SCHEMA_CHANGE_ERRNOS)) !==
     undefined
   );
 }

@@ -6,7 +6,7 @@
 import { quoteString } from '../parser/index.ts';
 import { MIGRATION_DATABASE, type Selection } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
+import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
 import type { Login } from './options.ts';
 import { type QualifiedName, sqlName } from './sql-text.ts';
 
@@ -31,7 +31,7 @@ export interface MigrationState {
 
 export async function loadState(target: Connection): Promise<MigrationState | undefined> {
   const query = target.rows(`SELECT format, state FROM ${MIGRATION_DATABASE}.migration`);
-  const [row] = (await unlessErrno(query, ERRNO.badDatabase, ERRNO.noSuchTable)) ?? [];
+  const [row] = (await ignoreErrnos(query, ERRNO.badDatabase, ERRNO.noSuchTable)) ?? [];
   if (row === undefined) return undefined;
   if (Number(row[0]) !== STATE_FORMAT_VERSION)
     throw new MigrationError('a newer version of Shoal began this migration; use it to finish');

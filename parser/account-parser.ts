@@ -217,7 +217,7 @@ export abstract class AccountParser extends DdlParser {
       this.expect('PASSWORD_LOCK_TIME');
       if (!this.accept('UNBOUNDED')) this.integer();
     }
-    return this.wordsFrom(first);
+    return this.lowerCaseTextFrom(first);
   }
 
   #parsePasswordRule(): void {

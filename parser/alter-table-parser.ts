@@ -14,7 +14,7 @@ type AlgorithmAndLock = Mutable<Pick<AlterTable, 'algorithm' | 'lock'>>;
 
 export class AlterTableParser extends DefinitionParser {
   protected alterTable(start: number): AlterTable | AnalyzeTable | TableMaintenance {
-    const table = this.recorded('altered-table', () => this.tableName());
+    const table = this.parseAndRecordClause('altered-table', () => this.tableName());
     const modifiers: AlgorithmAndLock = { algorithm: undefined, lock: undefined };
     const actions: AlterTableAction[] = [];
     if (!this.atEnd) {
@@ -66,7 +66,7 @@ export class AlterTableParser extends DefinitionParser {
     if (this.accept('PARTITION'))
       return [{ kind: 'partition-placement', partition: this.identifier(), policy: this.placementPolicy() }];
     const options = this.tableOptions();
-    return [options.length > 0 ? { kind: 'options', options } : this.#parseChangeColumn()];
+    return [options.length > 0 ? { kind: 'options', options } : this.#parseOtherAction()];
   }
 
   /** Parses any ALGORITHM= and LOCK= clauses into `found`, and returns it. */
@@ -149,7 +149,7 @@ export class AlterTableParser extends DefinitionParser {
 
   /* ------------------------------------------------------------------ everything else */
 
-  #parseChangeColumn(): AlterTableAction {
+  #parseOtherAction(): AlterTableAction {
     const verb = this.acceptOneOf('MODIFY', 'CHANGE');
     if (verb !== undefined) {
       this.accept('COLUMN');
@@ -185,7 +185,7 @@ export class AlterTableParser extends DefinitionParser {
     const word = this.acceptOneOf('CHECK', 'CONSTRAINT');
     if (word !== undefined) {
       const name = this.identifier();
-      const enforced = this.enforcement();
+      const enforced = this.acceptEnforcement();
       if (enforced === undefined) throw this.unexpected();
       return { kind: 'set-constraint-enforcement', check: word === 'CHECK', name, enforced };
     }

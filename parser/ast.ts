@@ -876,7 +876,7 @@ export type InsertSource =
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
 /** The clauses that UPDATE and DELETE have in common. */
-interface SearchedWrite extends SourceSpan {
+interface UpdateDeleteClauses extends SourceSpan {
   readonly with: WithClause | undefined;
   readonly hints: readonly Hint[];
   readonly ignore: boolean;
@@ -885,14 +885,14 @@ interface SearchedWrite extends SourceSpan {
   readonly limit: Limit | undefined;
 }
 
-export interface Update extends SearchedWrite {
+export interface Update extends UpdateDeleteClauses {
   readonly kind: 'update';
   /** One BaseTable for the single-table form; anything else is a multi-table update. */
   readonly tables: readonly TableReference[];
   readonly assignments: readonly Assignment[];
 }
 
-export interface Delete extends SearchedWrite {
+export interface Delete extends UpdateDeleteClauses {
   readonly kind: 'delete';
   /** Multi-table form: the tables to delete from, which name references of `from`. Undefined for the single-table form. */
   readonly targets: readonly TableName[] | undefined;

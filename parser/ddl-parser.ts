@@ -98,7 +98,7 @@ export abstract class DdlParser extends AlterTableParser {
     this.expect('TABLE');
     const ifNotExists = this.ifNotExists();
     // MySQL always reads a name such as SUM before a parenthesis as a function call.
-    const isCall = this.peekIs(1, '(') && (this.touchesNext || this.mode.ignoreSpace);
+    const isCall = this.peekIs(1, '(') && (this.isAdjacentToNext || this.mode.ignoreSpace);
     if (isCall && isFunctionKeyword(this.tokenText.toLowerCase())) throw this.unexpected();
     const table = this.tableName();
     const like = this.#parseLikeTable();
@@ -108,7 +108,7 @@ export abstract class DdlParser extends AlterTableParser {
     const { columns, constraints } = this.#parseTableElements();
     const options = this.tableOptions();
     const partitioning = this.is('PARTITION') ? this.partitioning() : undefined;
-    const deletesRowsOnCommit = this.recorded('extension', () => this.#parseOnCommitClause()) === 'DELETE';
+    const deletesRowsOnCommit = this.parseAndRecordClause('extension', () => this.#parseOnCommitClause()) === 'DELETE';
     const as = this.#parseTableSelect();
     if (columns.length === 0 && as === undefined) throw this.unexpected();
     return {
@@ -179,7 +179,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   #parseCreateWithModifiers(start: number): DdlStatement {
-    const prefix = this.createPrefix();
+    const prefix = this.parseCreateModifiers();
     if (this.accept('VIEW')) return this.createView(start, prefix.orReplace ? 'create or replace' : 'create', prefix);
     this.accept('AGGREGATE');
     const type: ProgramType = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
@@ -193,7 +193,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { kind: 'create-program', type, orReplace, definer, ifNotExists, name, definition, body, start, end };
   }
 
-  protected createPrefix(): CreateModifiers {
+  protected parseCreateModifiers(): CreateModifiers {
     const orReplace = this.acceptAll('OR', 'REPLACE');
     let algorithm: CreateModifiers['algorithm'];
     let definer: AccountName | undefined;
@@ -243,7 +243,7 @@ export abstract class DdlParser extends AlterTableParser {
     if (this.is('SEQUENCE')) return this.#parseSequenceStatement(start, 'alter');
     if (this.isAny('PROCEDURE', 'FUNCTION')) return this.#parseAlterProgram(start, undefined);
     if (!this.isAny('ALGORITHM', 'DEFINER', 'SQL', 'VIEW', 'EVENT')) return undefined;
-    const prefix = this.createPrefix();
+    const prefix = this.parseCreateModifiers();
     if (this.is('EVENT')) return this.#parseAlterProgram(start, prefix.definer);
     this.expect('VIEW');
     return this.createView(start, 'alter', prefix);
@@ -312,7 +312,7 @@ export abstract class DdlParser extends AlterTableParser {
     this.ifExists();
     const names = this.tableNames();
     while (this.#acceptSequenceOption());
-    if (this.acceptOption('COMMENT')) this.joinedText();
+    if (this.acceptOption('COMMENT')) this.concatenatedStrings();
     return { kind: 'sequence', action, names, start, end: this.end };
   }
 

@@ -105,7 +105,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Records the tokens that `parse` consumes, if any, as the clause `key`. */
-  protected recorded<T>(key: ClauseKey | undefined, parse: () => T): T {
+  protected parseAndRecordClause<T>(key: ClauseKey | undefined, parse: () => T): T {
     const from = this.index;
     const parsed = parse();
     this.clause(from, key);
@@ -117,12 +117,12 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected override vectorDimension(clause?: 'vector-type' | 'vector-cast'): number | undefined {
-    return this.recorded(clause, () => super.vectorDimension());
+    return this.parseAndRecordClause(clause, () => super.vectorDimension());
   }
 
   /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */
   protected condition(kind: 'exists' | 'not-exists'): boolean {
-    return this.recorded('extension', () => (kind === 'exists' ? this.ifExists() : this.ifNotExists()));
+    return this.parseAndRecordClause('extension', () => (kind === 'exists' ? this.ifExists() : this.ifNotExists()));
   }
 
   /* ------------------------------------------------------------------ columns */
@@ -152,7 +152,7 @@ export class DefinitionParser extends DmlParser {
     if (this.acceptAll('NOT', 'NULL')) return { kind: 'not-null' };
     if (this.accept('DEFAULT')) return this.defaultValue();
     if (this.accept('AUTO_INCREMENT')) return { kind: 'auto-increment' };
-    if (this.accept('COMMENT')) return { kind: 'comment', text: this.joinedText() };
+    if (this.accept('COMMENT')) return { kind: 'comment', text: this.concatenatedStrings() };
     if (this.accept('COLLATE')) return { kind: 'collate', collation: this.collationName() };
     if (this.accept('ON')) {
       this.expect('UPDATE');
@@ -205,24 +205,24 @@ export class DefinitionParser extends DmlParser {
   }
 
   #parseClustered(): boolean | undefined {
-    const word = this.recorded('extension', () => this.acceptOneOf('CLUSTERED', 'NONCLUSTERED'));
+    const word = this.parseAndRecordClause('extension', () => this.acceptOneOf('CLUSTERED', 'NONCLUSTERED'));
     return word && word === 'CLUSTERED';
   }
 
   /** Parses an optional GLOBAL or LOCAL. */
   #parseIndexScope(): { readonly global: boolean } | undefined {
-    const word = this.recorded('extension', () => this.acceptOneOf('GLOBAL', 'LOCAL'));
+    const word = this.parseAndRecordClause('extension', () => this.acceptOneOf('GLOBAL', 'LOCAL'));
     return word && { global: word === 'GLOBAL' };
   }
 
   #parseCheck(name: Identifier | undefined): CheckConstraint {
     this.expect('CHECK');
     const expression = this.expressionInParentheses();
-    return { kind: 'check', name, expression, enforced: this.enforcement() ?? true };
+    return { kind: 'check', name, expression, enforced: this.acceptEnforcement() ?? true };
   }
 
   /** Parses an optional ENFORCED or NOT ENFORCED. */
-  protected enforcement(): boolean | undefined {
+  protected acceptEnforcement(): boolean | undefined {
     if (this.accept('ENFORCED')) return true;
     return this.acceptAll('NOT', 'ENFORCED') ? false : undefined;
   }
@@ -334,7 +334,7 @@ export class DefinitionParser extends DmlParser {
   #parseIndexOption(options: Mutable<IndexOptions>): boolean {
     const { index: from, symbol } = this;
     if (this.isAny('USING', 'TYPE')) options.using = this.indexUsing();
-    else if (this.accept('COMMENT')) options.comment = this.joinedText();
+    else if (this.accept('COMMENT')) options.comment = this.concatenatedStrings();
     else if (this.acceptOneOf('VISIBLE', 'INVISIBLE')) options.visible = symbol === 'VISIBLE';
     else if (this.isAny('CLUSTERED', 'NONCLUSTERED')) options.clustered = this.#parseClustered();
     else if (this.isAny('GLOBAL', 'LOCAL')) options.global = this.#parseIndexScope()?.global;
@@ -418,7 +418,7 @@ export class DefinitionParser extends DmlParser {
       if (isObsolete) this.clause(before, 'obsolete-engine');
       return { kind: 'engine', name };
     }
-    if (this.acceptOption('COMMENT')) return { kind: 'comment', text: this.joinedText() };
+    if (this.acceptOption('COMMENT')) return { kind: 'comment', text: this.concatenatedStrings() };
     if (this.acceptOption('AUTO_INCREMENT')) return { kind: 'auto-increment', value: this.wideInteger() };
     if (this.acceptOption('UNION'))
       return { kind: 'union', tables: this.listInParentheses(() => this.tableName(), 'may be empty') };
@@ -456,7 +456,7 @@ export class DefinitionParser extends DmlParser {
       const literal = this.literal();
       return literal?.kind === 'decimal' || literal?.kind === 'float' ? Number(literal.text) : undefined;
     }
-    if (type === TOKEN.string) return this.joinedText();
+    if (type === TOKEN.string) return this.concatenatedStrings();
     if (this.accept('DEFAULT')) return undefined;
     if (type === TOKEN.reserved && this.isAny('NULL', 'ALL')) return this.takeIdentifier().name.toLowerCase();
     return this.identifier().name.toLowerCase();

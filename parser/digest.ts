@@ -130,7 +130,7 @@ class Digest {
     if (VALUE_TYPES.has(type)) {
       if (type === TOKEN.integer && this.#isOrdinal(at)) pieces.push(this.#textOf(at));
       else this.#appendPlaceholder();
-    } else if (type === TOKEN.quotedIdentifier) pieces.push(unquoted(this.#textOf(at)));
+    } else if (type === TOKEN.quotedIdentifier) pieces.push(backtickQuoted(this.#textOf(at)));
     else if (type === TOKEN.userVariable) this.#appendVariable(this.#textOf(at));
     else if (symbol === '(') this.#openParenthesis();
     else if (symbol === ')') this.#closeParenthesis();
@@ -158,7 +158,7 @@ class Digest {
   /** Adds a user variable. `text` includes the @. */
   #appendVariable(text: string): void {
     this.#outputTokens.push('@');
-    if (text[1] === '`') this.#outputTokens.push(unquoted(text.slice(1)));
+    if (text[1] === '`') this.#outputTokens.push(backtickQuoted(text.slice(1)));
     else this.#appendPlaceholder();
   }
 
@@ -216,6 +216,6 @@ function isOperand(piece: string | undefined): boolean {
   return piece !== undefined && (/[`?)/]$|\.\.\.$/.test(piece) || OPERAND_WORDS.has(piece)) && piece !== '/';
 }
 
-function unquoted(name: string): string {
+function backtickQuoted(name: string): string {
   return `\`${unquoteName(name)}\``;
 }

@@ -70,7 +70,7 @@ export abstract class ExpressionParser extends FunctionParser {
     const outerHeight = this.height;
     this.height = 0;
     const expression = this.#parseLogical(OR_PRECEDENCE);
-    this.raise(this.height);
+    this.recordNodeHeight(this.height);
     if (this.height < outerHeight) this.height = outerHeight;
     this.leave();
     return expression;
@@ -96,7 +96,7 @@ export abstract class ExpressionParser extends FunctionParser {
     const leftHeight = this.height;
     this.height = 0;
     const right = this.#parseLogical(AND_PRECEDENCE);
-    this.raise(Math.max(leftHeight, this.height));
+    this.recordNodeHeight(Math.max(leftHeight, this.height));
     return { kind: 'binary', operator: 'xor', left, right, start: left.start, end: right.end };
   }
 
@@ -112,7 +112,7 @@ export abstract class ExpressionParser extends FunctionParser {
       pushOperands(operands, this.#parseLogical(level + 1), operator);
       height = Math.max(height, this.height);
     } while (this.#logicalOperatorPrecedence() === level);
-    this.raise(height);
+    this.recordNodeHeight(height);
     return { kind: 'logical', operator, operands, start: first.start, end: this.end };
   }
 
@@ -140,7 +140,7 @@ export abstract class ExpressionParser extends FunctionParser {
     this.enter();
     const operand = this.#parseLogical(COMPARISON_PRECEDENCE);
     this.leave();
-    this.raise(this.height);
+    this.recordNodeHeight(this.height);
     return { kind: 'unary', operator: 'not', operand, start, end: this.end };
   }
 
@@ -151,7 +151,7 @@ export abstract class ExpressionParser extends FunctionParser {
     for (;;) {
       if (this.is('IS')) {
         const test = this.#parseIsPredicate(left);
-        this.raise(this.height);
+        this.recordNodeHeight(this.height);
         left = test;
         if (test.test !== 'null') return left;
         continue;
@@ -162,7 +162,7 @@ export abstract class ExpressionParser extends FunctionParser {
       const leftHeight = this.height;
       this.height = 0;
       left = this.#parseComparisonRight(left, operator);
-      this.raise(Math.max(leftHeight, this.height));
+      this.recordNodeHeight(Math.max(leftHeight, this.height));
     }
   }
 
@@ -198,7 +198,7 @@ export abstract class ExpressionParser extends FunctionParser {
     const operandHeight = this.height;
     this.height = 0;
     const predicate = this.#parsePredicateAfterOperand(operand, isNegated);
-    this.raise(Math.max(operandHeight, this.height));
+    this.recordNodeHeight(Math.max(operandHeight, this.height));
     return predicate;
   }
 
@@ -256,7 +256,7 @@ export abstract class ExpressionParser extends FunctionParser {
       const leftHeight = this.height;
       this.height = 0;
       left = this.#parseArithmeticRight(left, found);
-      this.raise(Math.max(leftHeight, this.height));
+      this.recordNodeHeight(Math.max(leftHeight, this.height));
     }
   }
 
@@ -302,7 +302,7 @@ export abstract class ExpressionParser extends FunctionParser {
       const leftHeight = this.height;
       this.height = 0;
       const right = this.#parseUnary();
-      this.raise(Math.max(leftHeight, this.height));
+      this.recordNodeHeight(Math.max(leftHeight, this.height));
       left = { kind: 'binary', operator: '||', left, right, start: left.start, end: right.end };
     }
     return left;
@@ -316,7 +316,7 @@ export abstract class ExpressionParser extends FunctionParser {
     const operand = this.#parseUnary();
     this.leave();
     if (symbol === '+') return operand;
-    this.raise(this.height);
+    this.recordNodeHeight(this.height);
     const { end } = this;
     if (symbol === 'BINARY')
       return { kind: 'cast', operand, type: plainCast('binary'), timeZone: undefined, start, end };
@@ -331,7 +331,7 @@ export abstract class ExpressionParser extends FunctionParser {
     let operand = this.#parsePrimary();
     while (this.accept('COLLATE')) {
       const collation = this.collationName();
-      this.raise(this.height);
+      this.recordNodeHeight(this.height);
       operand = { kind: 'collate', operand, collation, start: operand.start, end: this.end };
     }
     return operand;

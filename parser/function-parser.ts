@@ -121,7 +121,7 @@ export abstract class FunctionParser extends TypeParser {
   /** Parses a call whose name is not reserved. The cursor is on the name, and `(` follows. */
   protected namedFunction(start: number): Expression {
     const name = this.source.slice(start, this.tokens.ends[this.index]!).toLowerCase();
-    if (this.touchesNext || this.mode.ignoreSpace) {
+    if (this.isAdjacentToNext || this.mode.ignoreSpace) {
       const aggregate = AGGREGATES.get(name);
       if (aggregate !== undefined) return this.#parseAggregate(start, aggregate);
       const special = IGNORE_SPACE_FUNCTIONS.has(name) ? this.#parseSpaceSensitiveFunction(start, name) : undefined;
@@ -195,7 +195,7 @@ export abstract class FunctionParser extends TypeParser {
     }
     const otherwise = this.expression();
     const isLong = links.length > MAX_NESTED_IFS;
-    if (!isLong) this.raise(this.height + links.length);
+    if (!isLong) this.recordNodeHeight(this.height + links.length);
     const branches = links.map(({ condition, result }) => ({ when: condition, result }));
     let found = otherwise;
     for (const { start: first, condition, result } of links.toReversed()) {
@@ -387,12 +387,12 @@ export abstract class FunctionParser extends TypeParser {
     this.expect(',');
     const path = this.expression();
     const returning = this.accept('RETURNING') ? this.castType() : undefined;
-    const { onEmpty, onError } = this.jsonResponses();
+    const { onEmpty, onError } = this.onEmptyAndOnError();
     return { kind: 'json-value', document, path, returning, onEmpty, onError, start, end: this.closeParenthesis() };
   }
 
   /** Parses the ON EMPTY and ON ERROR clauses of JSON_VALUE and of JSON_TABLE columns. */
-  protected jsonResponses(): Pick<JsonValueFunction, 'onEmpty' | 'onError'> {
+  protected onEmptyAndOnError(): Pick<JsonValueFunction, 'onEmpty' | 'onError'> {
     let onEmpty: JsonOnEmptyOrError | undefined;
     let onError: JsonOnEmptyOrError | undefined;
     while (this.isAny('NULL', 'ERROR', 'DEFAULT')) {

@@ -36,7 +36,7 @@ export {
   quoteLoggedString,
   quotePartitionValue,
   quoteQualified,
-  quoteShownString,
+  quoteShowCreateString,
   quoteString,
   quoteStringFor,
   unquoteName,

@@ -97,7 +97,12 @@ export function tokenize(
  * Like `tokenize`, for a statement that is executed directly. The literal rows of an INSERT become one token
  * (`LiteralInsertRows`).
  */
-export function tokenizeToRun(source: string, from: number, mode: ParserMode, maxMemoryBytes?: number): TokenList {
+export function tokenizeWithLazyRows(
+  source: string,
+  from: number,
+  mode: ParserMode,
+  maxMemoryBytes?: number,
+): TokenList {
   return new Lexer(newTokens(source, maxMemoryBytes), from, mode, false).run(true);
 }
 

@@ -12,7 +12,7 @@ export const MAX_SET_OPERATIONS = 500;
  * After this many set operations, further UNIONs of one kind form groups of this size, each of which counts once
  * (`unions.ts`).
  */
-export const UNION_GROUP = 64;
+export const UNION_GROUP_SIZE = 64;
 
 /**
  * MAX_IF_CHAIN limits IF nested in the last argument of IF, at about MySQL's stack limit (error 1436). Chains longer

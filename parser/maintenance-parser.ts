@@ -38,7 +38,9 @@ export abstract class MaintenanceParser extends ReplicationParser {
     if (this.accept('INCREMENTAL')) this.clause(this.index - 1, 'extension');
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
-    const partitions = this.recorded('extension', () => (this.accept('PARTITION') ? this.identifierList() : []));
+    const partitions = this.parseAndRecordClause('extension', () =>
+      this.accept('PARTITION') ? this.identifierList() : [],
+    );
     const histogram = this.#parseHistogram();
     const from = this.index;
     let columns: Identifier[] = [];
@@ -165,7 +167,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
       if (conditional || !this.atEnd) this.systemVariableName();
     }
     if (this.accept('TO')) this.integer();
-    const target = this.wordsFrom(first);
+    const target = this.lowerCaseTextFrom(first);
     return { kind: 'reset', target, start, end: this.end };
   }
 

@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression } from './ast.ts';
-import { tokenize, tokenizeToRun } from './lexer.ts';
+import { tokenize, tokenizeWithLazyRows } from './lexer.ts';
 import type { ParameterizedLiteralOffsets } from './literal-parser.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
@@ -84,7 +84,7 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
   const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
   const tokens =
     options.passesPlainRows === true
-      ? tokenizeToRun(source, from, mode, options.maxMemoryBytes)
+      ? tokenizeWithLazyRows(source, from, mode, options.maxMemoryBytes)
       : tokenize(source, from, mode, options.acceptsParameters, options.maxMemoryBytes);
   if (tokens.types[0] === TOKEN.end) return parseEmptyStatement(source, from, tokens.statementEnd);
   const statement = new StatementParser(tokens, mode, options.literalSlots).wholeStatement();

@@ -33,7 +33,7 @@ import type {
 } from './ast.ts';
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
-import { MAX_SET_OPERATIONS, UNION_GROUP } from './limits.ts';
+import { MAX_SET_OPERATIONS, UNION_GROUP_SIZE } from './limits.ts';
 import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } from './query/grouping-sets.ts';
 import { JoinChain, type JoinOperator, joinOf } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
@@ -45,12 +45,12 @@ import { TOKEN } from './tokens.ts';
 
 const INTERSECT_PRECEDENCE = 2;
 /** The tokens that may follow a table in FROM. */
-const AFTER_TABLE = [
+const TOKENS_AFTER_TABLE = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
 ] as const; // biome-ignore format: a list of words
 const TOKENS_AFTER_ALIAS = [
-  ...AFTER_TABLE, '}', 'USE', 'IGNORE', 'FORCE', 'TABLESAMPLE', 'EXCEPT', 'INTERSECT', 'LOCK', 'WITH', 'PARTITION',
+  ...TOKENS_AFTER_TABLE, '}', 'USE', 'IGNORE', 'FORCE', 'TABLESAMPLE', 'EXCEPT', 'INTERSECT', 'LOCK', 'WITH', 'PARTITION',
 ] as const; // biome-ignore format: a list of words
 const UNION_PRECEDENCE = 1;
 
@@ -138,7 +138,7 @@ export class QueryParser extends ExpressionParser {
       const right = this.#parseSetOperations(level + 1);
       const { end } = this;
       const operation: SetOperation = { kind: 'set-operation', operator, all, left, right, start: left.start, end };
-      if (count >= UNION_GROUP && grouped < UNION_GROUP && isSameUnion(left, operation)) {
+      if (count >= UNION_GROUP_SIZE && grouped < UNION_GROUP_SIZE && isSameUnion(left, operation)) {
         left = { ...left, right: { ...operation, left: left.right, start: left.right.start }, end };
         grouped++;
       } else {
@@ -406,7 +406,7 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses a string, or a hex or bit literal as a string. */
   protected literalText(): string {
-    if (this.type === TOKEN.string) return this.joinedText();
+    if (this.type === TOKEN.string) return this.concatenatedStrings();
     const literal = this.literal();
     if (literal?.kind !== 'bytes') throw this.unexpected();
     return Buffer.from(literal.bytes).toString('utf8');
@@ -480,11 +480,12 @@ export class QueryParser extends ExpressionParser {
       this.enter();
       table = this.#parseTableFactor();
       chain.push(operator, table, this.end);
-      while (chain.takesCondition) {
+      while (chain.hasOpenJoin) {
         if (this.accept('ON')) {
           const first = this.index;
           const on = this.expression();
-          if (followsFull && left.kind === 'table' && this.#ignoresAlias(left, first)) chain.takeAliasAsFull(left);
+          if (followsFull && left.kind === 'table' && this.#conditionIgnoresAlias(left, first))
+            chain.reinterpretAliasAsFullJoin(left);
           chain.condition(on, [], this.end);
         } else if (this.accept('USING')) {
           const using = this.identifiersInParentheses();
@@ -501,7 +502,7 @@ export class QueryParser extends ExpressionParser {
    * In MySQL, FULL in `a FULL JOIN b` is an alias. It is a keyword only if the tokens from `first` on qualify a column
    * with the table's own name and none with the alias, which MySQL would refuse.
    */
-  #ignoresAlias({ table, alias }: BaseTable, first: number): boolean {
+  #conditionIgnoresAlias({ table, alias }: BaseTable, first: number): boolean {
     const end = this.index;
     const qualifiers = new Set<string>();
     for (this.index = first; this.index < end; this.index++)
@@ -538,7 +539,7 @@ export class QueryParser extends ExpressionParser {
     const query = this.queryInParentheses();
     const hasAs = this.accept('AS');
     if (!hasAs && !this.isIdentifier()) {
-      throw this.atEnd || this.isAny(...AFTER_TABLE) ? sqlErrors.derivedMustHaveAlias() : this.unexpected();
+      throw this.atEnd || this.isAny(...TOKENS_AFTER_TABLE) ? sqlErrors.derivedMustHaveAlias() : this.unexpected();
     }
     const alias = this.identifier();
     const columns = this.optionalIdentifiersInParentheses();
@@ -627,7 +628,7 @@ export class QueryParser extends ExpressionParser {
     this.expect('JSON_TABLE', '(');
     const document = this.expression();
     this.expect(',');
-    const path = this.joinedText();
+    const path = this.concatenatedStrings();
     const columns = this.#parseJsonColumns();
     this.expect(')');
     this.accept('AS');
@@ -644,7 +645,7 @@ export class QueryParser extends ExpressionParser {
     if (this.is('NESTED') && (this.peekIs(1, 'PATH') || this.peekType(1) === TOKEN.string)) {
       this.index++;
       this.accept('PATH');
-      const path = this.joinedText();
+      const path = this.concatenatedStrings();
       return { kind: 'nested', path, columns: this.nested(() => this.#parseJsonColumns()) };
     }
     const name = this.identifier();
@@ -652,8 +653,8 @@ export class QueryParser extends ExpressionParser {
     const type = this.dataType();
     const isExists = this.accept('EXISTS');
     this.expect('PATH');
-    const path = this.joinedText();
-    const { onEmpty, onError } = this.jsonResponses();
+    const path = this.concatenatedStrings();
+    const { onEmpty, onError } = this.onEmptyAndOnError();
     return { kind: isExists ? 'exists' : 'value', name, type, path, onEmpty, onError };
   }
 }

@@ -63,7 +63,7 @@ export function quoteHexString(text: string): string {
 }
 
 /** Quotes a string as SHOW CREATE prints comments, defaults and the elements of ENUM and SET. */
-export function quoteShownString(text: string): string {
+export function quoteShowCreateString(text: string): string {
   return encloseInQuotes(text.replace(/[\0\n\\]/g, withBackslash), "'");
 }
 

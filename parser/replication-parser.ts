@@ -57,7 +57,7 @@ export abstract class ReplicationParser extends PlacementParser {
     if (verb === 'STOP') return { action: 'stop', ...selected };
     const until = this.accept('UNTIL') ? this.commaList(() => this.#parseOption(UNTIL_OPTIONS)) : [];
     const connection: ReplicationOption[] = [];
-    while (CONNECTION_OPTIONS.has(this.#parseWord())) connection.push(this.#parseOption(CONNECTION_OPTIONS));
+    while (CONNECTION_OPTIONS.has(this.#peekWord())) connection.push(this.#parseOption(CONNECTION_OPTIONS));
     return { action: 'start', ...selected, until, connection };
   }
 
@@ -70,7 +70,7 @@ export abstract class ReplicationParser extends PlacementParser {
   }
 
   /** Returns the current token in upper case and in its newer spelling, or '' if it is not a word. */
-  #parseWord(): string {
+  #peekWord(): string {
     if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) return '';
     return decodeSource(this.tokenText).toUpperCase().replace('MASTER_', 'SOURCE_');
   }
@@ -80,7 +80,7 @@ export abstract class ReplicationParser extends PlacementParser {
   }
 
   #parseOption(known: ReadonlyMap<string, ValueKind>): ReplicationOption {
-    const name = this.#parseWord();
+    const name = this.#peekWord();
     const kind = known.get(name);
     if (kind === undefined) throw this.unexpected();
     this.index++;
@@ -101,7 +101,7 @@ export abstract class ReplicationParser extends PlacementParser {
   /** Parses a keyword, which is returned in upper case, or a string or account name. NULL becomes ''. */
   #parseWordValue(): string {
     if (this.accept('NULL')) return '';
-    const word = this.#parseWord();
+    const word = this.#peekWord();
     if (word !== '') this.index++;
     const value = word === '' ? this.identifierOrText() : word;
     if (this.type === TOKEN.userVariable) this.index++;
@@ -109,7 +109,7 @@ export abstract class ReplicationParser extends PlacementParser {
   }
 
   #parseFilterRule(): { readonly name: string; readonly values: readonly (readonly string[])[] } {
-    const name = this.#parseWord();
+    const name = this.#peekWord();
     const value = this.#filterValueParser(name);
     this.index++;
     this.expect('=');

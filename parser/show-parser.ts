@@ -31,7 +31,7 @@ export abstract class ShowParser extends AccountParser {
   }
 
   #parseFilter(): ShowFilter | undefined {
-    if (this.accept('LIKE')) return { kind: 'like', pattern: this.joinedText() };
+    if (this.accept('LIKE')) return { kind: 'like', pattern: this.concatenatedStrings() };
     if (this.accept('WHERE')) return { kind: 'where', condition: this.expression() };
     return undefined;
   }

@@ -18,7 +18,7 @@ import type { BatchStatement, Statement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 /** The first keywords of the statements that are recognised but have no AST of their own. They are kept as text. */
-const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
+const UNSUPPORTED_COMMANDS: readonly (readonly Keyword[])[] = [
   ['INSTALL', 'PLUGIN'],
   ['INSTALL', 'COMPONENT'],
   ['UNINSTALL', 'PLUGIN'],
@@ -40,7 +40,7 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
 ];
 
 /** The one-word commands. STATUS is a command of the mysql client, which some clients send to the server. */
-const LONE_COMMANDS = new Set<string>(['SHUTDOWN', 'RESTART', 'STATUS'] satisfies Keyword[]);
+const SINGLE_WORD_COMMANDS = new Set<string>(['SHUTDOWN', 'RESTART', 'STATUS'] satisfies Keyword[]);
 
 /** The object types after CREATE, ALTER or DROP that Shoal does not support. */
 const UNSUPPORTED_OBJECT_TYPES = new Set<string>([
@@ -154,7 +154,7 @@ export class StatementParser extends ProgramParser {
     if (this.accept('REVOKE')) return this.revoke(start);
     const verb = this.acceptKeyword('CREATE', 'ALTER', 'DROP');
     if (verb === undefined) return undefined;
-    return this.#parseObjectStatement(start, verb) ?? this.#otherObject(start, verb.toUpperCase());
+    return this.#parseObjectStatement(start, verb) ?? this.#parseUnsupportedObject(start, verb.toUpperCase());
   }
 
   #parseObjectStatement(start: number, verb: 'create' | 'alter' | 'drop'): Statement | undefined {
@@ -210,16 +210,16 @@ export class StatementParser extends ProgramParser {
     return { kind: 'other', command, text: this.text(start, this.end), start, end: this.end };
   }
 
-  #otherObject(start: number, verb: string): Statement {
+  #parseUnsupportedObject(start: number, verb: string): Statement {
     if (!UNSUPPORTED_OBJECT_TYPES.has(this.symbol)) throw this.unexpected();
     return this.#parseUnsupported(start, `${verb} ${this.symbol}`);
   }
 
   #parseCommandAsText(): Statement {
     const { start } = this;
-    if (LONE_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end)
+    if (SINGLE_WORD_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end)
       return this.#parseUnsupported(start, this.symbol);
-    for (const words of OTHER_COMMANDS)
+    for (const words of UNSUPPORTED_COMMANDS)
       if (this.acceptAll(...words)) return this.#parseUnsupported(start, words.join(' '));
     throw this.unexpected();
   }
@@ -280,7 +280,7 @@ export class StatementParser extends ProgramParser {
     const name = this.identifier();
     this.expect('FROM');
     const source: PrepareStatement['source'] =
-      this.type === TOKEN.string ? { kind: 'text', text: this.joinedText() } : this.userVariable();
+      this.type === TOKEN.string ? { kind: 'text', text: this.concatenatedStrings() } : this.userVariable();
     return { kind: 'prepare', name, source, start, end: this.end };
   }
 
@@ -383,7 +383,7 @@ export class StatementParser extends ProgramParser {
     if (this.accept('FLUSH')) return this.flush(start);
     if (this.is('RESET')) return this.reset(start);
     if (this.accept('PURGE')) return this.purge(start);
-    if (this.accept('BINLOG')) return { kind: 'binlog', text: this.joinedText(), start, end: this.end };
+    if (this.accept('BINLOG')) return { kind: 'binlog', text: this.concatenatedStrings(), start, end: this.end };
     if (this.accept('ADMIN')) return { kind: 'admin', action: this.adminAction(), start, end: this.end };
     if (this.accept('SPLIT')) return this.split(start);
     if (this.is('BATCH')) return this.#parseBatchDml();

@@ -184,7 +184,7 @@ export class TokenReader {
   }
 
   /** True if there is no gap between the next two tokens. */
-  protected get touchesNext(): boolean {
+  protected get isAdjacentToNext(): boolean {
     return this.tokens.ends[this.index] === this.tokens.starts[this.index + 1];
   }
 
@@ -208,7 +208,7 @@ export class TokenReader {
   }
 
   /** Records a node above subtrees of the given height. */
-  protected raise(height: number): void {
+  protected recordNodeHeight(height: number): void {
     if (height >= MAX_TREE_HEIGHT) throw nestingTooDeep();
     this.height = height + 1;
   }
@@ -229,7 +229,7 @@ export class TokenReader {
   }
 
   /** Returns the tokens from `first` up to the cursor, in lower case and separated by single spaces. */
-  protected wordsFrom(first: number): string {
+  protected lowerCaseTextFrom(first: number): string {
     const { starts, ends } = this.tokens;
     const words = starts.slice(first, this.index).map((start, i) => this.source.slice(start, ends[first + i]));
     return decodeSource(words.join(' ')).toLowerCase();

@@ -223,7 +223,7 @@ export class TypeParser extends LiteralParser {
   }
 
   /** Parses a string and joins adjacent ones, as for JSON paths and separators. */
-  protected joinedText(): string {
+  protected concatenatedStrings(): string {
     if (this.type !== TOKEN.string) throw this.unexpected();
     return this.stringLiteral(undefined, this.start).value;
   }

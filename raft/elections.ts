@@ -59,7 +59,7 @@ export class Elections {
   }
 
   /** Resets the election clock after a message from the leader. */
-  heardFromLeader(): void {
+  onLeaderContact(): void {
     this.#electionElapsedTicks = 0;
   }
 
@@ -109,7 +109,7 @@ export class Elections {
   #promotable(): boolean {
     const { id, tracker, log } = this.#node;
     const progress = tracker.get(id);
-    const isElectable = progress !== undefined && (!progress.isLearner || isVoter(tracker.deciding, id));
+    const isElectable = progress !== undefined && (!progress.isLearner || isVoter(tracker.effectiveVoters, id));
     return isElectable && !log.hasPendingSnapshot;
   }
 
@@ -126,10 +126,10 @@ export class Elections {
     const request: MessageType = isPreVote ? 'MsgPreVote' : 'MsgVote';
     const termSought = isPreVote ? term + 1 : term;
     const last = log.lastEntryId;
-    for (const id of jointVoterIds(tracker.deciding)) {
+    for (const id of jointVoterIds(tracker.effectiveVoters)) {
       if (id === own) {
         // This node's own vote counts only once it is durable, like any other.
-        outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, termSought, 'granted');
+        outbox.sendVoteResponse(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, termSought, 'granted');
         continue;
       }
       this.#config.trace?.({ kind: 'vote-requested', peer: id });
@@ -142,7 +142,7 @@ export class Elections {
   }
 
   /** Handles a MsgPreVoteResp or MsgVoteResp on a candidate. A response to the other phase is ignored. */
-  voteAnswered(message: Message): void {
+  handleVoteResponse(message: Message): void {
     const { state, term, tracker } = this.#node;
     const { type, from, reject } = message;
     if (type !== (state === 'StatePreCandidate' ? 'MsgPreVoteResp' : 'MsgVoteResp')) return;
@@ -183,7 +183,7 @@ export class Elections {
    * Handles a MsgVote or MsgPreVote. Learners vote too, because the candidate may know of a promotion that has not
    * reached them. A grant carries the term of the request, because a pre-vote is for a future term.
    */
-  voteRequested(request: Message): void {
+  handleVoteRequest(request: Message): void {
     const { term, vote, lead, log, outbox } = this.#node;
     const isPreVote = request.type === 'MsgPreVote';
     const canVote =
@@ -193,7 +193,7 @@ export class Elections {
       return;
     }
     this.#config.trace?.({ kind: 'vote-granted', message: request });
-    outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', request.from, request.term, 'granted');
+    outbox.sendVoteResponse(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', request.from, request.term, 'granted');
     if (isPreVote) return;
     this.#electionElapsedTicks = 0;
     this.#node.vote = request.from;
@@ -203,13 +203,13 @@ export class Elections {
   reject(request: Message): void {
     this.#config.trace?.({ kind: 'vote-denied', message: request });
     const response = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp';
-    this.#node.outbox.answerVote(response, request.from, this.#node.term, 'rejected');
+    this.#node.outbox.sendVoteResponse(response, request.from, this.#node.term, 'rejected');
   }
 
   // Transfer of leadership
 
   /** Starts a leader transfer to `transferee`, which must complete within one election timeout. */
-  transferRequested(transferee: number, progress: Progress): void {
+  startLeaderTransfer(transferee: number, progress: Progress): void {
     const { id: own, log, replication } = this.#node;
     if (progress.isLearner || this.leadTransferee === transferee) {
       this.#config.trace?.({ kind: 'transfer-ignored', peer: transferee });

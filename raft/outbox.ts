@@ -54,7 +54,7 @@ export class Outbox {
     this.messagesAfterAppend.push(draft);
   }
 
-  answerVote(type: 'MsgVoteResp' | 'MsgPreVoteResp', to: number, term: number, verdict: 'granted' | 'rejected'): void {
+  sendVoteResponse(type: 'MsgVoteResp' | 'MsgPreVoteResp', to: number, term: number, verdict: 'granted' | 'rejected'): void {
     const draft = this.draft(type, to, term);
     draft.reject = verdict === 'rejected';
     this.messagesAfterAppend.push(draft);

@@ -125,7 +125,7 @@ export class Raft {
     switch (message.type) {
       case 'MsgVote':
       case 'MsgPreVote':
-        this.elections.voteRequested(message);
+        this.elections.handleVoteRequest(message);
         return 'ok';
       case 'MsgStorageAppendResp':
         if (message.index !== 0) this.log.stableTo({ term: message.logTerm, index: message.index });
@@ -161,7 +161,7 @@ export class Raft {
 
   reportSnapshot(id: number, outcome: 'finished' | 'failed'): void {
     const progress = this.state === 'StateLeader' ? this.#progressOf(id) : undefined;
-    if (progress !== undefined) this.replication.snapshotEnded(id, progress, outcome);
+    if (progress !== undefined) this.replication.handleSnapshotStatus(id, progress, outcome);
   }
 
   /** Applies a committed conf change. */
@@ -298,7 +298,7 @@ export class Raft {
         return this.#stepFollower(message);
       case 'MsgPreVoteResp':
       case 'MsgVoteResp':
-        this.elections.voteAnswered(message);
+        this.elections.handleVoteResponse(message);
         return 'ok';
       case 'MsgTimeoutNow':
         this.#trace?.({ kind: 'message-dropped', message });
@@ -312,7 +312,7 @@ export class Raft {
 
   #stepFollower(message: Message): StepOutcome {
     if (isFromLeader(message)) {
-      this.elections.heardFromLeader();
+      this.elections.onLeaderContact();
       this.lead = message.from;
     }
     switch (message.type) {
@@ -414,16 +414,16 @@ export class Raft {
 
   #stepLeader(message: Message): StepOutcome {
     if (message.type === 'MsgProp') return this.#handleProposal(message.entries);
-    if (message.type === 'MsgReadIndex') return this.reads.requested(message);
+    if (message.type === 'MsgReadIndex') return this.reads.handleReadIndex(message);
     const progress = this.#progressOf(message.from);
     if (progress === undefined) return 'ok';
     if (message.type === 'MsgAppResp') {
       if (this.replication.answered(message, progress)) this.elections.continueTransfer(message.from, progress);
     } else if (message.type === 'MsgHeartbeatResp') {
-      this.replication.answeredHeartbeat(message, progress);
+      this.replication.handleHeartbeatResponse(message, progress);
       this.reads.confirmed(message);
     } else if (message.type === 'MsgTransferLeader') {
-      this.elections.transferRequested(message.from, progress);
+      this.elections.startLeaderTransfer(message.from, progress);
     }
     return 'ok';
   }

@@ -101,7 +101,7 @@ export class RawNode {
    * Campaigns without pre-vote. Use it when it is known that there is no leader and that the others will vote for this
    * node.
    */
-  stand(): void {
+  campaignWithoutPreVote(): void {
     this.#raft.elections.campaign('election');
   }
 
@@ -110,9 +110,9 @@ export class RawNode {
    * although they remain members. Entries that only they had are lost. If several nodes survive, their hosts must
    * choose one to lead.
    */
-  goOnWithout(gone: ReadonlySet<number>): void {
+  excludeLostVoters(gone: ReadonlySet<number>): void {
     const raft = this.#raft;
-    raft.tracker.giveUp(gone, this.id);
+    raft.tracker.excludeVoters(gone, this.id);
     if (raft.state === 'StateLeader' && raft.maybeCommit()) raft.replication.broadcastAppend();
   }
 
@@ -145,11 +145,11 @@ export class RawNode {
    * Returns 'readDropped' before the first commit of the term.
    */
   readIndexWithHeartbeat(requestContext: Uint8Array): StepOutcome {
-    return this.isLeader ? this.#raft.reads.requestedWithHeartbeat(newReadRequest(requestContext)) : 'readDropped';
+    return this.isLeader ? this.#raft.reads.queueForNextHeartbeat(newReadRequest(requestContext)) : 'readDropped';
   }
 
   /** Whether the next tick of this leader broadcasts a heartbeat. */
-  get beatsNext(): boolean {
+  get isHeartbeatDue(): boolean {
     return this.#raft.beatsNext;
   }
 
@@ -170,7 +170,7 @@ export class RawNode {
    * Makes a leader step down and immediately campaign in a new term, ignoring leases. Use it after a failed transfer,
    * so that a delayed MsgTimeoutNow of the old term has no effect.
    */
-  standAgain(): void {
+  campaignInNewTerm(): void {
     const other = [...this.#raft.tracker.ids].find((id) => id !== this.id);
     if (this.#raft.state !== 'StateLeader' || other === undefined) return;
     const term = this.#raft.term + 1;

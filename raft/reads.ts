@@ -46,7 +46,7 @@ export class Reads {
   }
 
   /** Handles a MsgReadIndex on the leader, from its own host or from a follower. */
-  requested(message: Message): StepOutcome {
+  handleReadIndex(message: Message): StepOutcome {
     const context = requestContextOf(message);
     const { id, log, tracker } = this.#node;
     if (context === undefined) return 'readDropped';
@@ -66,7 +66,7 @@ export class Reads {
   }
 
   /** Queues a read that the next heartbeat confirms. It is for the leader of several voters. */
-  requestedWithHeartbeat(message: Message): StepOutcome {
+  queueForNextHeartbeat(message: Message): StepOutcome {
     const context = requestContextOf(message);
     if (context === undefined || !this.#node.committedInCurrentTerm) return 'readDropped';
     return this.#queueForQuorum(message, context) ? 'ok' : 'readDropped';
@@ -87,7 +87,7 @@ export class Reads {
     if (this.#awaitingFirstCommit.length === 0) return;
     const reads = this.#awaitingFirstCommit;
     this.#awaitingFirstCommit = [];
-    for (const read of reads) this.requested(read);
+    for (const read of reads) this.handleReadIndex(read);
   }
 
   /** Handles a heartbeat response, and releases the reads that a quorum has now confirmed. */

@@ -186,7 +186,7 @@ export class Replication {
   }
 
   /** Handles a MsgHeartbeatResp. */
-  answeredHeartbeat({ from }: Message, progress: Progress): void {
+  handleHeartbeatResponse({ from }: Message, progress: Progress): void {
     progress.recentActive = true;
     progress.msgAppFlowPaused = false;
     // Send to a probed follower even if it seems up to date, so that its response returns it to StateReplicate.
@@ -200,7 +200,7 @@ export class Replication {
   }
 
   /** Handles the outcome of a snapshot sent to `id`. A failed one may be retried after the next heartbeat. */
-  snapshotEnded(id: number, progress: Progress, outcome: 'finished' | 'failed'): void {
+  handleSnapshotStatus(id: number, progress: Progress, outcome: 'finished' | 'failed'): void {
     if (progress.state !== 'StateSnapshot') return;
     if (outcome === 'failed') progress.pendingSnapshot = 0;
     progress.becomeProbe();

@@ -6,19 +6,23 @@ export { ApplyFailure } from './background/replica/apply-failure.ts';
 export { applyLog, type BinlogToApply } from './background/replica/apply-log.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
-export type { NodeTransport, PartRequest } from './columnar/nodes/node-links.ts';
+export type { FragmentRequest, NodeTransport } from './columnar/nodes/node-links.ts';
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
-export { ColumnsUnavailable, deserializeError, serializeError } from './offload/failure.ts';
+export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { QueryWorkerSettings } from './offload/helper-pool.ts';
 export type { QueryOffloader } from './offload/offload.ts';
-export type { PartStream } from './offload/parts.ts';
+export type { FragmentStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
-export { type AdmittedCredentials, checkPlainPassword, isStillAdmitted } from './protocol/mysql/auth/plain-password.ts';
+export {
+  areCredentialsStillValid,
+  checkPlainPassword,
+  type VerifiedCredentials,
+} from './protocol/mysql/auth/plain-password.ts';
 export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
 export { MySqlServer } from './protocol/mysql/mysql-server.ts';
 export { QueryStatistics } from './protocol/mysql/query-statistics.ts';
@@ -49,11 +53,10 @@ export {
   type BinlogStart,
   binlogMetadataKey,
   binlogMetadataRange,
-  binlogNotesOf,
+  binlogMetadataRangeOf,
   binlogRotationKey,
   binlogSettingsKey,
   binlogStartKey,
-  CHANNEL_FORMAT,
   type DdlMetadataRecord,
   DEFAULT_EXPIRY_SECONDS,
   DEFAULT_SLOT_RETENTION_BYTES,
@@ -65,18 +68,19 @@ export {
   isRowImageKey,
   MARIADB_LOG,
   MIN_FORMAT_FOR_CASCADES,
+  MIN_FORMAT_FOR_CHANNELS,
   MIN_FORMAT_FOR_GENERATED_KEYS,
+  MIN_FORMAT_FOR_PROGRAMS,
   MIN_FORMAT_FOR_REPLICAS,
   MIN_FORMAT_FOR_TIME_ZONES,
+  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
   MIN_MYSQL_IDENTICAL_FORMAT,
+  metadataPositionOfKey,
   NEWEST_EVENT_FORMAT,
-  PROGRAM_FORMAT,
-  placeOfBinlogNote,
+  type QueryMetadataRecord,
   type RecoveredRowsRecord,
-  type SideLog,
-  type TextNote,
-  WRITES_FORMAT,
-  type XaNote,
+  type SecondaryBinlog,
+  type XaMetadataRecord,
 } from './schema/catalog/binlog-records.ts';
 export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
@@ -120,7 +124,7 @@ export type { SessionLayerOptions } from './session/dispatch/open-server-context
 export { SqlSessionFactory } from './session/dispatch/session-factory.ts';
 export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
-export type { LogReader } from './session/replication/binlog-reader.ts';
+export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';
 export { channelRange } from './session/replication/channels/channel-records.ts';
 export { filterStatementText } from './session/replication/selection/selected-statement.ts';
 export {

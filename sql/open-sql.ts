@@ -144,7 +144,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     options.columnarNodes &&
     openColumnarNodes(env, catalog, options.columnar, options.columnarNodes);
   if (replicas !== undefined)
-    options.memoryBudget?.measureProcesses('columnar', () => [replicas.processId, ...(nodes?.processIds ?? [])]);
+    options.memoryBudget?.trackProcessUsage('columnar', () => [replicas.processId, ...(nodes?.processIds ?? [])]);
   const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows);
   const context = await openServerContext(
@@ -153,7 +153,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     sync,
     queries ?? offload,
   );
-  await context.gateways?.takeGlobals(env.timers);
+  await context.gateways?.fetchGlobals(env.timers);
   await loadGcSettings(storage, context.globals);
   statistics.start(() => context.globals.number('innodb_stats_auto_recalc') === 1);
   const nextId = (table: TableInfo): ValueOrPromise<bigint> =>

@@ -73,7 +73,12 @@ export { MemoryEngine } from './kv/memory-engine.ts';
 export { openLevelEngine } from './leveldb/level-engine.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';
 export { locksOfPage } from './mvcc/range-lock.ts';
-export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementNumberOf } from './mvcc/statement-order.ts';
+export {
+  MAX_SESSION_SETTINGS_ID,
+  type StatementOrder,
+  sessionSettingsIdOf,
+  statementNumberOf,
+} from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
 export { type LockedDirectory, lockStoreDirectory, openStore, readStoreIdentity } from './raftstore/open-store.ts';
 export { regionRangeOf } from './raftstore/region-keys.ts';

@@ -21,7 +21,7 @@ function nameText({ database, table }: QualifiedName): string {
 }
 
 /** Returns nothing for a statement that is not a schema change. One that names several tables is divided. */
-function changesOf({ statement, text, database }: LoggedStatement): readonly StatementWithTargets[] {
+function schemaChangesOf({ statement, text, database }: LoggedStatement): readonly StatementWithTargets[] {
   const named = (name: Parameters<typeof qualified>[0]): QualifiedName => qualified(name, database);
   switch (statement.kind) {
     case 'create-database':
@@ -70,7 +70,7 @@ export function neededTablesFilter(needed: NeededTables): ApplierFilter {
     admitsDatabase: () => true,
     admitsRows: (database, table) => needed.has({ database, table }),
     select: (logged, schema) => {
-      const changes = changesOf(logged);
+      const changes = schemaChangesOf(logged);
       if (changes.length === 0) return [];
       // A partial backup lacks other databases, which a statement may still use as its default or as a destination.
       const used = logged.statement.kind.endsWith('-database')

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { type Env, Opened, TemporaryFiles } from '../../base/index.ts';
+import { type Env, ResourceStack, TemporaryFiles } from '../../base/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../sql/index.ts';
 import { openStandaloneStore, openStorage } from '../../tikv-lite/index.ts';
 
@@ -26,7 +26,7 @@ export async function withScratchServer(
 ): Promise<void> {
   const { env } = options;
   const { disk, clock, timers } = env;
-  const opened = new Opened();
+  const opened = new ResourceStack();
   await disk.remove(directory);
   try {
     await disk.makeDirectory(directory);

@@ -3,12 +3,12 @@
 import { appendTo, defined, type Key, type KeyRange, type KvPair, type TableId } from '../../base/index.ts';
 import {
   isRecordKey,
-  keyUnder,
+  keyRangeTableIds,
   partitionOfEntry,
-  rangeIds,
   tableIdOfKey,
   tablePrefix,
   withEntryPartition,
+  withTablePrefix,
 } from '../../engine/index.ts';
 import { dataRanges, pagesOf, type RestoredTableMapping } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -46,7 +46,7 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
           await take(page);
           for (const { key, value } of page) bytes += key.length + value.length;
           options.progress(bytes, done / files.length);
-          workers.checkOthers();
+          workers.throwIfFailed();
           await options.pace();
         }
         done++;
@@ -94,8 +94,8 @@ export async function copyTables(
 ): Promise<ReadonlyMap<number, number>> {
   const destinations = new Map<number | undefined, Destination>();
   for (const copy of copies) {
-    const oldIds = rangeIds(copy.from);
-    for (const [at, id] of rangeIds(copy.to).entries())
+    const oldIds = keyRangeTableIds(copy.from);
+    for (const [at, id] of keyRangeTableIds(copy.to).entries())
       destinations.set(oldIds[at], { copy, id, prefix: tablePrefix(id) });
   }
   // The entries of a global index contain the ids of partitions, which can also change their order.
@@ -108,7 +108,7 @@ export async function copyTables(
       .sort((left, right) => (left.key < right.key ? -1 : 1));
   const boundaries = source.boundaries.flatMap((key) => {
     const destination = destinations.get(tableIdOfKey(key));
-    return destination === undefined ? [] : [keyUnder(destination.prefix, key)];
+    return destination === undefined ? [] : [withTablePrefix(destination.prefix, key)];
   });
   if (cluster !== undefined) await splitAndScatterRegions(cluster, boundaries.sort());
   const counts = new Map<number, number>();
@@ -118,7 +118,7 @@ export async function copyTables(
     const groups = new Map<Destination, KvPair[]>();
     for (const { key, value } of page) {
       const destination = destinations.get(tableIdOfKey(key)) as Destination;
-      appendTo(groups, destination, { key: keyUnder(destination.prefix, key), value });
+      appendTo(groups, destination, { key: withTablePrefix(destination.prefix, key), value });
     }
     for (const [{ copy, id }, pairs] of groups) {
       const isGlobal = id === copy.to.id && copy.to.partitioning !== undefined;

@@ -91,7 +91,7 @@ export function s3LocationOf(url: string, variables: EnvironmentVariables): S3Lo
 function parametersIn(query: string, shown: string): ReadonlyMap<string, string> {
   const given = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(query)) {
-    const known = normalized(name);
+    const known = normalizeParameterName(name);
     if (!PARAMETERS.has(known)) {
       const names = [...PARAMETERS].join(', ');
       throw new BackupError(`${shown}: unknown parameter '${name.slice(0, 40)}'; the parameters are ${names}`);
@@ -134,13 +134,18 @@ export function amazonUrl(service: 's3' | 'sts', region: string): string {
 export function withoutTemporaryCredentials(url: string): string {
   const [plain = '', query = ''] = url.split(/\?(.*)/s);
   const parameters = [...new URLSearchParams(query)];
-  if (!isS3(url) || !parameters.some(([name, value]) => normalized(name) === 'session-token' && value !== ''))
+  if (
+    !isS3(url) ||
+    !parameters.some(([name, value]) => normalizeParameterName(name) === 'session-token' && value !== '')
+  )
     return url;
-  const kept = new URLSearchParams(parameters.filter(([name]) => !CREDENTIAL_PARAMETERS.includes(normalized(name))));
+  const kept = new URLSearchParams(
+    parameters.filter(([name]) => !CREDENTIAL_PARAMETERS.includes(normalizeParameterName(name))),
+  );
   return kept.size === 0 ? plain : `${plain}?${kept}`;
 }
 
-function normalized(parameter: string): string {
+function normalizeParameterName(parameter: string): string {
   return parameter.toLowerCase().replaceAll('_', '-');
 }
 

@@ -10,7 +10,7 @@ import { abortUpload, deleteObject, listObjects, listUploads } from './s3-object
 import { S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
 
-const DELETED_AT_A_TIME = 16;
+const DELETE_CONCURRENCY = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */
 const MAX_APPENDABLE_OBJECTS = 4;
 
@@ -79,8 +79,8 @@ export class S3Target implements BackupTarget {
   async remove(name: string): Promise<void> {
     const key = this.#key(name);
     const keys = [key, ...(await listObjects(this.#client, `${key}/`)).objects.map((object) => object.key)];
-    for (let at = 0; at < keys.length; at += DELETED_AT_A_TIME)
-      await Promise.all(keys.slice(at, at + DELETED_AT_A_TIME).map((each) => deleteObject(this.#client, each)));
+    for (let at = 0; at < keys.length; at += DELETE_CONCURRENCY)
+      await Promise.all(keys.slice(at, at + DELETE_CONCURRENCY).map((each) => deleteObject(this.#client, each)));
     for (const upload of await listUploads(this.#client, key))
       if (upload.key === key || upload.key.startsWith(`${key}/`)) await abortUpload(this.#client, upload);
   }

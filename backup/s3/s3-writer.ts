@@ -64,7 +64,7 @@ export class S3Writer implements TargetWriter {
   #upload: Upload | undefined;
   #existingParts: ReadonlyMap<number, UploadedPart> = new Map();
   readonly #etags: string[] = [];
-  #sending: Promise<void> = Promise.resolve();
+  #pendingPartUpload: Promise<void> = Promise.resolve();
 
   constructor(client: S3Client, key: string, partBytesOf = partBytesForIndex) {
     this.#partBytesOf = partBytesOf;
@@ -91,11 +91,11 @@ export class S3Writer implements TargetWriter {
 
   /** Waits for the previous part, then starts to send this one in the background. */
   async #sendPart(part: Part): Promise<void> {
-    await this.#sending;
+    await this.#pendingPartUpload;
     this.#part = undefined;
-    this.#sending = this.#send(part);
-    // The next await of `#sending` reports a failure.
-    this.#sending.catch(reportIfBug);
+    this.#pendingPartUpload = this.#send(part);
+    // The next await of `#pendingPartUpload` reports a failure.
+    this.#pendingPartUpload.catch(reportIfBug);
   }
 
   async #send(part: Part): Promise<void> {
@@ -128,7 +128,7 @@ export class S3Writer implements TargetWriter {
   }
 
   async commit(): Promise<void> {
-    await this.#sending;
+    await this.#pendingPartUpload;
     const [key, client] = [this.#key, this.#client];
     if (this.#upload === undefined) {
       const contents = this.#part?.finish() ?? { body: Buffer.alloc(0) };
@@ -137,7 +137,7 @@ export class S3Writer implements TargetWriter {
     }
     if (this.#part !== undefined) {
       await this.#sendPart(this.#part);
-      await this.#sending;
+      await this.#pendingPartUpload;
     }
     await this.#complete(this.#upload);
   }
@@ -166,6 +166,6 @@ export class S3Writer implements TargetWriter {
 
   /** Keeps the uploaded parts for a later attempt. They are removed together with their folder. */
   async abandon(): Promise<void> {
-    await this.#sending.catch(reportIfBug);
+    await this.#pendingPartUpload.catch(reportIfBug);
   }
 }

@@ -4,7 +4,7 @@
  * this check.
  */
 
-import { forgetSoftMaps } from '../soft-map.ts';
+import { clearSoftMaps } from '../soft-map.ts';
 import type { Host } from './env.ts';
 
 const MEGABYTE = 1024 * 1024;
@@ -37,7 +37,7 @@ function reachesMargin({ share, mostBytes }: FreeHeapMargin, host: Host, moreByt
 /** A cache that is dropped only if a garbage collection frees too little and a statement would otherwise fail. */
 export interface HeapCache {
   /** Drops the cached data. Returns whether there was any. */
-  giveUp(): boolean;
+  excludeVoters(): boolean;
 }
 
 const heapCaches = new Set<WeakRef<HeapCache>>();
@@ -56,11 +56,11 @@ export function registerHeapCache(keeper: HeapCache): void {
  */
 export function hasHeapHeadroom(host: Host, bytes: number): boolean {
   if (!reachesMargin(LOW_HEAP_MARGIN, host, bytes)) return true;
-  forgetSoftMaps();
+  clearSoftMaps();
   host.collectGarbage?.();
   if (!reachesMargin(HEAP_FULL_MARGIN, host, bytes)) return true;
   let wasAnyKept = false;
-  for (const keeper of heapCaches) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
+  for (const keeper of heapCaches) if (keeper.deref()?.excludeVoters() === true) wasAnyKept = true;
   if (wasAnyKept) host.collectGarbage?.();
   return !reachesMargin(HEAP_FULL_MARGIN, host, bytes);
 }
@@ -71,6 +71,6 @@ export function isHeapTight(host: Host): boolean {
 }
 
 /** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */
-export function relieveHeap(host: Host): void {
-  if (reachesMargin(LOW_HEAP_MARGIN, host, 0)) forgetSoftMaps();
+export function clearSoftMapsIfHeapLow(host: Host): void {
+  if (reachesMargin(LOW_HEAP_MARGIN, host, 0)) clearSoftMaps();
 }

@@ -52,13 +52,13 @@ export class MemoryBudget {
   }
 
   /** Reports the memory of child processes as the part. Where it cannot be read, they count as nothing. */
-  measureProcesses(part: MeasuredComponent, processIds: () => readonly (number | undefined)[]): void {
+  trackProcessUsage(part: MeasuredComponent, processIds: () => readonly (number | undefined)[]): void {
     const bytesOf = (id: number | undefined): number => (id === undefined ? 0 : (this.host.privateBytes?.(id) ?? 0));
     this.measure(part, () => processIds().reduce<number>((sum, id) => sum + bytesOf(id), 0));
   }
 
   /** Reports the memory of running statements apart from the rest of the heap. */
-  measureStatements(account: { readonly usedBytes: number; readonly limitBytes: number }): void {
+  trackStatementUsage(account: { readonly usedBytes: number; readonly limitBytes: number }): void {
     this.#statementMemory = account;
   }
 

@@ -87,7 +87,7 @@ const FIRST_QUERY_WORKER_SHARE = 5 / 8;
 /** With less for all helpers, a query has far more memory in the server than it would have in a helper. */
 const MIN_HEAVY_QUERY_WORKERS_MB = 320;
 
-function fixedOr(sizeMb: number, claim: ShareRequest, partMb = sizeMb): ShareRequest {
+function fixedSizeOrShare(sizeMb: number, claim: ShareRequest, partMb = sizeMb): ShareRequest {
   return sizeMb > 0 ? { weight: 0, min: Math.ceil(partMb) } : claim;
 }
 
@@ -97,7 +97,8 @@ function shareRequestsOf(
   heapLimitMb: number,
 ): Readonly<Record<keyof MemoryParts, ShareRequest>> {
   const onDisk = (claim: ShareRequest): ShareRequest => (store === 'disk' ? claim : ZERO_SHARE_REQUEST);
-  const child = (claim: ShareRequest): ShareRequest => fixedOr(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
+  const child = (claim: ShareRequest): ShareRequest =>
+    fixedSizeOrShare(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
   const maxCacheMb = MAX_CACHE_TO_HEAP_RATIO * heapLimitMb;
   const maxChildMb = MAX_CHILD_HEAP_MB + CHILD_OVERHEAD_MB;
   return {
@@ -107,14 +108,16 @@ function shareRequestsOf(
       min: Math.max(heapMb, hasSql ? 176 : 80),
       max: heapLimitMb,
     },
-    rangeCache: onDisk(fixedOr(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb })),
-    blockCache: onDisk(fixedOr(blockCacheMb, { weight: 10, min: 12 })),
+    rangeCache: onDisk(fixedSizeOrShare(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb })),
+    blockCache: onDisk(fixedSizeOrShare(blockCacheMb, { weight: 10, min: 12 })),
     writeBuffers: onDisk({ weight: 6, min: MEMTABLE_COUNT * 8, max: MEMTABLE_COUNT * 64 }),
     helpers: hasHelpers
       ? child({ weight: 18, min: MIN_QUERY_WORKER_MB, max: maxChildMb / FIRST_QUERY_WORKER_SHARE })
       : ZERO_SHARE_REQUEST,
     columnarProcess: hasColumnar ? child({ weight: hasSql ? 11 : 60, min: 80, max: maxChildMb }) : ZERO_SHARE_REQUEST,
-    columnarData: hasColumnar ? fixedOr(columnarDataMb, { weight: hasSql ? 11 : 60, min: 16 }) : ZERO_SHARE_REQUEST,
+    columnarData: hasColumnar
+      ? fixedSizeOrShare(columnarDataMb, { weight: hasSql ? 11 : 60, min: 16 })
+      : ZERO_SHARE_REQUEST,
   };
 }
 

@@ -27,7 +27,7 @@ const MAX_UNWRITTEN_BYTES = 4 * 1024 * 1024;
 export class TemporaryFiles {
   readonly #disk: Disk;
   readonly #options: TemporaryFilesOptions;
-  readonly #open = new Set<TemporaryFile>();
+  readonly #openFiles = new Set<TemporaryFile>();
   #directory: Promise<void> | undefined;
   #createdCount = 0;
   #usedBytes = 0;
@@ -50,11 +50,11 @@ export class TemporaryFiles {
 
   /** The number of open files. */
   get fileCount(): number {
-    return this.#open.size;
+    return this.#openFiles.size;
   }
 
   /** The number of files created since the start. */
-  get madeCount(): number {
+  get createdCount(): number {
     return this.#createdCount;
   }
 
@@ -66,12 +66,12 @@ export class TemporaryFiles {
       grow: (bytes) => this.#reserveQuota(path, bytes),
       requireSpace: () => this.#requireSpace(path),
       remove: async (bytes, isOnDisk) => {
-        this.#open.delete(file);
+        this.#openFiles.delete(file);
         this.#usedBytes -= bytes;
         if (isOnDisk) await this.#disk.remove(path);
       },
     });
-    this.#open.add(file);
+    this.#openFiles.add(file);
     return file;
   }
 
@@ -104,7 +104,7 @@ export class TemporaryFiles {
 
   /** Closes all files and removes the directory. */
   async close(): Promise<void> {
-    await Promise.all([...this.#open].map((file) => file.close()));
+    await Promise.all([...this.#openFiles].map((file) => file.close()));
     if (this.#directory !== undefined) await this.#disk.remove(this.#options.directory);
     this.#directory = undefined;
   }

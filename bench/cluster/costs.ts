@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Opened } from '../../base/index.ts';
+import { ResourceStack } from '../../base/index.ts';
 import { connect, connectToEmpty, median } from '../oltp/side-by-side.ts';
 import { prepare, run, type Target } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
@@ -141,7 +141,7 @@ async function compare(all: readonly Deployment[], workload: Workload, options: 
 }
 
 export async function benchCosts(options: CostOptions, report: (result: CostReport) => void): Promise<void> {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   try {
     const deployments = [await openSingle(opened)];
     for (const name of options.clusters) {

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { Opened } from '../../base/index.ts';
+import type { ResourceStack } from '../../base/index.ts';
 import { startNodes } from '../../test/support/node-cluster.ts';
 import { PlaygroundProcess } from '../../test/support/playground-process.ts';
 import { startServer } from '../../test/support/server-process.ts';
@@ -24,12 +24,12 @@ export interface Deployment {
 
 const ER_CANT_OPEN_LIBRARY = 1126;
 
-export async function openSingle(opened: Opened): Promise<Deployment> {
+export async function openSingle(opened: ResourceStack): Promise<Deployment> {
   const { sqlPort, statusPort, child } = opened.add(await startServer(), (it) => it.stop());
   return { name: 'one server', ports: [sqlPort], pids: new Map([['shoal', child.pid]]), storePorts: [statusPort] };
 }
 
-async function openNodes(opened: Opened): Promise<Deployment> {
+async function openNodes(opened: ResourceStack): Promise<Deployment> {
   const { nodes } = opened.add(await startNodes(3), (it) => it.stop());
   return {
     name: 'three nodes',
@@ -40,7 +40,7 @@ async function openNodes(opened: Opened): Promise<Deployment> {
 }
 
 /** A playground with its defaults: three PD members, three stores, two gateways and a binlog node. */
-async function openRoles(opened: Opened): Promise<Deployment> {
+async function openRoles(opened: ResourceStack): Promise<Deployment> {
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-costs-')), (it) => rm(it, { recursive: true }));
   const playground = await PlaygroundProcess.start(['--data-dir', directory]);
   const { parts } = opened.add(playground, async (it) => void (await it.end('SIGTERM')));
@@ -65,7 +65,7 @@ async function enableSemisync(connection: Connection, side: 'source' | 'replica'
 }
 
 /** A source and two replicas, all with durable commits and a binlog. */
-async function openMySql(opened: Opened): Promise<Deployment> {
+async function openMySql(opened: ResourceStack): Promise<Deployment> {
   const pids = new Map<string, number | undefined>();
   const start = async (name: string): Promise<{ readonly port: number; readonly sql: Connection }> => {
     const options = [`--server-id=${pids.size + 1}`, '--gtid-mode=ON', '--enforce-gtid-consistency=ON'];
@@ -95,7 +95,7 @@ async function openMySql(opened: Opened): Promise<Deployment> {
   };
 }
 
-export const CLUSTERS: Readonly<Record<string, (opened: Opened) => Promise<Deployment>>> = {
+export const CLUSTERS: Readonly<Record<string, (opened: ResourceStack) => Promise<Deployment>>> = {
   nodes: openNodes,
   roles: openRoles,
   mysql: openMySql,

@@ -10,7 +10,7 @@ import type { Profiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { createLogger, defined, loadConfig, Opened, realEnv } from '../../base/index.ts';
+import { createLogger, defined, loadConfig, ResourceStack, realEnv } from '../../base/index.ts';
 import { configSchema } from '../../cli/config.ts';
 import { memorySettings } from '../../cli/memory-settings.ts';
 import { openSingleServer } from '../../cli/single-server.ts';
@@ -82,7 +82,7 @@ export async function runDashboard(argv: readonly string[]): Promise<number> {
   const { config: sized, memory } = memorySettings('start', config, realEnv.host, log);
   const server = await openSingleServer(
     { env: { ...realEnv, host: memory.host }, config: sized, log, memory },
-    new Opened(),
+    new ResourceStack(),
   );
   const { address } = defined(server.listeners[0], 'the server listens');
   const connect = (): Promise<Connection> => createConnection({ ...address, user: 'root' });

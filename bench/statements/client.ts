@@ -18,7 +18,7 @@ export class Client {
       capabilities: Capability.PROTOCOL_41 | Capability.DEPRECATE_EOF,
       statusFlags: () => Status.AUTOCOMMIT,
       resultCharset: () => charset,
-      describesColumns: () => true,
+      sendsResultMetadata: () => true,
       takeStateChanges: () => undefined,
       flush: () => {
         this.#out.position = 0;

@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger, Opened, realEnv } from '../../base/index.ts';
+import { createLogger, ResourceStack, realEnv } from '../../base/index.ts';
 import { openBinlogNode } from '../../binlog/index.ts';
 import { openSql, type SqlSession } from '../../sql/index.ts';
 import { openStandaloneStore, openStorage } from '../../tikv-lite/index.ts';
@@ -22,7 +22,7 @@ const ADDRESSES = { address: '127.0.0.1:0', statusAddress: '127.0.0.1:0' };
 
 /** Opens the server in a temporary directory that is removed on close. */
 export async function openServer({ cacheBytes, hasBinlog }: ServerOptions): Promise<Server> {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-bench-')), (it) => rm(it, { recursive: true }));
   const logger = createLogger({ level: 'warn' });
   const lone = await openStandaloneStore(realEnv, {

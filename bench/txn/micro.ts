@@ -74,7 +74,7 @@ class BareRegion implements RegionKv, KvReader {
 async function main(): Promise<void> {
   const kv = new BareRegion();
   const state = new TimestampState(0, Date.now());
-  state.boundSaved(Date.now() + 1e9);
+  state.markBoundPersisted(Date.now() + 1e9);
   const oracle = { getTs: (): Ts => state.take(Date.now())! };
   const storage = await openStorage({ regions: [kv], oracle, clock: realEnv.clock, timers: realEnv.timers });
   const keys = Array.from({ length: ROWS }, (_, i) => keyOf(`t\x80row_${String(i).padStart(8, '0')}`));

@@ -28,7 +28,7 @@ export class Checkpointer {
   readonly #options: LogDirectory;
   readonly #log: CheckpointedLog;
   readonly #periodicTask: PeriodicTask;
-  #saved: Checkpoint;
+  #lastSavedCheckpoint: Checkpoint;
   #pendingCheckpoint: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
   #indexedFileList = '';
@@ -38,19 +38,19 @@ export class Checkpointer {
 
   constructor(options: LogDirectory, saved: Checkpoint, log: CheckpointedLog) {
     this.#options = options;
-    this.#saved = saved;
+    this.#lastSavedCheckpoint = saved;
     this.#log = log;
     this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: INTERVAL_MS,
       round: () => this.save().then(() => log.saved()),
-      failed: (error) => this.#report(error),
+      failed: (error) => this.#logSaveFailure(error),
     });
   }
 
   /** The last durable checkpoint. */
   get saved(): Checkpoint {
-    return this.#saved;
+    return this.#lastSavedCheckpoint;
   }
 
   /** True if the last marked checkpoint has been saved, so that a new one may be marked. */
@@ -70,7 +70,7 @@ export class Checkpointer {
 
   /** Marks a checkpoint, which is saved once all events before it are on disk. */
   mark(checkpoint: Checkpoint): void {
-    const { ts, file, position } = this.#saved;
+    const { ts, file, position } = this.#lastSavedCheckpoint;
     const isIdle = checkpoint.file === file && checkpoint.position === position;
     if (isIdle && physicalMsOf(checkpoint.ts) < physicalMsOf(ts) + IDLE_INTERVAL_MS) return;
     this.#pendingCheckpoint = checkpoint;
@@ -106,13 +106,13 @@ export class Checkpointer {
     await this.#log.sync();
     if (String(this.#log.list()) !== this.#indexedFileList) await this.writeIndex();
     await writeCheckpoint(this.#options.disk, this.#options.directory, marked);
-    this.#saved = marked;
+    this.#lastSavedCheckpoint = marked;
     this.#pendingCheckpoint = undefined;
     this.#isFailing = false;
   }
 
   /** Logs only the first of consecutive failures. */
-  #report(error: unknown): void {
+  #logSaveFailure(error: unknown): void {
     if (!this.#isFailing)
       this.#options.logger.error({ err: error }, 'failed to save the binlog checkpoint; will retry');
     this.#isFailing = true;

@@ -12,7 +12,7 @@ import { LogReader } from './log-reader.ts';
  * Returns the first corruption in a file, as an error with the file name and position. `pause` is called between chunks
  * to yield, and stops the scan by returning false.
  */
-export async function findDamage(
+export async function findCorruption(
   { disk, directory }: LogDirectory,
   { number, end }: ListedFile,
   pause: () => Promise<boolean> = () => Promise.resolve(true),

@@ -32,12 +32,12 @@ export class Dependencies {
 
   /** Returns the state to store in a checkpoint, or undefined if none is needed. */
   state(sequence: number, second: number): DependencyState | undefined {
-    if (this.isFresh(sequence, second)) return undefined;
+    if (this.needsNoHistory(sequence, second)) return undefined;
     return { second: this.#currentCommitSecond, barrier: this.#minLastCommitted, writers: [...this.#lastWriterByKey] };
   }
 
   /** Returns whether the history is irrelevant to transactions after `sequence` that commit in `second` or later. */
-  isFresh(sequence: number, second: number): boolean {
+  needsNoHistory(sequence: number, second: number): boolean {
     return (
       second > this.#currentCommitSecond || (this.#lastWriterByKey.size === 0 && this.#minLastCommitted === sequence)
     );
@@ -52,7 +52,7 @@ export class Dependencies {
    * Returns the last transaction on which `sequence` depends. Without a write set (`names`), it depends on all earlier
    * transactions, and all later ones depend on it.
    */
-  lastBefore(sequence: number, second: number, names: ReadonlySet<string> | undefined): number {
+  lastCommittedFor(sequence: number, second: number, names: ReadonlySet<string> | undefined): number {
     if (second !== this.#currentCommitSecond) this.#resetWriteSetHistory(sequence - 1, second);
     if (names === undefined) {
       this.#resetWriteSetHistory(sequence, second);

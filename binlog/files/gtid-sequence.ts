@@ -1,6 +1,6 @@
 /** Assigns GTIDs to transactions, and tracks the GTIDs that clients have set explicitly with GTID_NEXT. */
 
-import { type Gtid, GtidSet, isTaggedSource, sourceBytes, taggedSource } from '../../engine/index.ts';
+import { type Gtid, GtidSet, isTaggedSource, taggedSource, uuidToBytes } from '../../engine/index.ts';
 import type { GtidEvent } from '../format/events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 
@@ -18,7 +18,7 @@ export class GtidSequence {
 
   constructor(source: string, next: bigint, foreign: GtidSet) {
     this.#sourceUuid = source;
-    this.#sourceUuidBytes = sourceBytes(source);
+    this.#sourceUuidBytes = uuidToBytes(source);
     this.#nextGtidNumber = next;
     this.#foreignGtids = foreign;
   }
@@ -36,7 +36,7 @@ export class GtidSequence {
   }
 
   /** Adds the GTIDs of transactions that were applied without passing through the binlog. */
-  adopt(gtids: GtidSet): void {
+  addForeignGtids(gtids: GtidSet): void {
     this.#foreignGtids = this.#foreignGtids.union(gtids);
   }
 
@@ -49,7 +49,7 @@ export class GtidSequence {
     if (wanted !== undefined && !this.#isTaken(wanted.source, wanted.number)) {
       this.#foreignGtids = this.#foreignGtids.union(GtidSet.of(wanted.source, wanted.number, wanted.number));
       const [uuid = '', tag] = wanted.source.split(':');
-      return { source: sourceBytes(uuid), tag, number: wanted.number };
+      return { source: uuidToBytes(uuid), tag, number: wanted.number };
     }
     while (!this.#foreignGtids.isEmpty && this.#foreignGtids.has(this.#sourceUuid, this.#nextGtidNumber))
       this.#nextGtidNumber++;

@@ -65,7 +65,7 @@ export async function listFiles(
     if (!isRequired && !present.has(number)) break;
     try {
       if (!present.has(number)) throw new DamagedLog(`${directory}/${logName(number)} is missing`);
-      files.push(await completeFile(disk, directory, number, checkpoint));
+      files.push(await verifyFileComplete(disk, directory, number, checkpoint));
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
       if (!isRequired) {
@@ -79,7 +79,12 @@ export async function listFiles(
 }
 
 /** Throws DamagedLog unless the file reaches the checkpoint or, if it is an older one, ends with its last event. */
-async function completeFile(disk: Disk, directory: string, number: number, last: Checkpoint): Promise<ListedFile> {
+async function verifyFileComplete(
+  disk: Disk,
+  directory: string,
+  number: number,
+  last: Checkpoint,
+): Promise<ListedFile> {
   const listed = await readHead(disk, directory, number);
   const path = `${directory}/${logName(number)}`;
   if (number === last.file) {

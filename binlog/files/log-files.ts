@@ -30,7 +30,7 @@ import { assignEventPositions } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
-import { findDamage } from './corruption-scan.ts';
+import { findCorruption } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';
 import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
@@ -73,7 +73,7 @@ export class LogFiles {
   readonly #readers = new Set<LogReader>();
   readonly #positionIndex = new PositionIndex();
   readonly #replicationSlots: ReplicationSlotRetention;
-  readonly #out = new EventBuffer();
+  readonly #eventBuffer = new EventBuffer();
   /** The number of transactions in the last file. */
   #sequenceNumber: number;
   #syncPointSecond: number;
@@ -189,7 +189,7 @@ export class LogFiles {
   /** Applies new settings from the current position on. */
   use(settings: BinlogSettings): void {
     if (settings === this.#settings) return;
-    if (settings.adopted !== this.#settings.adopted) this.#gtids.adopt(adoptedGtidsOf(settings));
+    if (settings.adopted !== this.#settings.adopted) this.#gtids.addForeignGtids(adoptedGtidsOf(settings));
     this.#settings = settings;
     this.#serverVersionId = versionIdOf(settings.serverVersion);
     this.#options.used?.(settings);
@@ -220,7 +220,7 @@ export class LogFiles {
   }
 
   /** Resolves once every transaction committed up to `ts` is in the binlog. Rejects if the binlog is closed first. */
-  untilReached(ts: Ts): Promise<void> {
+  waitForCommitTs(ts: Ts): Promise<void> {
     if (ts < this.#reachedCommitTs || (ts === this.#reachedCommitTs && this.#isCommitTsComplete))
       return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -258,7 +258,7 @@ export class LogFiles {
       const goOn = (): Promise<boolean> => pause(timers, CORRUPTION_SCAN_PAUSE_MS).then(() => !this.#isClosed);
       if (!(await goOn())) return;
       try {
-        const damage = await findDamage(this.#options, file, goOn);
+        const damage = await findCorruption(this.#options, file, goOn);
         if (damage !== undefined)
           this.logger.error({ err: damage }, 'the binlog is damaged; the affected events cannot be served');
       } catch (error) {
@@ -310,7 +310,7 @@ export class LogFiles {
   }
 
   #putGtid(entry: LogEntry): void {
-    const out = this.#out;
+    const out = this.#eventBuffer;
     // MariaDB skips MySQL's GTID events, except for the tagged one, which it does not know.
     const wanted = this.name === MARIADB_LOG && hasTag(entry.gtid) ? undefined : entry.gtid;
     if (hasTag(wanted) && !this.#lastFile().allowsTags) this.#beginNextFile({ forTags: true });
@@ -327,7 +327,7 @@ export class LogFiles {
         number,
         mayHoldStatements: entry.mayHoldStatements,
         sequenceNumber: this.#sequenceNumber,
-        lastCommitted: this.#dependencies.lastBefore(this.#sequenceNumber, seconds, entry.writes),
+        lastCommitted: this.#dependencies.lastCommittedFor(this.#sequenceNumber, seconds, entry.writes),
         committedMicros: physicalMsOf(entry.commitTs) * 1000,
         followingBytes: entry.byteLength,
         serverVersion: this.#serverVersionId,
@@ -344,9 +344,9 @@ export class LogFiles {
   #beginNextFile({ forTags = false } = {}): void {
     const { number } = this.#lastFile();
     const seconds = secondsOf(this.#reachedCommitTs);
-    this.#out.clear();
-    rotate(this.#out, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
-    this.#appendEvents(this.#out.view);
+    this.#eventBuffer.clear();
+    rotate(this.#eventBuffer, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
+    this.#appendEvents(this.#eventBuffer.view);
     this.#lastFile().end = this.#tail.position;
     this.#beginFile(number + 1, seconds, forTags);
   }
@@ -354,7 +354,7 @@ export class LogFiles {
   /** A binlog keeps the file header of MySQL 8.0 until it has a tagged GTID. */
   #beginFile(number: number, seconds: number, forTags = false): void {
     const { serverId, serverVersion } = this.#settings;
-    const out = this.#out;
+    const out = this.#eventBuffer;
     const previous = this.executed;
     const allowsTags = forTags || previous.hasTags;
     this.#tail.beginFile(number);
@@ -379,7 +379,7 @@ export class LogFiles {
 
   /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
   #checkpointIfNoDependencies(ts: Ts, nextTs: Ts): void {
-    if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequenceNumber, secondsOf(nextTs)))
+    if (this.#checkpoints.isWanted && this.#dependencies.needsNoHistory(this.#sequenceNumber, secondsOf(nextTs)))
       this.#markCheckpoint(ts);
   }
 
@@ -444,7 +444,7 @@ export class LogFiles {
   async #removeFilesBefore(number: number): Promise<void> {
     const { disk, directory } = this.#options;
     if (defined(this.#files[0], 'a binlog must have at least one file').number >= number) return;
-    const wanted = await this.#replicationSlots.firstKept(number, this.#files, this.#settings);
+    const wanted = await this.#replicationSlots.firstRetainedFile(number, this.#files, this.#settings);
     const first = Math.min(wanted, ...[...this.#readers].map((reader) => reader.file));
     const gone = this.#files.filter((file) => file.number < first);
     if (gone.length === 0) return;
@@ -487,11 +487,11 @@ export class LogFiles {
   }
 
   /** Returns the position after all transactions committed up to `ts` and before all later ones. */
-  async placeAt(ts: Ts): Promise<BinlogCoordinates> {
+  async coordinatesAt(ts: Ts): Promise<BinlogCoordinates> {
     if (ts >= this.#lastCommitTs)
       return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executed };
     for (const file of this.#files.toReversed()) {
-      const place = await this.#placeInFile(file, ts);
+      const place = await this.#coordinatesInFile(file, ts);
       if (place !== undefined) return place;
     }
     const [{ number, previous }] = this.#files as [ListedFile];
@@ -499,12 +499,12 @@ export class LogFiles {
   }
 
   /** Returns the last indexed position in the file before which every transaction is in `gtids`. */
-  placeWithin(file: number, gtids: GtidSet): number | undefined {
+  positionCoveredBy(file: number, gtids: GtidSet): number | undefined {
     return this.#positionIndex.last(file, ({ executed }) => gtids.contains(executed))?.position;
   }
 
   /** Returns the position after the file's last transaction committed up to `ts`, or undefined if there is none. */
-  async #placeInFile({ number, previous }: ListedFile, ts: Ts): Promise<BinlogCoordinates | undefined> {
+  async #coordinatesInFile({ number, previous }: ListedFile, ts: Ts): Promise<BinlogCoordinates | undefined> {
     const from = this.#positionIndex.last(number, (place) => place.ts <= ts);
     const executed = new GtidSetBuilder(from?.executed ?? previous);
     let position = from?.position;
@@ -522,7 +522,7 @@ export class LogFiles {
   }
 
   /** Registers a listener that is called whenever more events can be read. Returns a function that removes it. */
-  onGrowth(listener: () => void): () => void {
+  onEventsAppended(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

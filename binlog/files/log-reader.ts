@@ -5,7 +5,13 @@
 
 import { type Disk, type DiskFile, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
-import { CHECKSUM_BYTES, HEADER_BYTES, LENGTH_AT, POSITION_AT, POSITION_WRAP } from '../format/event-types.ts';
+import {
+  CHECKSUM_BYTES,
+  EVENT_LENGTH_OFFSET,
+  EVENT_POSITION_OFFSET,
+  HEADER_BYTES,
+  POSITION_WRAP,
+} from '../format/event-types.ts';
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
 
@@ -83,7 +89,7 @@ export class LogReader {
     this.#openFile ??= await disk.open(`${directory}/${logName(this.#fileNumber)}`, { create: false });
     const position = this.#position;
     let bytes = await this.#readBytes(position, Math.min(CHUNK_BYTES, end - position));
-    const first = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32LE(LENGTH_AT);
+    const first = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32LE(EVENT_LENGTH_OFFSET);
     if (first > bytes.length && first <= end - position) bytes = await this.#readBytes(position, first);
     const length = completeEventsLength(bytes, position, logName(this.#fileNumber));
     this.#position = position + length;
@@ -101,9 +107,9 @@ export class LogReader {
 /** Returns the length of the complete, intact events at the start of `bytes`. Throws DamagedLog if there are none. */
 function completeEventsLength(bytes: Buffer, position: number, name: string): number {
   let at = 0;
-  while (at + HEADER_BYTES <= bytes.length && at + bytes.readUInt32LE(at + LENGTH_AT) <= bytes.length) {
+  while (at + HEADER_BYTES <= bytes.length && at + bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET) <= bytes.length) {
     if (!isIntact(bytes, at, position + at)) break;
-    at += bytes.readUInt32LE(at + LENGTH_AT);
+    at += bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET);
   }
   if (at === 0) throw new DamagedLog(`${name} is damaged at ${position}`);
   return at;
@@ -111,13 +117,17 @@ function completeEventsLength(bytes: Buffer, position: number, name: string): nu
 
 /** Returns whether `bytes`, which were read at `position`, start with a complete, intact event. */
 export function beginsWithEvent(bytes: Buffer, position: number): boolean {
-  return bytes.length >= HEADER_BYTES && bytes.readUInt32LE(LENGTH_AT) <= bytes.length && isIntact(bytes, 0, position);
+  return (
+    bytes.length >= HEADER_BYTES &&
+    bytes.readUInt32LE(EVENT_LENGTH_OFFSET) <= bytes.length &&
+    isIntact(bytes, 0, position)
+  );
 }
 
 function isIntact(bytes: Buffer, at: number, position: number): boolean {
-  const length = bytes.readUInt32LE(at + LENGTH_AT);
+  const length = bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET);
   if (length < HEADER_BYTES + CHECKSUM_BYTES) return false;
-  if (bytes.readUInt32LE(at + POSITION_AT) !== (position + length) % POSITION_WRAP) return false;
+  if (bytes.readUInt32LE(at + EVENT_POSITION_OFFSET) !== (position + length) % POSITION_WRAP) return false;
   const end = at + length;
   return bytes.readUInt32LE(end - CHECKSUM_BYTES) === checksumOf(bytes, at, end);
 }

@@ -47,7 +47,7 @@ export class LogTail {
   #unwrittenBytes = 0;
   #unsyncedBytes = 0;
   #lastIncrementalSync: Promise<void> | undefined;
-  #open: { readonly number: number; readonly file: DiskFile } | undefined;
+  #openFile: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
   #failure: unknown;
   #isDiskFull = false;
@@ -120,15 +120,15 @@ export class LogTail {
 
   async #syncWritten(): Promise<void> {
     this.#unsyncedBytes = 0;
-    await this.#open?.file.sync();
+    await this.#openFile?.file.sync();
   }
 
   /** Closes the file. Unsynced events may be lost. */
   async close(): Promise<void> {
     this.failsWhenDiskFull = true;
     await this.#writing;
-    await this.#open?.file.close();
-    this.#open = undefined;
+    await this.#openFile?.file.close();
+    this.#openFile = undefined;
   }
 
   #hasRoom(chunk: Chunk, bytes: number): boolean {
@@ -170,7 +170,7 @@ export class LogTail {
   }
 
   async #write(): Promise<void> {
-    for (let chunks = this.#unwritten(); chunks.length > 0; chunks = this.#unwritten()) {
+    for (let chunks = this.#nextUnwrittenChunks(); chunks.length > 0; chunks = this.#nextUnwrittenChunks()) {
       const [{ file: number, start, written }] = chunks as [Chunk];
       const file = await this.#retryWhileFull(() => this.#fileOf(number));
       const views = chunks.map((chunk) => chunk.bytes.subarray(chunk.written, chunk.length));
@@ -188,7 +188,7 @@ export class LogTail {
   }
 
   /** Returns the unwritten chunks of the oldest file that has any. */
-  #unwritten(): readonly Chunk[] {
+  #nextUnwrittenChunks(): readonly Chunk[] {
     const first = this.#chunks.find((chunk) => chunk.written < chunk.length);
     return this.#chunks.filter((chunk) => chunk.file === first?.file && chunk.written < chunk.length);
   }
@@ -205,18 +205,18 @@ export class LogTail {
 
   /** Opens a file for writing. The previous file is synced and closed first. */
   async #fileOf(number: number): Promise<DiskFile> {
-    if (this.#open?.number === number) return this.#open.file;
+    if (this.#openFile?.number === number) return this.#openFile.file;
     const { disk, directory } = this.#options;
-    if (this.#open !== undefined) {
-      const { file } = this.#open;
+    if (this.#openFile !== undefined) {
+      const { file } = this.#openFile;
       await file.write(FILE_FLAGS_OFFSET, [Uint8Array.of(0, 0)]);
       await file.sync();
       await file.close();
-      this.#open = undefined;
+      this.#openFile = undefined;
     }
     const file = await disk.open(`${directory}/${logName(number)}`, { create: true });
     await disk.syncDirectory(directory);
-    this.#open = { number, file };
+    this.#openFile = { number, file };
     return file;
   }
 

@@ -18,7 +18,7 @@ const ENTRY_SPACING_BYTES = 1 << 20;
 /** The limit for all files together. When it is exceeded, every second entry is dropped. */
 const MAX_ENTRIES = 8192;
 
-function isAt(position: number): (place: IndexedPosition) => boolean {
+function isAtOrBefore(position: number): (place: IndexedPosition) => boolean {
   return (place) => place.position <= position;
 }
 
@@ -29,13 +29,13 @@ export class PositionIndex {
   /** Returns whether `position` is far enough from the previous entry to be indexed. */
   isWanted(file: number, position: number): boolean {
     const last = this.#files.get(file)?.at(-1);
-    const before = last === undefined || last.position <= position ? last : this.last(file, isAt(position));
+    const before = last === undefined || last.position <= position ? last : this.last(file, isAtOrBefore(position));
     return position >= (before?.position ?? 0) + ENTRY_SPACING_BYTES;
   }
 
   add(file: number, place: IndexedPosition): void {
     const places = this.#files.get(file) ?? [];
-    const before = this.last(file, isAt(place.position));
+    const before = this.last(file, isAtOrBefore(place.position));
     places.splice(before === undefined ? 0 : places.lastIndexOf(before) + 1, 0, place);
     this.#files.set(file, places);
     if (++this.#count > MAX_ENTRIES) this.#downsampleEntries();

@@ -9,7 +9,7 @@
 import { ExpectedError, type Ts } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
-import { findDamage } from './corruption-scan.ts';
+import { findCorruption } from './corruption-scan.ts';
 import { type FileDamage, type ListedFile, listFiles, truncateToCheckpoint } from './listed-files.ts';
 import { findCheckpoint, type LogWithoutCheckpoint } from './lost-checkpoint.ts';
 
@@ -65,7 +65,10 @@ export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog 
   if (checkpoint.startTs !== startTs) return undefined;
   const { files, damage } = await listFiles(options, checkpoint);
   if (damage !== undefined) return regenerateDamagedLog(options, damage);
-  return resumeAt(options, await beforeCorruption(options, files, await newestCheckpoint(options, checkpoint)));
+  return resumeAt(
+    options,
+    await checkpointBeforeCorruption(options, files, await newestCheckpoint(options, checkpoint)),
+  );
 }
 
 async function resumeAt(options: RecoverOptions, checkpoint: Checkpoint): Promise<RecoveredLog> {
@@ -97,7 +100,7 @@ async function newestCheckpoint(options: RecoverOptions, saved: Checkpoint): Pro
  * Verifies the checksums of the newest files. Returns a checkpoint before the first wrong one if the store can
  * regenerate the events from there. Otherwise the files are kept, and readers get an error at that event.
  */
-async function beforeCorruption(
+async function checkpointBeforeCorruption(
   options: RecoverOptions,
   files: readonly ListedFile[],
   checkpoint: Checkpoint,
@@ -109,7 +112,7 @@ async function beforeCorruption(
     const isLast = file === files.at(-1);
     if (!isLast) olderBytes += file.end;
     if (olderBytes > MAX_VERIFIED_BYTES) break;
-    const err = await findDamage(options, file);
+    const err = await findCorruption(options, file);
     if (err === undefined) continue;
     const found = await findCheckpoint(options, file.number);
     if (found !== undefined && (await reaches?.(found.ts)) === true) {

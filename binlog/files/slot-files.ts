@@ -25,7 +25,7 @@ export class ReplicationSlotRetention {
   }
 
   /** Returns the first file to keep when the caller wants to remove all files before `wanted`. */
-  async firstKept(wanted: number, files: readonly ListedFile[], settings: BinlogSettings): Promise<number> {
+  async firstRetainedFile(wanted: number, files: readonly ListedFile[], settings: BinlogSettings): Promise<number> {
     const { slots: read, disk, directory } = this.#options;
     if (read === undefined || (settings.slots ?? '') === '') return wanted;
     const slots = await read();

@@ -211,7 +211,7 @@ function integerWriter(size: number): ValueWriter {
 
 function bitWriter(size: number): ValueWriter {
   return (out, value) => {
-    if (typeof value === 'number') out.be(value, size);
+    if (typeof value === 'number') out.uintBe(value, size);
     else
       for (let shift = (size - 1) * 8; shift >= 0; shift -= 8)
         out.u8(Number(((value as bigint) >> BigInt(shift)) & 255n));
@@ -253,7 +253,7 @@ function writeDate(out: EventBuffer, value: NonNullable<Datum>): void {
 function datetimeWriter(scale: number): ValueWriter {
   return (out, value) => {
     const { date, micros } = value as DateTime;
-    out.be(DATETIME_OFFSET + date * 0x2_0000 + packTimeOfDay(micros), 5);
+    out.uintBe(DATETIME_OFFSET + date * 0x2_0000 + packTimeOfDay(micros), 5);
     writeFraction(out, micros % MICROS_PER_SECOND, scale);
   };
 }
@@ -261,7 +261,7 @@ function datetimeWriter(scale: number): ValueWriter {
 function timestampWriter(scale: number): ValueWriter {
   return (out, value) => {
     const micros = (value as DateTime).isZero ? 0 : (value as DateTime).toEpochMicros();
-    out.be(Math.floor(micros / MICROS_PER_SECOND), 4);
+    out.uintBe(Math.floor(micros / MICROS_PER_SECOND), 4);
     writeFraction(out, micros % MICROS_PER_SECOND, scale);
   };
 }
@@ -272,9 +272,9 @@ function timeWriter(scale: number): ValueWriter {
     const magnitude = Math.abs(micros);
     const packed = packTimeOfDay(magnitude) * TWO_24 + (magnitude % MICROS_PER_SECOND);
     const signed = micros < 0 ? -packed : packed;
-    if (scale > 4) out.be(signed + TIME_OFFSET * TWO_24, 6);
+    if (scale > 4) out.uintBe(signed + TIME_OFFSET * TWO_24, 6);
     else {
-      out.be(Math.floor(signed / TWO_24) + TIME_OFFSET, 3);
+      out.uintBe(Math.floor(signed / TWO_24) + TIME_OFFSET, 3);
       writeFraction(out, signed % TWO_24, scale);
     }
   };
@@ -284,6 +284,6 @@ function timeWriter(scale: number): ValueWriter {
 function writeFraction(out: EventBuffer, micros: number, scale: number): void {
   if (scale === 0) return;
   if (scale <= 2) out.u8((micros / 10_000) & 255);
-  else if (scale <= 4) out.be((micros / 100) & 0xffff, 2);
-  else out.be(micros, 3);
+  else if (scale <= 4) out.uintBe((micros / 100) & 0xffff, 2);
+  else out.uintBe(micros, 3);
 }

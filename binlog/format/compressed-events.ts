@@ -4,7 +4,7 @@ import { inflateSync } from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { ByteReader } from '../../base/index.ts';
 import { DamagedLog } from './event-reader.ts';
-import { HEADER_BYTES, LENGTH_AT } from './event-types.ts';
+import { EVENT_LENGTH_OFFSET, HEADER_BYTES } from './event-types.ts';
 import { readPackedInteger } from './table-reader.ts';
 
 const PAYLOAD_FIELD = { end: 0, compression: 2 } as const;
@@ -34,7 +34,7 @@ export function* payloadEvents(body: Buffer): Generator<Buffer, void> {
 
 /** Returns the length of the first event, or that of a header if the length is not known yet. */
 function bytesNeededForEvent(events: Buffer): number {
-  const length = events.length < HEADER_BYTES ? HEADER_BYTES : events.readUInt32LE(LENGTH_AT);
+  const length = events.length < HEADER_BYTES ? HEADER_BYTES : events.readUInt32LE(EVENT_LENGTH_OFFSET);
   if (length < HEADER_BYTES || length > MAX_EVENT_BYTES) {
     throw new DamagedLog(`a compressed transaction has an event of ${length} bytes`);
   }

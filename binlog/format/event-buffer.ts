@@ -159,7 +159,7 @@ export class EventBuffer {
   }
 
   /** Like `le`, but big-endian. */
-  be(value: number, size: number): this {
+  uintBe(value: number, size: number): this {
     const at = this.#allocateBytes(size);
     let rest = value;
     for (let i = size - 1; i >= 0; i--) {

@@ -22,7 +22,7 @@ export class DamagedLog extends Error {
 }
 
 /** The offset, from the end of a format description event, of the byte that names the checksum algorithm. */
-const ALGORITHM_FROM_END = CHECKSUM_BYTES + 1;
+const CHECKSUM_ALGORITHM_OFFSET_FROM_END = CHECKSUM_BYTES + 1;
 
 /** Yields consecutive events. Throws DamagedLog for a truncated event or a wrong checksum. */
 export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ParsedEvent, void> {
@@ -41,7 +41,8 @@ export function readEvent(bytes: Buffer, at: number, hasChecksums: boolean): Par
   if (length > left || length < HEADER_BYTES) throw new DamagedLog(`the event at ${at} ends early`);
   const end = at + length;
   const type = bytes[at + 4] ?? 0;
-  const hasChecksum = type === EVENT.formatDescription ? bytes[end - ALGORITHM_FROM_END] === 1 : hasChecksums;
+  const hasChecksum =
+    type === EVENT.formatDescription ? bytes[end - CHECKSUM_ALGORITHM_OFFSET_FROM_END] === 1 : hasChecksums;
   // A format description event always has space for a checksum.
   const isSigned = hasChecksum || type === EVENT.formatDescription;
   if (hasChecksum && bytes.readUInt32LE(end - CHECKSUM_BYTES) !== checksumOf(bytes, at, end)) {

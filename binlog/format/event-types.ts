@@ -90,6 +90,6 @@ export function isGtidEvent(type: number): boolean {
 /** The offsets of the fields in an event header. */
 export const EVENT_TYPE_OFFSET = 4;
 export const SERVER_ID_OFFSET = 5;
-export const LENGTH_AT = 9;
-export const POSITION_AT = 13;
-export const FLAGS_AT = 17;
+export const EVENT_LENGTH_OFFSET = 9;
+export const EVENT_POSITION_OFFSET = 13;
+export const EVENT_FLAGS_OFFSET = 17;

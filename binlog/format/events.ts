@@ -150,7 +150,7 @@ export interface QueryEvent {
 }
 
 /** The codes of the status variables, in the order in which they are written. */
-export const STATUS = {
+export const STATUS_VARIABLE_CODE = {
   options: 0,
   sqlMode: 1,
   catalog: 6,
@@ -191,23 +191,24 @@ export function query(out: EventBuffer, { seconds, serverId }: EventOrigin, even
 function writeStatusVariables(out: EventBuffer, event: QueryEvent): void {
   const { increments, timeZone, locale, changedTables, invoker, changedDatabases, microseconds } = event;
   const { timestampsAreNullable, ddlXid, defaultCollation, requiresPrimaryKey, encryptsByDefault } = event;
-  out.u8(STATUS.options).u32(event.options ?? 0);
-  out.u8(STATUS.sqlMode).u64(event.sqlMode);
-  out.u8(STATUS.catalog).sizedText('std', 1);
-  if (increments !== undefined) out.u8(STATUS.increments).u16(increments[0]).u16(increments[1]);
-  out.u8(STATUS.collations);
+  out.u8(STATUS_VARIABLE_CODE.options).u32(event.options ?? 0);
+  out.u8(STATUS_VARIABLE_CODE.sqlMode).u64(event.sqlMode);
+  out.u8(STATUS_VARIABLE_CODE.catalog).sizedText('std', 1);
+  if (increments !== undefined) out.u8(STATUS_VARIABLE_CODE.increments).u16(increments[0]).u16(increments[1]);
+  out.u8(STATUS_VARIABLE_CODE.collations);
   for (const collation of event.collations) out.u16(collation);
-  if (timeZone !== undefined) out.u8(STATUS.timeZone).sizedText(timeZone, 1);
-  if (locale !== undefined) out.u8(STATUS.locale).u16(locale);
-  if (changedTables !== undefined) out.u8(STATUS.changedTables).u64(changedTables);
-  if (invoker !== undefined) out.u8(STATUS.invoker).sizedText(invoker.user, 1).sizedText(invoker.host, 1);
-  if (changedDatabases !== undefined) writeDatabases(out.u8(STATUS.changedDatabases), changedDatabases);
-  if (microseconds !== undefined) out.u8(STATUS.microseconds).u24(microseconds);
-  if (timestampsAreNullable !== undefined) out.u8(STATUS.timestampsAreNullable).u8(Number(timestampsAreNullable));
-  if (ddlXid !== undefined) out.u8(STATUS.ddlXid).u64(ddlXid);
-  if (defaultCollation !== undefined) out.u8(STATUS.defaultCollation).u16(defaultCollation);
-  if (requiresPrimaryKey !== undefined) out.u8(STATUS.requiresPrimaryKey).u8(Number(requiresPrimaryKey));
-  if (encryptsByDefault !== undefined) out.u8(STATUS.encryptsByDefault).u8(Number(encryptsByDefault));
+  if (timeZone !== undefined) out.u8(STATUS_VARIABLE_CODE.timeZone).sizedText(timeZone, 1);
+  if (locale !== undefined) out.u8(STATUS_VARIABLE_CODE.locale).u16(locale);
+  if (changedTables !== undefined) out.u8(STATUS_VARIABLE_CODE.changedTables).u64(changedTables);
+  if (invoker !== undefined) out.u8(STATUS_VARIABLE_CODE.invoker).sizedText(invoker.user, 1).sizedText(invoker.host, 1);
+  if (changedDatabases !== undefined) writeDatabases(out.u8(STATUS_VARIABLE_CODE.changedDatabases), changedDatabases);
+  if (microseconds !== undefined) out.u8(STATUS_VARIABLE_CODE.microseconds).u24(microseconds);
+  if (timestampsAreNullable !== undefined)
+    out.u8(STATUS_VARIABLE_CODE.timestampsAreNullable).u8(Number(timestampsAreNullable));
+  if (ddlXid !== undefined) out.u8(STATUS_VARIABLE_CODE.ddlXid).u64(ddlXid);
+  if (defaultCollation !== undefined) out.u8(STATUS_VARIABLE_CODE.defaultCollation).u16(defaultCollation);
+  if (requiresPrimaryKey !== undefined) out.u8(STATUS_VARIABLE_CODE.requiresPrimaryKey).u8(Number(requiresPrimaryKey));
+  if (encryptsByDefault !== undefined) out.u8(STATUS_VARIABLE_CODE.encryptsByDefault).u8(Number(encryptsByDefault));
 }
 
 function writeDatabases(out: EventBuffer, names: readonly string[] | 'all'): void {
@@ -269,4 +270,4 @@ export function heartbeat(out: EventBuffer, serverId: number, file: string): voi
 /** Ends the text of a statement that ran with this setting, for which QUERY events have no status variable. */
 export const STOPWORDS_OFF = ' /* innodb_ft_enable_stopword=OFF */';
 /** Follows the text of a replicated ALTER TABLE whose rows were copied as in MySQL. */
-export const COPIED_AS_MYSQL = ' /* rows copied as in MySQL */';
+export const MYSQL_ROW_COPY_COMMENT = ' /* rows copied as in MySQL */';

@@ -1,6 +1,6 @@
 /** Converts MySQL 8 features that MariaDB lacks (collations, JSON columns and some statements) for MariaDB replicas. */
 
-import { type ColumnInfo, findCollation, textFunction } from '../../engine/index.ts';
+import { type ColumnInfo, findCollation, valueFormatterOf } from '../../engine/index.ts';
 import { columnFormat, MYSQL_TYPE, type ValueWriter } from './column-format.ts';
 import type { QueryEvent } from './events.ts';
 import type { ColumnFormatAndCollation } from './table-format.ts';
@@ -24,7 +24,7 @@ export function mariaDbCollation(id: number): number {
 export function mariaDbColumn({ type, declaredType }: ColumnInfo): ColumnFormatAndCollation {
   if (type.name !== 'json' || declaredType !== undefined)
     return { format: columnFormat(type, declaredType), collationId: mariaDbCollation(type.collation.id) };
-  const textOf = textFunction(type);
+  const textOf = valueFormatterOf(type);
   const write: ValueWriter = (out, value) => void out.sizedText(textOf(value) ?? '', 4);
   return { format: { type: MYSQL_TYPE.blob, metadata: [4], write }, collationId: BINARY_COLLATION.id };
 }

@@ -6,10 +6,10 @@ import {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
+  EVENT_FLAGS_OFFSET,
+  EVENT_LENGTH_OFFSET,
+  EVENT_POSITION_OFFSET,
   EVENT_TYPE_OFFSET,
-  FLAGS_AT,
-  LENGTH_AT,
-  POSITION_AT,
   POSITION_WRAP,
 } from './event-types.ts';
 
@@ -17,9 +17,9 @@ import {
 export function assignEventPositions(events: Buffer, position: number): number {
   let end = position;
   for (let at = 0; at < events.length; ) {
-    const length = events.readUInt32LE(at + LENGTH_AT);
+    const length = events.readUInt32LE(at + EVENT_LENGTH_OFFSET);
     end += length;
-    events.writeUInt32LE(end % POSITION_WRAP, at + POSITION_AT);
+    events.writeUInt32LE(end % POSITION_WRAP, at + EVENT_POSITION_OFFSET);
     writeEventChecksum(events, at, at + length);
     at += length;
   }
@@ -34,9 +34,9 @@ export function writeEventChecksum(events: Buffer, start = 0, end = events.lengt
 export function checksumOf(events: Buffer, start = 0, end = events.length): number {
   const covered = partOf(events, start, end - CHECKSUM_BYTES);
   const isInUse =
-    covered[EVENT_TYPE_OFFSET] === EVENT.formatDescription && (covered[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
+    covered[EVENT_TYPE_OFFSET] === EVENT.formatDescription && (covered[EVENT_FLAGS_OFFSET]! & EVENT_FLAG.inUse) !== 0;
   if (!isInUse) return crc32(covered);
   const closed = Buffer.from(covered);
-  closed[FLAGS_AT]! &= ~EVENT_FLAG.inUse;
+  closed[EVENT_FLAGS_OFFSET]! &= ~EVENT_FLAG.inUse;
   return crc32(closed);
 }

@@ -69,7 +69,7 @@ export interface ImageRules {
 }
 
 /** Returns the columns of a change's images. Changes with the same columns may share an event. */
-export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRules): RowImageColumns {
+export function rowImageColumnsOf(table: TableFormat, change: RowChange, rules: ImageRules): RowImageColumns {
   const all = table.columns.map((_, i) => i);
   const { image, written, knowsUniqueKeys = true } = rules;
   if (image === 'full') return { before: all, after: all };

@@ -1,9 +1,9 @@
 /** Decodes GTID, QUERY and XA_PREPARE events. */
 
 import { ByteReader } from '../../base/index.ts';
-import { sourceText, taggedSource } from '../../engine/index.ts';
+import { taggedSource, uuidFromBytes } from '../../engine/index.ts';
 import { EVENT } from './event-types.ts';
-import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS, type XaBranch } from './events.ts';
+import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS_VARIABLE_CODE, type XaBranch } from './events.ts';
 import { readPackedInteger } from './table-reader.ts';
 import { readTaggedGtid } from './tagged-gtid.ts';
 
@@ -52,7 +52,7 @@ export function readGtidHead(
   const hasTime = body.length >= timeAt + COMMIT_TIME_BYTES;
   const micros = hasTime ? body.readUIntLE(timeAt, 6) + (body.readUInt8(timeAt + 6) & 0x7f) * 2 ** 48 : undefined;
   return {
-    source: sourceText(body.subarray(1, 17)),
+    source: uuidFromBytes(body.subarray(1, 17)),
     number: body.readBigUInt64LE(17),
     seconds: micros && micros / 1_000_000,
   };
@@ -107,23 +107,26 @@ export function readQuery(body: Uint8Array, flags: number): QueryEvent {
 
 /** Each function reads the value of one status variable into the event. */
 const STATUS_READERS: Readonly<Record<number, (status: ByteReader, event: Writable<QueryEvent>) => void>> = {
-  [STATUS.options]: (status, event) => (event.options = status.u32le()),
-  [STATUS.sqlMode]: (status, event) => (event.sqlMode = status.u64le()),
-  [STATUS.catalog]: readSizedText,
-  [STATUS.increments]: (status, event) => (event.increments = [status.u16le(), status.u16le()]),
-  [STATUS.locale]: (status, event) => (event.locale = status.u16le()),
+  [STATUS_VARIABLE_CODE.options]: (status, event) => (event.options = status.u32le()),
+  [STATUS_VARIABLE_CODE.sqlMode]: (status, event) => (event.sqlMode = status.u64le()),
+  [STATUS_VARIABLE_CODE.catalog]: readSizedText,
+  [STATUS_VARIABLE_CODE.increments]: (status, event) => (event.increments = [status.u16le(), status.u16le()]),
+  [STATUS_VARIABLE_CODE.locale]: (status, event) => (event.locale = status.u16le()),
   [COLLATION_DATABASE]: (status) => status.skip(2),
-  [STATUS.collations]: (status, event) => (event.collations = [status.u16le(), status.u16le(), status.u16le()]),
-  [STATUS.timeZone]: (status, event) => (event.timeZone = readSizedText(status)),
-  [STATUS.changedTables]: (status, event) => (event.changedTables = status.u64le()),
-  [STATUS.invoker]: (status, event) => (event.invoker = { user: readSizedText(status), host: readSizedText(status) }),
-  [STATUS.changedDatabases]: (status, event) => (event.changedDatabases = readDatabases(status)),
-  [STATUS.microseconds]: (status, event) => (event.microseconds = status.u16le() + status.u8() * 0x1_0000),
-  [STATUS.timestampsAreNullable]: (status, event) => (event.timestampsAreNullable = status.u8() === 1),
-  [STATUS.ddlXid]: (status, event) => (event.ddlXid = status.u64le()),
-  [STATUS.defaultCollation]: (status, event) => (event.defaultCollation = status.u16le()),
-  [STATUS.requiresPrimaryKey]: (status, event) => (event.requiresPrimaryKey = status.u8() === 1),
-  [STATUS.encryptsByDefault]: (status, event) => (event.encryptsByDefault = status.u8() === 1),
+  [STATUS_VARIABLE_CODE.collations]: (status, event) =>
+    (event.collations = [status.u16le(), status.u16le(), status.u16le()]),
+  [STATUS_VARIABLE_CODE.timeZone]: (status, event) => (event.timeZone = readSizedText(status)),
+  [STATUS_VARIABLE_CODE.changedTables]: (status, event) => (event.changedTables = status.u64le()),
+  [STATUS_VARIABLE_CODE.invoker]: (status, event) =>
+    (event.invoker = { user: readSizedText(status), host: readSizedText(status) }),
+  [STATUS_VARIABLE_CODE.changedDatabases]: (status, event) => (event.changedDatabases = readDatabases(status)),
+  [STATUS_VARIABLE_CODE.microseconds]: (status, event) =>
+    (event.microseconds = status.u16le() + status.u8() * 0x1_0000),
+  [STATUS_VARIABLE_CODE.timestampsAreNullable]: (status, event) => (event.timestampsAreNullable = status.u8() === 1),
+  [STATUS_VARIABLE_CODE.ddlXid]: (status, event) => (event.ddlXid = status.u64le()),
+  [STATUS_VARIABLE_CODE.defaultCollation]: (status, event) => (event.defaultCollation = status.u16le()),
+  [STATUS_VARIABLE_CODE.requiresPrimaryKey]: (status, event) => (event.requiresPrimaryKey = status.u8() === 1),
+  [STATUS_VARIABLE_CODE.encryptsByDefault]: (status, event) => (event.encryptsByDefault = status.u8() === 1),
 };
 
 function readSizedText(status: ByteReader): string {
@@ -145,5 +148,5 @@ export function gtidText(gtid: ParsedGtidEvent): string {
 }
 
 export function gtidSource({ source, tag }: ParsedGtidEvent): string {
-  return taggedSource(sourceText(source), tag);
+  return taggedSource(uuidFromBytes(source), tag);
 }

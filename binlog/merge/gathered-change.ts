@@ -4,7 +4,7 @@
  */
 
 import { type Key, SortedRuns, type TemporaryFiles, type Ts } from '../../base/index.ts';
-import { placeOfBinlogNote } from '../../sql/index.ts';
+import { metadataPositionOfKey } from '../../sql/index.ts';
 import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 
 export interface BufferedChange extends TransactionTimestamps {
@@ -35,7 +35,7 @@ export function toBufferedChange(change: CommittedChange): BufferedChange | unde
       oldValue,
     };
   }
-  const place = placeOfBinlogNote(key);
+  const place = metadataPositionOfKey(key);
   const isNote = place !== undefined;
   return { commitTs, startTs, order: place?.order ?? order ?? 0, isNote, isOrderRecord: false, key, value, oldValue };
 }
@@ -109,6 +109,9 @@ function decodeBufferedChange(record: Uint8Array): BufferedChange {
 }
 
 /** Returns an empty set of spill files whose changes are sorted by `compare`. */
-export function changeRuns(files: TemporaryFiles, compare: typeof compareChanges): SortedRuns<BufferedChange> {
+export function createSortedChangeRuns(
+  files: TemporaryFiles,
+  compare: typeof compareChanges,
+): SortedRuns<BufferedChange> {
   return new SortedRuns(files, { compare, encode: encodeBufferedChange, decode: decodeBufferedChange });
 }

@@ -4,8 +4,8 @@ import type { Key, TemporaryFiles, ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   type BufferedChange,
-  changeRuns,
   compareInTransaction,
+  createSortedChangeRuns,
   type TransactionTimestamps,
 } from './gathered-change.ts';
 import { decodeChange, isPreTransactionImage, toTransactionItem } from './images.ts';
@@ -104,7 +104,7 @@ async function sortOnDisk(
   compare: typeof compareInTransaction,
   { files, maxBytes }: SpillOptions,
 ): Promise<AsyncGenerator<BufferedChange, void>> {
-  const runs = changeRuns(files, compare);
+  const runs = createSortedChangeRuns(files, compare);
   const batch: BufferedChange[] = [];
   let bytes = 0;
   for await (const change of changes) {

@@ -12,10 +12,10 @@ import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   type BufferedChange,
-  changeRuns,
   compareChanges,
   compareInTransaction,
   compareTransactions,
+  createSortedChangeRuns,
   type TransactionTimestamps,
   toBufferedChange,
 } from './gathered-change.ts';
@@ -51,7 +51,7 @@ export class TransactionMerge {
 
   constructor(options: SpillOptions) {
     this.#options = options;
-    this.#runs = changeRuns(options.files, compareChanges);
+    this.#runs = createSortedChangeRuns(options.files, compareChanges);
   }
 
   /** Buffers changes. If it returns a promise, a spill is running, and the caller must wait before adding more. */

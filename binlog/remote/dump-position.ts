@@ -8,10 +8,10 @@ import type { DumpRequest } from '../../sql/index.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
+  EVENT_POSITION_OFFSET,
   EVENT_TYPE_OFFSET,
   HEADER_BYTES,
   MAGIC,
-  POSITION_AT,
   POSITION_WRAP,
 } from '../format/event-types.ts';
 
@@ -42,11 +42,11 @@ export class DumpPosition {
     const { gtids } = this.#request;
     this.#isResendingInitialEvents = this.#hasFormatDescription && this.#position > MAGIC.length;
     const place = { file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
-    return { ...this.#request, ...place, checksum: this.#checksum };
+    return { ...this.#request, ...place, checksum: this.#checksumAlgorithm };
   }
 
   /** A client that asked for NONE expects checksums once a format description has announced them. */
-  get #checksum(): DumpRequest['checksum'] {
+  get #checksumAlgorithm(): DumpRequest['checksum'] {
     const { checksum } = this.#request;
     return checksum !== undefined && this.#hasFormatDescription ? 'CRC32' : checksum;
   }
@@ -61,12 +61,12 @@ export class DumpPosition {
     }
     if (type === EVENT.formatDescription) this.#hasFormatDescription = true;
     if (type === EVENT.rotate) this.#rotate(event);
-    else this.#moveTo(event.readUInt32LE(POSITION_AT));
+    else this.#moveTo(event.readUInt32LE(EVENT_POSITION_OFFSET));
     return true;
   }
 
   #rotate(event: Buffer): void {
-    const hasChecksum = this.#checksum === 'CRC32';
+    const hasChecksum = this.#checksumAlgorithm === 'CRC32';
     this.#file = event.toString('latin1', ROTATE_FILE_NAME_OFFSET, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
   }

@@ -3,4 +3,4 @@
 export { addBinlogService } from './log-service.ts';
 export { announceNode, binlogAddresses, nodeVersions } from './node-addresses.ts';
 export { RemoteLog, type RemoteLogOptions } from './remote-log.ts';
-export { startStatusNotices } from './status-notices.ts';
+export { startStatusPublisher } from './status-notices.ts';

@@ -21,7 +21,7 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
       return await request();
     } catch (error) {
       requireAvailable(name);
-      throw error instanceof SqlError ? asStatus(error) : error;
+      throw error instanceof SqlError ? toRpcError(error) : error;
     }
   };
   server.add(binlogpb.BinaryLogDefinition, {
@@ -70,7 +70,7 @@ function statusToProto({ file, position, executed, purged }: LogStatus): binlogp
 }
 
 /** Converts a SqlError to a gRPC status whose message holds the error number, SQLSTATE and text. */
-function asStatus({ errno, sqlState, message }: SqlError): RpcError {
+function toRpcError({ errno, sqlState, message }: SqlError): RpcError {
   return new RpcError('failed-precondition', `${errno} ${sqlState} ${message}`);
 }
 
@@ -112,7 +112,7 @@ class FlowControl<Message> {
     });
   }
 
-  onGone(ended: () => void): void {
+  onDisconnect(ended: () => void): void {
     if (this.isGone) ended();
     else this.#endListeners.push(ended);
   }

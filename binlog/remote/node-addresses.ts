@@ -12,7 +12,7 @@ import {
   NEWEST_FEATURE_VERSION,
   prefixRange,
 } from '../../base/index.ts';
-import { CHANNEL_FORMAT, NEWEST_EVENT_FORMAT, scanLatest } from '../../sql/index.ts';
+import { MIN_FORMAT_FOR_CHANNELS, NEWEST_EVENT_FORMAT, scanLatest } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
@@ -41,7 +41,7 @@ function versionOf(value: Buffer): number {
   const text = value.toString();
   if (!text.startsWith('{')) return 0;
   const { eventFormat, featureVersion } = JSON.parse(text) as NodeRecord;
-  return featureVersion ?? (eventFormat >= CHANNEL_FORMAT ? BASELINE_FEATURE_VERSION : 0);
+  return featureVersion ?? (eventFormat >= MIN_FORMAT_FOR_CHANNELS ? BASELINE_FEATURE_VERSION : 0);
 }
 
 interface NodeRecord {

@@ -34,7 +34,7 @@ import {
   type ShowBinlogEventsRow,
 } from '../../sql/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
-import { startNoteCleanup } from '../note-cleanup.ts';
+import { startMetadataCleanup } from '../note-cleanup.ts';
 import { wrapDumpClient } from '../serve/mariadb-client.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../serve-pipeline.ts';
 import { DumpPosition } from './dump-position.ts';
@@ -102,7 +102,7 @@ export class RemoteLog implements BinaryLog {
       notifiedMs: () => (this.#nodePublishesStatus ? LOST_NOTICE_MS : STATUS_POLL_MS),
       round: () => this.status().then(() => undefined),
     });
-    this.#metadataCleanupTask = startNoteCleanup(storage, timers, logger, () => this.#metadataCleanupCutoff());
+    this.#metadataCleanupTask = startMetadataCleanup(storage, timers, logger, () => this.#metadataCleanupCutoff());
     if (isPassive === true) this.close();
     else this.#statusPollTask.startNow();
   }
@@ -198,7 +198,7 @@ export class RemoteLog implements BinaryLog {
       checksum,
       heartbeatMs: Math.floor(heartbeatMs),
     });
-    client.onGone(() => stream.cancel());
+    client.onDisconnect(() => stream.cancel());
     try {
       for await (const { events } of messagesOf(stream)) {
         for (const event of events) {

@@ -7,7 +7,7 @@ import type { Storage } from '../../tikv-lite/index.ts';
 /** How often the status is compared, which limits the notices of a busy binlog. */
 const INTERVAL_MS = 500;
 
-export function startStatusNotices(log: Pick<BinaryLog, 'written'>, storage: Storage, timers: Timers): PeriodicTask {
+export function startStatusPublisher(log: Pick<BinaryLog, 'written'>, storage: Storage, timers: Timers): PeriodicTask {
   let published = '';
   const round = (): void => {
     const { file, position, purged } = log.written;

@@ -45,7 +45,7 @@ export class SourceTable {
     this.#isMariaDb = isMariaDb;
   }
 
-  boundTo(columns: readonly ColumnInfo[]): TargetTableBinding {
+  bindToTargetColumns(columns: readonly ColumnInfo[]): TargetTableBinding {
     if (this.#targetBinding?.columns === columns) return this.#targetBinding;
     const { mapped } = this;
     const matches = columns.slice(0, mapped.columns.length).map((column, i) => this.#matchColumn(column, i));
@@ -117,10 +117,10 @@ export class EventRows implements ReplayedRows {
   }
 
   match(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {
-    return this.source.boundTo(columns).matches;
+    return this.source.bindToTargetColumns(columns).matches;
   }
 
   rows(columns: readonly ColumnInfo[]): readonly ReplayedRow[] {
-    return readRows(this.type, this.body, this.source.boundTo(columns).table).rows;
+    return readRows(this.type, this.body, this.source.bindToTargetColumns(columns).table).rows;
   }
 }

@@ -1,6 +1,6 @@
 /** Converts the status variables of a QUERY event to session variables. */
 
-import { quoteShownString } from '../../parser/index.ts';
+import { quoteShowCreateString } from '../../parser/index.ts';
 import { type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 import { OPTION } from '../translate/status-variables.ts';
 
@@ -29,7 +29,7 @@ export function querySettings(
     auto_increment_offset: String(offset),
     lc_time_names: String(event.locale ?? 0),
     ...(event.text.endsWith(STOPWORDS_OFF) && { innodb_ft_enable_stopword: '0' }),
-    ...(timeZone !== undefined && { time_zone: quoteShownString(timeZone) }),
+    ...(timeZone !== undefined && { time_zone: quoteShowCreateString(timeZone) }),
     ...(event.timestampsAreNullable !== undefined && {
       explicit_defaults_for_timestamp: event.timestampsAreNullable ? '1' : '0',
     }),

@@ -18,7 +18,7 @@ import {
 import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
 import { DamagedLog, type ParsedEvent, readEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
-import { COPIED_AS_MYSQL, xaXidText } from '../format/events.ts';
+import { MYSQL_ROW_COPY_COMMENT, xaXidText } from '../format/events.ts';
 import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } from '../format/mariadb-reader.ts';
 import { rowImagesOffset, tableNumberOf } from '../format/rows-reader.ts';
 import { queryTextOffset, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
@@ -73,7 +73,7 @@ export class SourceDecoder implements StreamDecoder {
   /** The position before the current event. */
   #eventStart = 0;
   #hasChecksums = true;
-  #open: OpenTransaction | undefined;
+  #currentTransaction: OpenTransaction | undefined;
   #isInStatement = false;
   /** MySQL logs a transaction's zone only if its first statement used it, so each thread's last zone is remembered. */
   readonly #zonesByThread = new LruCache<number, string>(MAX_TRACKED_THREADS);
@@ -129,15 +129,15 @@ export class SourceDecoder implements StreamDecoder {
       this.#position = Number(body.readBigUInt64LE(0));
     } else if (nextPosition === 0) {
       // MariaDB leaves the position out within a transaction. Elsewhere the event is not part of the file.
-      if (this.#open !== undefined) this.#position += length;
-    } else if (type === EVENT.heartbeat || type === EVENT.formatDescription || this.#open === undefined) {
+      if (this.#currentTransaction !== undefined) this.#position += length;
+    } else if (type === EVENT.heartbeat || type === EVENT.formatDescription || this.#currentTransaction === undefined) {
       this.#position = Math.max(this.#position, nextPosition);
     } else this.#position += (nextPosition - (this.#position % POSITION_WRAP) + POSITION_WRAP) % POSITION_WRAP;
   }
 
   #handleEvent(event: ParsedEvent): SourceChunk | undefined {
     const { type, body } = event;
-    if (this.#open !== undefined && type !== EVENT.heartbeat) this.#open.eventCount++;
+    if (this.#currentTransaction !== undefined && type !== EVENT.heartbeat) this.#currentTransaction.eventCount++;
     if (ROWS_KINDS.has(type)) return this.#handleRowsEvent(event);
     switch (type) {
       case EVENT.tableMap:
@@ -155,7 +155,7 @@ export class SourceDecoder implements StreamDecoder {
         return this.#endTransaction('commit');
       case EVENT.xaPrepare: {
         const branch = readXaPrepare(body);
-        this.#current().transaction.xid = xaXidText(branch).toLowerCase();
+        this.#requireTransaction().transaction.xid = xaXidText(branch).toLowerCase();
         return this.#endTransaction(branch.isOnePhase ? 'commit' : 'prepare');
       }
       case EVENT.formatDescription:
@@ -184,19 +184,20 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   #unsupported(event: ParsedEvent, error: SqlError): SourceChunk | undefined {
-    if (this.#open === undefined) this.#openTransaction(event, {});
+    if (this.#currentTransaction === undefined) this.#openTransaction(event, {});
     return this.#addTransactionStep({ kind: 'unsupported', error }, 0);
   }
 
   /** Reports the position after an event between transactions. */
   #positionUpdate(): SourceChunk | undefined {
-    if (this.#open !== undefined) return undefined;
+    if (this.#currentTransaction !== undefined) return undefined;
     const end = { ...this.position, outcome: 'commit', eventCount: 0 } as const;
     return { transaction: undefined, steps: [], bytes: HEADER_BYTES, end };
   }
 
   #beginTransaction(event: ParsedEvent): undefined {
-    if (this.#open !== undefined) throw new DamagedLog('a transaction begins before the previous one has ended');
+    if (this.#currentTransaction !== undefined)
+      throw new DamagedLog('a transaction begins before the previous one has ended');
     const { type, body } = event;
     if (type === MARIADB_EVENT.gtid) {
       const { isStatement, xid, isVoid } = readMariaDbGtid(body);
@@ -220,18 +221,18 @@ export class SourceDecoder implements StreamDecoder {
     const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
     this.#isInStatement = false;
     this.#timeZone = this.#resolveSourceTimeZone();
-    this.#open = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
-    return this.#open;
+    this.#currentTransaction = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
+    return this.#currentTransaction;
   }
 
-  #current(): OpenTransaction {
-    if (this.#open !== undefined) return this.#open;
+  #requireTransaction(): OpenTransaction {
+    if (this.#currentTransaction !== undefined) return this.#currentTransaction;
     throw new DamagedLog('the event is outside a transaction; start at the position of a GTID event');
   }
 
   #handleQueryEvent(event: ParsedEvent): SourceChunk | undefined {
     const { body, flags, seconds } = event;
-    const { transaction, isVoid } = this.#open ?? this.#openTransaction(event, {});
+    const { transaction, isVoid } = this.#currentTransaction ?? this.#openTransaction(event, {});
     const text = body.subarray(queryTextOffset(body));
     const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
     if (query.timeZone !== undefined) this.#zonesByThread.set(query.threadId, query.timeZone);
@@ -252,7 +253,8 @@ export class SourceDecoder implements StreamDecoder {
       {
         kind: 'statement',
         server: this.server,
-        mayBeMysqlCopy: this.server.product === 'mysql' ? query.timeZone !== undefined : text.includes(COPIED_AS_MYSQL),
+        mayBeMysqlCopy:
+          this.server.product === 'mysql' ? query.timeZone !== undefined : text.includes(MYSQL_ROW_COPY_COMMENT),
         text,
         database,
         usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,
@@ -288,7 +290,7 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   #addTransactionStep(step: SourceStep, bytes: number): SourceChunk | undefined {
-    const open = this.#current();
+    const open = this.#requireTransaction();
     open.steps.push(step);
     open.bytes += bytes;
     if (open.transaction.isStatement) return this.#endTransaction('commit');
@@ -299,8 +301,8 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   #endTransaction(outcome: TransactionEnd['outcome']): SourceChunk {
-    const { transaction, steps, bytes, eventCount } = this.#current();
-    this.#open = undefined;
+    const { transaction, steps, bytes, eventCount } = this.#requireTransaction();
+    this.#currentTransaction = undefined;
     return { transaction, steps, bytes, end: { file: this.#file, position: this.#position, outcome, eventCount } };
   }
 

@@ -12,7 +12,7 @@ export interface DumpStart {
 }
 
 /** Throws SqlError 1236 with MySQL's exact messages, because clients match them. */
-export function startOf(files: LogFiles, serverUuid: string, request: DumpRequest): DumpStart {
+export function resolveDumpStart(files: LogFiles, serverUuid: string, request: DumpRequest): DumpStart {
   const { gtids, position } = request;
   const name = request.file.replaceAll('\0', '').replace(/^\.\//, '');
   if (gtids !== undefined) requireGtidsAvailable(files, serverUuid, gtids);
@@ -20,7 +20,8 @@ export function startOf(files: LogFiles, serverUuid: string, request: DumpReques
   if (name !== '' && named === undefined) {
     throw sqlErrors.sourceFatalErrorReadingBinlog('Could not find first log file name in binary log index file');
   }
-  if (gtids !== undefined && named === undefined) return { file: fileWithout(files, gtids), position: MAGIC.length };
+  if (gtids !== undefined && named === undefined)
+    return { file: firstFileWithMissingGtids(files, gtids), position: MAGIC.length };
   const file = named ?? files.files[0];
   if (position < MAGIC.length) {
     throw sqlErrors.sourceFatalErrorReadingBinlog('Client requested source to start replication from position < 4');
@@ -48,7 +49,7 @@ function requireGtidsAvailable({ executed, purged }: LogFiles, serverUuid: strin
 }
 
 /** Returns the last file before which the client has all transactions. */
-function fileWithout(files: LogFiles, gtids: GtidSet): number {
+function firstFileWithMissingGtids(files: LogFiles, gtids: GtidSet): number {
   const file = files.files.findLast(({ previous }) => gtids.contains(previous));
   return (file ?? (files.files[0] as (typeof files.files)[number])).number;
 }

@@ -11,10 +11,10 @@ import { logName } from '../files/log-names.ts';
 import type { LogReader } from '../files/log-reader.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import {
+  EVENT_LENGTH_OFFSET,
   EVENT_TYPE_OFFSET,
   HEADER_BYTES,
   isGtidEvent,
-  LENGTH_AT,
   MAGIC,
   POSITION_WRAP,
   SERVER_ID_OFFSET,
@@ -70,8 +70,8 @@ export class Dump {
       this.#hasPendingWakeUp = true;
       this.#wake?.();
     };
-    const forget = files.onGrowth(wake);
-    client.onGone(wake);
+    const forget = files.onEventsAppended(wake);
+    client.onDisconnect(wake);
     try {
       for (let { file, position } = start; !client.isGone; file++, position = MAGIC.length) {
         await this.#beginFile(file, position);
@@ -93,7 +93,7 @@ export class Dump {
     await this.#reader.moveTo(file, MAGIC.length);
     const head = await this.#reader.next();
     if (head === undefined) throw new DamagedLog(`${logName(file)} is empty`);
-    const description = head.subarray(0, head.readUInt32LE(LENGTH_AT));
+    const description = head.subarray(0, head.readUInt32LE(EVENT_LENGTH_OFFSET));
     this.#serverId = description.readUInt32LE(SERVER_ID_OFFSET);
     await this.#sendArtificialEvent(artificialRotate(this.#serverId, logName(file, files.name), position));
     const isFromMiddle = position > MAGIC.length;
@@ -139,10 +139,10 @@ export class Dump {
     const { files, client, request } = this.#options;
     const { gtids } = request;
     for (let at = 0; at < events.length && !client.isGone; ) {
-      const event = events.subarray(at, at + events.readUInt32LE(at + LENGTH_AT));
+      const event = events.subarray(at, at + events.readUInt32LE(at + EVENT_LENGTH_OFFSET));
       const knownBytes = gtids === undefined ? 0 : skippableTransactionBytes(event, gtids);
       if (gtids !== undefined && knownBytes > 0) {
-        const known = this.#isFirstSkipInFile ? files.placeWithin(this.#reader.file, gtids) : undefined;
+        const known = this.#isFirstSkipInFile ? files.positionCoveredBy(this.#reader.file, gtids) : undefined;
         this.#isFirstSkipInFile = false;
         at += knownBytes;
         if (known !== undefined) at = Math.max(at, known - position);

@@ -25,7 +25,7 @@ export function rewritingClient(client: DumpClient, rewrite: (event: Uint8Array)
     get isGone() {
       return client.isGone;
     },
-    onGone: (wake) => client.onGone(wake),
+    onDisconnect: (wake) => client.onDisconnect(wake),
     send: (event) => client.send(rewrite(event)),
   };
 }

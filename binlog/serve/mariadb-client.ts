@@ -5,7 +5,7 @@
 
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import { EVENT, EVENT_TYPE_OFFSET, HEADER_BYTES } from '../format/event-types.ts';
-import { STATUS } from '../format/events.ts';
+import { STATUS_VARIABLE_CODE } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
 import { writeEventChecksum } from '../format/place-events.ts';
 import { filteredClient, rewritingClient } from './filtered-client.ts';
@@ -14,9 +14,9 @@ import { filteredClient, rewritingClient } from './filtered-client.ts';
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
 /** The sizes of the status variables that may precede the collations, except the catalog, which has a length prefix. */
 const STATUS_VARIABLE_SIZES: Readonly<Record<number, number>> = {
-  [STATUS.options]: 4,
-  [STATUS.sqlMode]: 8,
-  [STATUS.increments]: 4,
+  [STATUS_VARIABLE_CODE.options]: 4,
+  [STATUS_VARIABLE_CODE.sqlMode]: 8,
+  [STATUS_VARIABLE_CODE.increments]: 4,
 };
 const START_TRANSACTION_SUFFIX = '\n) START TRANSACTION';
 
@@ -43,11 +43,11 @@ function replaceCollations(bytes: Buffer): void {
   const end = STATUS_AT + bytes.readUInt16LE(STATUS_LENGTH_AT);
   for (let at = STATUS_AT; at < end; ) {
     const code = bytes[at++] ?? 0;
-    if (code === STATUS.collations) {
+    if (code === STATUS_VARIABLE_CODE.collations) {
       for (let i = 0; i < 3; i++) bytes.writeUInt16LE(mariaDbCollation(bytes.readUInt16LE(at + 2 * i)), at + 2 * i);
       return;
     }
-    const size = code === STATUS.catalog ? 1 + (bytes[at] ?? 0) : STATUS_VARIABLE_SIZES[code];
+    const size = code === STATUS_VARIABLE_CODE.catalog ? 1 + (bytes[at] ?? 0) : STATUS_VARIABLE_SIZES[code];
     if (size === undefined) return;
     at += size;
   }

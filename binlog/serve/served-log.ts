@@ -15,9 +15,9 @@ import type { LogFiles } from '../files/log-files.ts';
 import { logName, logNumber } from '../files/log-names.ts';
 import { eventName } from '../format/event-names.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
-import { LENGTH_AT, MAGIC } from '../format/event-types.ts';
+import { EVENT_LENGTH_OFFSET, MAGIC } from '../format/event-types.ts';
 import { Dump } from './dump.ts';
-import { type DumpStart, startOf } from './dump-start.ts';
+import { type DumpStart, resolveDumpStart } from './dump-start.ts';
 import { eventInfo } from './event-lines.ts';
 import { wrapDumpClient } from './mariadb-client.ts';
 
@@ -29,7 +29,7 @@ export interface ServedLogOptions {
   catchUp(): Promise<void>;
 }
 
-const SHOW = 'SHOW BINLOG EVENTS';
+const SHOW_EVENTS_STATEMENT = 'SHOW BINLOG EVENTS';
 
 export class ServedLog implements BinaryLog {
   readonly #options: ServedLogOptions;
@@ -52,7 +52,7 @@ export class ServedLog implements BinaryLog {
     const { files, catchUp } = this.#options;
     await catchUp();
     if (at === undefined) return this.written;
-    const { file, position, executed } = await files.placeAt(at);
+    const { file, position, executed } = await files.coordinatesAt(at);
     return { file: logName(file, files.name), position, executed, purged: files.purged };
   }
 
@@ -66,19 +66,24 @@ export class ServedLog implements BinaryLog {
     const { files, catchUp } = this.#options;
     await catchUp();
     const found = files.files.find(({ number }) => file === '' || number === logNumber(file, files.name));
-    if (found === undefined) throw sqlErrors.errorWhenExecutingCommand(SHOW, 'Could not find target log');
+    if (found === undefined)
+      throw sqlErrors.errorWhenExecutingCommand(SHOW_EVENTS_STATEMENT, 'Could not find target log');
     const wanted = Math.max(position ?? 0, MAGIC.length);
     if (wanted >= found.end) return;
     const start = (await files.hasEventAt(found.number, wanted)) ? wanted : MAGIC.length;
     const reader = files.read(found.number, start);
     try {
       for (let events = await reader.next(); events !== undefined; events = await reader.next()) {
-        for (const line of linesOf(logName(found.number, files.name), events, reader.position - events.length))
+        for (const line of showBinlogEventsRows(
+          logName(found.number, files.name),
+          events,
+          reader.position - events.length,
+        ))
           if (line.position >= wanted) yield line;
       }
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
-      throw sqlErrors.errorWhenExecutingCommand(SHOW, 'Wrong offset or I/O error');
+      throw sqlErrors.errorWhenExecutingCommand(SHOW_EVENTS_STATEMENT, 'Wrong offset or I/O error');
     } finally {
       await reader.close();
     }
@@ -95,7 +100,7 @@ export class ServedLog implements BinaryLog {
 
   async dump(request: DumpRequest, client: DumpClient): Promise<void> {
     const { files, timers } = this.#options;
-    const start = await this.#startOf(request);
+    const start = await this.#resolveDumpStart(request);
     await new Dump({ files, timers, request, client: wrapDumpClient(request, client), start }).run();
   }
 
@@ -104,21 +109,21 @@ export class ServedLog implements BinaryLog {
    * immediately, unless the client is ahead of these files, as after a crash or a failover. It then waits for them to
    * catch up.
    */
-  async #startOf(request: DumpRequest): Promise<DumpStart> {
+  async #resolveDumpStart(request: DumpRequest): Promise<DumpStart> {
     const { files, serverUuid, catchUp } = this.#options;
     if (request.waits) {
       try {
-        return startOf(files, serverUuid, request);
+        return resolveDumpStart(files, serverUuid, request);
       } catch (error) {
         if (!(error instanceof SqlError)) throw error;
       }
     }
     await catchUp();
-    return startOf(files, serverUuid, request);
+    return resolveDumpStart(files, serverUuid, request);
   }
 }
 
-function* linesOf(file: string, events: Buffer, from: number): Generator<ShowBinlogEventsRow> {
+function* showBinlogEventsRows(file: string, events: Buffer, from: number): Generator<ShowBinlogEventsRow> {
   for (const event of readEvents(events, 0)) {
     const position = from + event.at;
     yield {
@@ -126,7 +131,7 @@ function* linesOf(file: string, events: Buffer, from: number): Generator<ShowBin
       position,
       type: eventName(event.type),
       serverId: event.serverId,
-      end: position + events.readUInt32LE(event.at + LENGTH_AT),
+      end: position + events.readUInt32LE(event.at + EVENT_LENGTH_OFFSET),
       info: eventInfo(event),
     };
   }

@@ -1,7 +1,14 @@
 /** The events of a binlog dump that are not in any file, or that are sent in a different form than they are stored. */
 
 import { EventBuffer } from '../format/event-buffer.ts';
-import { CHECKSUM_BYTES, EVENT_FLAG, FLAGS_AT, HEADER_BYTES, LENGTH_AT, POSITION_AT } from '../format/event-types.ts';
+import {
+  CHECKSUM_BYTES,
+  EVENT_FLAG,
+  EVENT_FLAGS_OFFSET,
+  EVENT_LENGTH_OFFSET,
+  EVENT_POSITION_OFFSET,
+  HEADER_BYTES,
+} from '../format/event-types.ts';
 import { heartbeat, rotate } from '../format/events.ts';
 import { writeEventChecksum } from '../format/place-events.ts';
 
@@ -23,7 +30,7 @@ export function heartbeatAt(serverId: number, file: string, position: number): B
   const out = new EventBuffer(128);
   heartbeat(out, serverId, file);
   const event = out.view;
-  event.writeUInt32LE(position, POSITION_AT);
+  event.writeUInt32LE(position, EVENT_POSITION_OFFSET);
   writeEventChecksum(event);
   return event;
 }
@@ -34,9 +41,9 @@ export function heartbeatAt(serverId: number, file: string, position: number): B
  */
 export function formatDescriptionToSend(description: Buffer, fromMiddle: boolean): Buffer {
   const event = Buffer.from(description);
-  event.writeUInt16LE(event.readUInt16LE(FLAGS_AT) & ~EVENT_FLAG.inUse, FLAGS_AT);
+  event.writeUInt16LE(event.readUInt16LE(EVENT_FLAGS_OFFSET) & ~EVENT_FLAG.inUse, EVENT_FLAGS_OFFSET);
   if (!fromMiddle) return event;
-  event.writeUInt32LE(0, POSITION_AT);
+  event.writeUInt32LE(0, EVENT_POSITION_OFFSET);
   event.writeUInt32LE(0, CREATE_TIMESTAMP_OFFSET);
   writeEventChecksum(event);
   return event;
@@ -45,7 +52,7 @@ export function formatDescriptionToSend(description: Buffer, fromMiddle: boolean
 /** Returns the event without its checksum, for clients that do not support checksums. */
 export function withoutChecksum(event: Buffer): Buffer {
   const bare = Buffer.from(event.subarray(0, event.length - CHECKSUM_BYTES));
-  bare.writeUInt32LE(bare.length, LENGTH_AT);
+  bare.writeUInt32LE(bare.length, EVENT_LENGTH_OFFSET);
   return bare;
 }
 

@@ -16,16 +16,16 @@ import {
 import {
   type BinlogMetadataRecord,
   type DdlJob,
+  MIN_FORMAT_FOR_PROGRAMS,
   MIN_FORMAT_FOR_TIME_ZONES,
   MIN_MYSQL_IDENTICAL_FORMAT,
-  PROGRAM_FORMAT,
   parseSqlMode,
+  type QueryMetadataRecord,
   READS_TEMPORARY_TABLES_FLAG,
   sqlModeNumber,
-  type TextNote,
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
-import { COPIED_AS_MYSQL, type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
+import { MYSQL_ROW_COPY_COMMENT, type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 import { hasOnlyExtensions, withoutIfExistsClauses } from './ddl-extensions.ts';
 import {
   accountOf,
@@ -43,7 +43,7 @@ import { OPTION, statusVariablesOf } from './status-variables.ts';
 export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table' | 'logged'>;
 
 /** Returns the record of a statement that has no DDL job. */
-export function statementRecordOf(note: TextNote): StatementRecord {
+export function statementRecordOf(note: QueryMetadataRecord): StatementRecord {
   const { text, database = '', variables = {}, connectionId = 0 } = note;
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
@@ -137,7 +137,7 @@ function withReplayHints(
     ...(logged?.prefersUtc === true && { timeZone: '+00:00' }),
     ...event,
     ...(isCopied && { timeZone: String(session['time_zone']) }),
-    text: event.text + (isCopied ? COPIED_AS_MYSQL : '') + (indexesStopwords ? STOPWORDS_OFF : ''),
+    text: event.text + (isCopied ? MYSQL_ROW_COPY_COMMENT : '') + (indexesStopwords ? STOPWORDS_OFF : ''),
   };
 }
 
@@ -147,7 +147,7 @@ function addsFullText(statement: Statement | undefined, { text }: QueryEvent): b
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */
 function isLegacyStoredProgramDdl({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
-  return eventFormat < PROGRAM_FORMAT && /^(?:create|alter|drop)-program$/.test(kind);
+  return eventFormat < MIN_FORMAT_FOR_PROGRAMS && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
 /** Adjusts the event to match MySQL 9.7 exactly. */

@@ -11,7 +11,7 @@ import type { KvPair, Task, Ts } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import { ChangesCollectedError, type Storage } from '../../tikv-lite/index.ts';
-import type { DefinitionChange, TrackedSchema, TrackedTable } from './followed-schema.ts';
+import type { SchemaRecordChange, TrackedSchema, TrackedTable } from './followed-schema.ts';
 import type { TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
@@ -20,7 +20,7 @@ export const BULK_LOAD_WRITE_ORDER = 2 ** 28;
 
 /** Returns the bulk-filled table that `definitions` create or swap in, if any. `schema` must already include them. */
 export function findBulkLoadedTable(
-  definitions: readonly DefinitionChange[],
+  definitions: readonly SchemaRecordChange[],
   schema: TrackedSchema,
   job: DdlJob | undefined,
 ): TrackedTable | undefined {

@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { groupBy } from '../../base/index.ts';
-import { type ForeignKeyInfo, storedIds, type TableInfo, textFunction } from '../../engine/index.ts';
+import { type ForeignKeyInfo, physicalTableIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
   decodeDatabase,
@@ -79,7 +79,7 @@ export class TrackedTable {
   }
 
   get children(): readonly ChildForeignKey[] {
-    this.#childForeignKeys ??= this.#schema.childrenOf(this.database, this.info.name);
+    this.#childForeignKeys ??= this.#schema.childForeignKeysOf(this.database, this.info.name);
     return this.#childForeignKeys;
   }
 
@@ -159,7 +159,7 @@ function tableMapIdOf(database: string, table: TableInfo): number {
       given.kind === 'expression'
         ? given.text
         : given.kind === 'value' && given.value !== null
-          ? textFunction(type)(given.value)
+          ? valueFormatterOf(type)(given.value)
           : '',
     ]);
   const indexes = table.indexes
@@ -236,7 +236,7 @@ export class TrackedSchema {
       this.#tableIdByPartition = new Map();
       for (const { info } of this.#tables.values()) {
         if (info.partitioning === undefined) continue;
-        for (const stored of storedIds(info)) this.#tableIdByPartition.set(stored, info.id);
+        for (const stored of physicalTableIds(info)) this.#tableIdByPartition.set(stored, info.id);
       }
     }
     return this.#tableIdByPartition.get(id);
@@ -263,7 +263,7 @@ export class TrackedSchema {
     }
   }
 
-  childrenOf(database: string, name: string): readonly ChildForeignKey[] {
+  childForeignKeysOf(database: string, name: string): readonly ChildForeignKey[] {
     this.#references ??= groupBy(
       [...this.#tables.values()].flatMap(({ info }) =>
         info.foreignKeys.map((foreignKey) => ({ table: info, foreignKey })),
@@ -278,7 +278,7 @@ export class TrackedSchema {
   }
 
   /** Applies a committed transaction's changes to database and table records. Other changes are ignored. */
-  apply(changes: readonly DefinitionChange[]): void {
+  apply(changes: readonly SchemaRecordChange[]): void {
     for (const { definition, value } of changes) {
       if (definition.kind === 'database') {
         if (value === undefined) this.#databases.delete(definition.id);
@@ -299,7 +299,7 @@ export class TrackedSchema {
   }
 }
 
-export interface DefinitionChange {
+export interface SchemaRecordChange {
   readonly definition: SchemaKey;
   readonly value: Uint8Array | undefined;
   /** True if the record existed before. */
@@ -307,7 +307,7 @@ export interface DefinitionChange {
 }
 
 /** Returns undefined if the key is not a schema record. */
-export function definitionChange({ key, before, after }: KeyChange): DefinitionChange | undefined {
+export function parseSchemaRecordChange({ key, before, after }: KeyChange): SchemaRecordChange | undefined {
   const definition = parseSchemaKey(key);
   return definition && { definition, value: after, isKnown: before !== undefined };
 }

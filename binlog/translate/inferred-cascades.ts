@@ -39,7 +39,7 @@ export class InferredCascades {
   }
 
   /** Called when `change` starts an event. Flags the earlier events that it caused, directly or transitively. */
-  causedBy(out: EventBuffer, table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
+  flagEventsCausedBy(out: EventBuffer, table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
     if (this.#candidateCascades.length === 0 || kind === 'write') return;
     let causes = cascadeCausesIn(table, kind).filter(({ child }) => causesCascade(table, child, kind, change));
     while (causes.length > 0) {
@@ -124,7 +124,7 @@ export function cascadeCandidateOf(
     goesWith: (parent) => {
       if (parent.before === undefined) return false;
       const found = valuesOf(table.rows.read(parent.beforeKey, parent.before), key.referencedColumns);
-      return found.every((value, i) => isSame(value, wanted[i] ?? null));
+      return found.every((value, i) => isSameDatum(value, wanted[i] ?? null));
     },
   };
 }
@@ -141,10 +141,10 @@ function causesCascade(
   const [old, next] = [table.rows.read(beforeKey, before), table.rows.read(afterKey, after)];
   const names = foreignKey.referencedColumns.map((name) => name.toLowerCase());
   return table.format.columns.some(
-    ({ name }, i) => names.includes(name.toLowerCase()) && !isSame(old[i] ?? null, next[i] ?? null),
+    ({ name }, i) => names.includes(name.toLowerCase()) && !isSameDatum(old[i] ?? null, next[i] ?? null),
   );
 }
 
-function isSame(left: Datum, right: Datum): boolean {
+function isSameDatum(left: Datum, right: Datum): boolean {
   return left === right || (left !== null && right !== null && String(left) === String(right));
 }

@@ -16,9 +16,9 @@ import {
   beginRows,
   type ChangeKind,
   type ImageRules,
-  imagesOf,
   type RowImage,
   type RowImageColumns,
+  rowImageColumnsOf,
   writeImage,
 } from '../format/rows-event.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
@@ -28,7 +28,7 @@ import { RowsEventSplitter } from './hash-scan.ts';
 import { type CascadeCandidateRow, cascadeCandidateOf, InferredCascades } from './inferred-cascades.ts';
 import { tablesReachedByCascade } from './reached-tables.ts';
 import { OPTION } from './status-variables.ts';
-import { endTransaction, ownFrame, type StatusVariables, type TransactionFrame } from './transaction-frame.ts';
+import { endTransaction, type StatusVariables, type TransactionFrame, uncachedFrame } from './transaction-frame.ts';
 import type { WrittenColumns } from './written-columns.ts';
 
 /** MySQL's binlog_row_event_max_size, which excludes the event header. */
@@ -244,7 +244,7 @@ export class TransactionEvents {
     const { beforeKey, before, afterKey, after } = change;
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
-    const named = imagesOf(table.format, { before: old, after: next }, rules);
+    const named = rowImageColumnsOf(table.format, { before: old, after: next }, rules);
     const images = this.#metadata.keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
@@ -306,7 +306,7 @@ export class TransactionEvents {
     const undecided =
       kind === 'delete' && this.#inferredCascades !== undefined ? cascadeCandidateOf(table, first) : undefined;
     this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
-    if (!isGoingOn) this.#inferredCascades?.causedBy(out, table, kind, first);
+    if (!isGoingOn) this.#inferredCascades?.flagEventsCausedBy(out, table, kind, first);
     if (this.#inferredCascades?.note(table, kind, start, isGoingOn) === false)
       recordChangedTable(statement, table, kind);
     return this.#event;
@@ -393,7 +393,7 @@ export class TransactionEvents {
     const frame = this.#metadata.frameOf(order);
     const { timeZone } = this;
     const isInZone = timeZone === undefined || timeZone === frame.session.timeZone;
-    this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
+    this.#frame = isInZone ? frame : uncachedFrame({ ...frame.session, timeZone }, frame.branch);
     this.#loggedTimeZone = this.#frame.session.timeZone;
     this.#beginEventState = 'open';
     this.#out.repeat(this.#frame.first, this.#metadata.origin);

@@ -4,7 +4,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
-import type { SessionSettings, XaNote } from '../../sql/index.ts';
+import type { SessionSettings, XaMetadataRecord } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
 import {
@@ -41,10 +41,10 @@ export interface TransactionFrame {
   readonly first: Buffer;
   /** The session variables at the end of an XA transaction. */
   readonly end?: StatusVariables | undefined;
-  readonly branch?: XaNote | undefined;
+  readonly branch?: XaMetadataRecord | undefined;
 }
 
-function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
+function frameOf(session: StatusVariables, branch?: XaMetadataRecord): TransactionFrame {
   const text = branch === undefined ? 'BEGIN' : `XA START ${xaXidText(xaBranchOf(branch))}`;
   const out = new EventBuffer(128);
   query(out, { seconds: 0, serverId: 0 }, { ...session, database: '', text, flags: EVENT_FLAG.suppressUse });
@@ -53,7 +53,7 @@ function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
 
 export const LEGACY_FRAME = frameOf(LEGACY_VARIABLES);
 
-function xaBranchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
+function xaBranchOf({ gtrid, bqual, formatId, isOnePhase }: XaMetadataRecord): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };
 }
 
@@ -69,21 +69,25 @@ export function endTransaction(
   isPlain: boolean,
 ): void {
   if (branch !== undefined) {
-    query(out, origin, endingQuery(`XA END ${xaXidText(xaBranchOf(branch))}`, end as StatusVariables, commitTs));
+    query(
+      out,
+      origin,
+      transactionEndQuery(`XA END ${xaXidText(xaBranchOf(branch))}`, end as StatusVariables, commitTs),
+    );
     xaPrepare(out, origin, xaBranchOf(branch));
   } else if (isPlain) {
     const { timeZone: _, ...rest } = session;
-    query(out, origin, endingQuery('COMMIT', rest, commitTs));
+    query(out, origin, transactionEndQuery('COMMIT', rest, commitTs));
   } else xid(out, origin, commitTs);
 }
 
 /** Returns the XA COMMIT or XA ROLLBACK event of a prepared XA transaction. */
-export function xaCompletionEvent(branch: XaNote, session: StatusVariables, commitTs: Ts): QueryEvent {
+export function xaCompletionEvent(branch: XaMetadataRecord, session: StatusVariables, commitTs: Ts): QueryEvent {
   const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${xaXidText(xaBranchOf(branch))}`;
-  return endingQuery(text, session, commitTs);
+  return transactionEndQuery(text, session, commitTs);
 }
 
-function endingQuery(text: string, session: StatusVariables, commitTs: Ts): QueryEvent {
+function transactionEndQuery(text: string, session: StatusVariables, commitTs: Ts): QueryEvent {
   return { ...session, database: '', text, flags: EVENT_FLAG.suppressUse, changedTables: commitTs };
 }
 
@@ -98,7 +102,7 @@ export class TransactionFrameCache {
     this.#isForMariaDb = isForMariaDb;
   }
 
-  partsOf(settings: SessionSettings): StatusVariables {
+  statusVariablesFor(settings: SessionSettings): StatusVariables {
     const parts = statusVariablesOf(settings);
     return this.#isForMariaDb ? mariaDbQuery(parts) : parts;
   }
@@ -111,7 +115,7 @@ export class TransactionFrameCache {
   of(kind: number): TransactionFrame {
     let frame = this.#frames.get(kind);
     if (frame === undefined) {
-      frame = frameOf(this.partsOf(this.#sessionSettingsById.get(kind) ?? {}));
+      frame = frameOf(this.statusVariablesFor(this.#sessionSettingsById.get(kind) ?? {}));
       this.#frames.set(kind, frame);
     }
     return frame;
@@ -119,7 +123,7 @@ export class TransactionFrameCache {
 }
 
 /** Returns the frame of an XA transaction, or of a session whose settings are in the transaction itself. */
-export function ownFrame(session: StatusVariables, branch?: XaNote): TransactionFrame {
+export function uncachedFrame(session: StatusVariables, branch?: XaMetadataRecord): TransactionFrame {
   return branch === undefined
     ? frameOf(session)
     : { ...frameOf(session, branch), end: statusVariablesOf(branch.settings) };

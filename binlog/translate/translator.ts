@@ -26,14 +26,14 @@ import {
   MIN_FORMAT_FOR_CASCADES,
   MIN_FORMAT_FOR_REPLICAS,
   MIN_FORMAT_FOR_TIME_ZONES,
+  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
   MIN_MYSQL_IDENTICAL_FORMAT,
+  type SecondaryBinlog,
   type SessionSettings,
-  type SideLog,
   settingsIdOfKey,
-  WRITES_FORMAT,
-  type XaNote,
+  type XaMetadataRecord,
 } from '../../sql/index.ts';
-import { type Storage, sessionKindOf, statementNumberOf } from '../../tikv-lite/index.ts';
+import { type Storage, sessionSettingsIdOf, statementNumberOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { type EventOrigin, type QueryEvent, query } from '../format/events.ts';
 import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
@@ -48,16 +48,21 @@ import {
 } from './ddl-event.ts';
 import { SpillableEventChunks } from './entry-pieces.ts';
 import { BULK_LOAD_WRITE_ORDER, findBulkLoadedTable, writeRows } from './filled-table.ts';
-import { type DefinitionChange, definitionChange, TrackedSchema, type TrackedTable } from './followed-schema.ts';
+import {
+  parseSchemaRecordChange,
+  type SchemaRecordChange,
+  TrackedSchema,
+  type TrackedTable,
+} from './followed-schema.ts';
 import type { LogEntry, TranslatedTransaction } from './log-entry.ts';
 import { type EntryBuilder, type RecoveryStep, recoveryEntries } from './recovered-objects.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
 import {
   LEGACY_FRAME,
-  ownFrame,
   type StatusVariables,
   type TransactionFrame,
   TransactionFrameCache,
+  uncachedFrame,
   xaCompletionEvent,
 } from './transaction-frame.ts';
 import { WriteSet } from './write-set.ts';
@@ -78,7 +83,7 @@ export interface TranslatorOptions {
 }
 
 /** The differences between a side log and the main binlog. */
-export interface SecondaryLogFormat extends Pick<SideLog, 'part'> {
+export interface SecondaryLogFormat extends Pick<SecondaryBinlog, 'part'> {
   /** If true, features that MariaDB lacks are converted or omitted. */
   readonly isForMariaDb: boolean;
 }
@@ -154,8 +159,8 @@ export class Translator {
       const isRead = reading.isHidden || reading.hasOwnRows;
       const filled = isRead
         ? undefined
-        : (reading.refilledTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.job));
-      if (filled !== undefined && reading.beginFilling() && reading.has(filled)) {
+        : (reading.reloggedTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.job));
+      if (filled !== undefined && reading.logBulkLoadDdl() && reading.has(filled)) {
         const written = writeRows(reading.events, filled, source);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
       }
@@ -176,20 +181,20 @@ interface TranslationContext extends Pick<TranslatorOptions, 'temporaryFiles' | 
 /** The state of one transaction while it is translated. */
 class TranslationState {
   readonly transaction: CommittedTransaction;
-  readonly definitions: DefinitionChange[] = [];
+  readonly definitions: SchemaRecordChange[] = [];
   readonly steps: RecoveryStep[] = [];
   settings: BinlogSettings;
   rotates = false;
   start: BinlogStart | undefined;
   readonly #context: TranslationContext;
   readonly #eventFormat: number;
-  #writes = new WriteSet();
+  #writeSet = new WriteSet();
   #events: TransactionEvents | undefined;
   #transactionMetadata: MetadataRecord<'transaction'> | undefined;
   /** The replicated transactions of a batch that have not begun yet, last first. */
   #remainingBatchedTransactions: BatchedTransaction[] = [];
   #session: StatusVariables | undefined;
-  #xaBranch: XaNote | undefined;
+  #xaBranch: XaMetadataRecord | undefined;
   #hasLoggedDdlJob = false;
   /** The order of the last change of the latest cascade. */
   #lastCascadedWriteNumber = -1;
@@ -241,12 +246,12 @@ class TranslationState {
   }
 
   /** `branch` returns undefined for rows of non-transactional tables, which are not part of an XA transaction. */
-  #newEvents(out: EventBuffer, branch: () => XaNote | undefined): TransactionEvents {
+  #newEvents(out: EventBuffer, branch: () => XaMetadataRecord | undefined): TransactionEvents {
     return new TransactionEvents(out, this.#context.temporaryFiles, {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
       isExact: this.#matchesMysqlExactly(),
-      knowsUniqueKeys: this.#eventFormat >= WRITES_FORMAT,
+      knowsUniqueKeys: this.#eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS,
       hasRecordedCascades:
         this.#eventFormat >= MIN_FORMAT_FOR_CASCADES &&
         (this.#xaBranch === undefined || this.#xaBranch.recordsCascades === true),
@@ -255,11 +260,11 @@ class TranslationState {
     });
   }
 
-  #frameOf(order: number, branch: XaNote | undefined): TransactionFrame {
+  #frameOf(order: number, branch: XaMetadataRecord | undefined): TransactionFrame {
     if (!this.#matchesMysqlExactly()) return LEGACY_FRAME;
-    const frame = this.#context.sessions.of(sessionKindOf(order));
+    const frame = this.#context.sessions.of(sessionSettingsIdOf(order));
     if (this.#session === undefined && branch === undefined) return frame;
-    return ownFrame(this.#session ?? frame.session, branch);
+    return uncachedFrame(this.#session ?? frame.session, branch);
   }
 
   take(items: readonly TransactionItem[], from: number, to: number): void {
@@ -281,7 +286,7 @@ class TranslationState {
       this.#finishedEntries.length = 0;
       this.#events = undefined;
       this.#timeZone = undefined;
-      this.#writes = new WriteSet();
+      this.#writeSet = new WriteSet();
       this.#transactionMetadata = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
     }
   }
@@ -297,7 +302,7 @@ class TranslationState {
       this.#transactionMetadata = note;
       this.#remainingBatchedTransactions = note.following?.toReversed() ?? [];
     }
-    if (note.kind === 'begin') this.#session ??= this.#context.sessions.partsOf(note.settings);
+    if (note.kind === 'begin') this.#session ??= this.#context.sessions.statusVariablesFor(note.settings);
     if (note.kind === 'xa') this.#xaBranch = note;
     if (note.kind === 'cascade') this.#lastCascadedWriteNumber = note.lastOrder;
     if (note.kind === 'zone' && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES) this.#timeZone = note.name;
@@ -317,7 +322,7 @@ class TranslationState {
   }
 
   #sessionOf({ variables = {} }: MetadataRecord<'query'>): StatusVariables | undefined {
-    return this.#matchesMysqlExactly() ? this.#context.sessions.partsOf(variables) : undefined;
+    return this.#matchesMysqlExactly() ? this.#context.sessions.statusVariablesFor(variables) : undefined;
   }
 
   /** Handles the first row of another table, or a key that is not a row. */
@@ -340,7 +345,7 @@ class TranslationState {
     if (key === binlogSettingsKey && change.after !== undefined) this.settings = decodeBinlogSettings(change.after);
     const kind = settingsIdOfKey(key);
     if (kind !== undefined && change.after !== undefined) this.#context.sessions.add(kind, decodeRecord(change.after));
-    const definition = definitionChange(change);
+    const definition = parseSchemaRecordChange(change);
     if (definition !== undefined) this.definitions.push(definition);
   }
 
@@ -351,10 +356,10 @@ class TranslationState {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
-    if (!isNew || this.#eventFormat < WRITES_FORMAT) return undefined;
+    if (!isNew || this.#eventFormat < MIN_FORMAT_FOR_WRITTEN_COLUMNS) return undefined;
     this.#context.schema.apply(this.definitions);
     this.hasOwnRows = true;
-    return this.beginFilling() ? this.#context.schema.table(id) : undefined;
+    return this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
   }
 
   #handleRowChange(change: KeyChange): void {
@@ -410,13 +415,14 @@ class TranslationState {
       if (this.#xaBranch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
       return;
     }
-    this.#writes.add(table, beforeKey, afterKey);
+    this.#writeSet.add(table, beforeKey, afterKey);
     this.events.timeZone = this.#timeZone;
     this.events.change(order, table, change);
   }
 
   #settingsOf({ locked, given = {}, inserts = false, ...rest }: MetadataRecord<'statement'>): StatementSettings {
-    const written = this.#eventFormat >= WRITES_FORMAT ? new WrittenColumns(given, inserts) : undefined;
+    const written =
+      this.#eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS ? new WrittenColumns(given, inserts) : undefined;
     const note = { ...rest, written };
     if (locked === undefined) return note;
     const tables = locked.flatMap((id) => this.#context.schema.table(id) ?? []);
@@ -476,7 +482,7 @@ class TranslationState {
   #mainLogEntry(): LogEntry | undefined {
     const { commitTs } = this.transaction;
     const { job } = this;
-    if (this.#rewrittenDdlOf(job) !== undefined && !this.#hasLoggedDdlJob) this.beginFilling();
+    if (this.#rewrittenDdlOf(job) !== undefined && !this.#hasLoggedDdlJob) this.logBulkLoadDdl();
     if (job !== undefined && !this.#hasLoggedDdlJob) {
       this.#transactionMetadata ??= transactionMetadataOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
@@ -523,12 +529,16 @@ class TranslationState {
   #xaCompletionEntry(): LogEntry | undefined {
     const branch = this.#xaBranch;
     if (!this.#matchesMysqlExactly() || branch === undefined || branch.isOnePhase) return undefined;
-    const event = xaCompletionEvent(branch, this.#context.sessions.partsOf(branch.settings), this.transaction.commitTs);
+    const event = xaCompletionEvent(
+      branch,
+      this.#context.sessions.statusVariablesFor(branch.settings),
+      this.transaction.commitTs,
+    );
     return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
   }
 
   /** Logs the DDL that precedes the rows of a bulk-filled table. Returns false if the transaction is not logged. */
-  beginFilling(): boolean {
+  logBulkLoadDdl(): boolean {
     const { job } = this;
     if (job === undefined) return true;
     this.#transactionMetadata ??= transactionMetadataOf(job);
@@ -542,7 +552,7 @@ class TranslationState {
       logged?.hasRows === true &&
       table?.columns.some(({ generated }) => generated !== undefined)
     )
-      this.#session = this.#context.sessions.partsOf({ sql_mode: String(job.session['sql_mode']) });
+      this.#session = this.#context.sessions.statusVariablesFor({ sql_mode: String(job.session['sql_mode']) });
     if (this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && table !== undefined && hasTimeZoneDependentRules(table)) {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;
@@ -560,11 +570,11 @@ class TranslationState {
   }
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
-  refilledTable(): TrackedTable | undefined {
+  reloggedTable(): TrackedTable | undefined {
     const { job } = this;
     if (job === undefined || this.#rewrittenDdlOf(job)?.hasRows !== true) return undefined;
     const id = this.#context.schema.tableNamed(job.database, job.table)?.id;
-    return id !== undefined && this.beginFilling() ? this.#context.schema.table(id) : undefined;
+    return id !== undefined && this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
   }
 
   /** Adds the job's normalized statements, each as a separate transaction. */
@@ -610,7 +620,7 @@ class TranslationState {
   /** Adds the CREATE TABLE … START TRANSACTION statement. */
   #addCreateTable(job: StatementRecord): void {
     const { time_zone: _, ...settings } = job.session;
-    this.#session = this.#context.sessions.partsOf(settings);
+    this.#session = this.#context.sessions.statusVariablesFor(settings);
     const event = this.#adaptForMariaDb(this.#ddlEvent(job, { hasRows: true }).event);
     // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
@@ -645,7 +655,7 @@ class TranslationState {
       mayHoldStatements,
       gtid: gtidOf(this.#transactionMetadata?.gtid),
       serverId: this.#origin().serverId,
-      writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writes.names,
+      writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writeSet.names,
       byteLength: pieces.byteLength,
       next: () => pieces.next(),
       close: () => pieces.close(),

@@ -2,7 +2,15 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { ConfigError, type Env, type Logger, messageOf, type Opened, PeriodicTask, tryOr } from '../../base/index.ts';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  messageOf,
+  PeriodicTask,
+  type ResourceStack,
+  tryOr,
+} from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
 
@@ -74,7 +82,7 @@ export async function openSecurity(
   env: Env,
   config: Config,
   log: Logger,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<RpcSecurity | undefined> {
   const security = await readSecurity(env, config, failureLogger(env, log));
   if (security === undefined) return undefined;

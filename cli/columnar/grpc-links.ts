@@ -12,12 +12,12 @@ import {
 } from '../../base/rpc/index.ts';
 import {
   type ColumnarNode,
-  ColumnsUnavailable,
+  ColumnarUnavailableError,
   deserializeError,
+  type FragmentRequest,
+  type FragmentStream,
   type NodeStatus,
   type NodeTransport,
-  type PartRequest,
-  type PartStream,
   serializeError,
 } from '../../sql/index.ts';
 import type { PdAccess } from '../cluster-clients.ts';
@@ -38,7 +38,7 @@ export function buildAndNodeVersion(): string {
 }
 
 /** Keeps one gRPC channel for each node, created on first use. */
-export class GrpcNodeLinks implements NodeTransport {
+export class GrpcColumnarTransport implements NodeTransport {
   readonly #options: PdAccess;
   readonly #channels = new Map<string, GrpcChannel>();
 
@@ -62,7 +62,7 @@ export class GrpcNodeLinks implements NodeTransport {
     return JSON.parse(status) as NodeStatus;
   }
 
-  start(address: string, { nodes, build, tables, ts, patienceMs, query }: PartRequest): PartStream {
+  start(address: string, { nodes, build, tables, ts, patienceMs, query }: FragmentRequest): FragmentStream {
     const patience = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
     const request = { nodes: [...nodes], build, tables: tables.map(BigInt), ts, patienceMs: patience, query };
     return partialResultStream(address, this.#client(address).run(request));
@@ -74,10 +74,10 @@ export class GrpcNodeLinks implements NodeTransport {
   }
 }
 
-function partialResultStream(address: string, stream: MessageStream<RunResponse, never>): PartStream {
+function partialResultStream(address: string, stream: MessageStream<RunResponse, never>): FragmentStream {
   const responses = messagesOf(stream, MAX_BUFFERED_MESSAGES);
   const fail = ({ message }: Pick<Error, 'message'>): never => {
-    throw new ColumnsUnavailable(`columnar node ${address} did not respond: ${message}`);
+    throw new ColumnarUnavailableError(`columnar node ${address} did not respond: ${message}`);
   };
   const next = async (): Promise<Buffer> => {
     const response = await responses.next().catch(fail);

@@ -1,6 +1,6 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
-import { ConfigError, realEnv, within, withResource } from '../../base/index.ts';
+import { awaitWithTimeout, ConfigError, realEnv, withResource } from '../../base/index.ts';
 import { rpcErrorOf } from '../../base/rpc/index.ts';
 import { type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient, membersAt } from '../../pd/rpc/index.ts';
@@ -26,7 +26,7 @@ interface PdConnectOptions extends ClientOptions {
 }
 
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
-export async function askPd(config: Config, question: CtlRequest, isJson: boolean): Promise<void> {
+export async function runCtlRequest(config: Config, question: CtlRequest, isJson: boolean): Promise<void> {
   const place = { endpoints: pdEndpoints(config), ...commandClientOptions(await readSecurity(realEnv, config)) };
   if (question.kind === 'health') return printHealth(place, isJson);
   if (question.kind === 'guided-recovery') return withPd(place, (pd) => recover(pd, { ...question, isJson }));
@@ -71,7 +71,7 @@ function executeCtlRequest(
 }
 
 async function withPd<T>(options: PdConnectOptions, use: (pd: GrpcPdClient) => Promise<T>): Promise<T> {
-  const client = await within(options.timers, CONNECT_LIMIT_MS, GrpcPdClient.connect(options));
+  const client = await awaitWithTimeout(options.timers, CONNECT_LIMIT_MS, GrpcPdClient.connect(options));
   if (client !== undefined) return withResource(client, use);
   // The client retries without reporting errors, so one direct request finds the cause.
   await members(options, DIAGNOSIS_LIMIT_MS);

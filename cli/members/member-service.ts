@@ -111,7 +111,10 @@ async function listBinlogNodes({ storage }: MemberClients): Promise<readonly Lis
 }
 
 /** TiKV and its PD have no member service. What is known about them comes from PD. */
-async function withoutReport({ storage, security, timers }: MemberClients, place: ListedMember): Promise<ListedMember> {
+async function describeFromPd(
+  { storage, security, timers }: MemberClients,
+  place: ListedMember,
+): Promise<ListedMember> {
   if (place.type !== 'pd' || storage.isTikv !== true) return { ...place, isLeader: undefined };
   const api = new TikvPdApi({ address: () => place.instance, security, timers });
   return { ...place, statusAddress: place.instance, ...(await api.member().catch(recoverWith(() => ({})))) };
@@ -137,7 +140,7 @@ async function reportOf(
     logger.debug({ err: error, address: place.instance }, 'failed to get the report of a cluster member');
     const isDown = !(error instanceof RpcError && error.code === 'unimplemented');
     const { type, instance, statusAddress = '' } = place;
-    const known = isDown ? { type, instance, statusAddress } : await withoutReport(links, place);
+    const known = isDown ? { type, instance, statusAddress } : await describeFromPd(links, place);
     return { statusAddress, version: '', startedAtMs: 0, config: {}, load: [], isDown, ...known };
   } finally {
     channel.close();

@@ -49,7 +49,7 @@ export class Discovery {
   }
 
   /** Returns the plan to follow, which for 'join' has the cluster and its PD members. Rejects with ConfigError. */
-  async confirm(given: StartPlan): Promise<StartPlan> {
+  async resolveStartPlan(given: StartPlan): Promise<StartPlan> {
     if (given.kind === 'resume') return given;
     await this.#retry(() => checkAddress('this machine', this.#admitRequest, this.#rpcOptions));
     if (given.clusterId === undefined) this.#waitReason = given.peers[0] ?? '';

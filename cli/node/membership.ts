@@ -3,7 +3,7 @@
  * them when PD has a vacancy, and stops them when its member was removed. The PD leader decides between candidates.
  */
 
-import { type Metrics, Opened, PeriodicTask, type StoreId, withResolvers } from '../../base/index.ts';
+import { type Metrics, PeriodicTask, ResourceStack, type StoreId, withResolvers } from '../../base/index.ts';
 import { binlogpb, etcdserverpb, nodepb, pdmemberpb, pdpb, RpcError } from '../../base/rpc/index.ts';
 import {
   addMember,
@@ -43,8 +43,8 @@ export class Membership {
   readonly #server: RoleServer;
   readonly #directory: string;
   readonly #self: Pick<Member, 'name' | 'address'>;
-  readonly #pdResources = new Opened();
-  readonly #binlogResources = new Opened();
+  readonly #pdResources = new ResourceStack();
+  readonly #binlogResources = new ResourceStack();
   #pd: PdComponent | undefined;
   #binlog: StatusSource | undefined;
   #metrics: Metrics | undefined;
@@ -78,7 +78,7 @@ export class Membership {
   }
 
   /** Adds the metrics of the roles to `metrics`, for as long as they run. */
-  exportTo(metrics: Metrics): void {
+  exportMetricsTo(metrics: Metrics): void {
     this.#metrics = metrics;
     for (const role of [this.#pd?.source, this.#binlog]) if (role !== undefined) metrics.include(role.metrics);
   }
@@ -137,7 +137,8 @@ export class Membership {
     this.#pdMembers = await pd.members();
     const { members } = this.#pdMembers;
     const ownId = this.member?.self.memberId;
-    if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId)) await this.#leave();
+    if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId))
+      await this.#handlePdMemberRemoval();
     const state = (await pd.getStore(storeId))?.state;
     if (this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
     await this.#openBinlog(place);
@@ -162,7 +163,7 @@ export class Membership {
     if (added !== undefined) await this.#openPd({ kind: 'join', join: async () => added });
   }
 
-  async #leave(): Promise<void> {
+  async #handlePdMemberRemoval(): Promise<void> {
     this.#server.links.logger.warn("this node's PD member was removed; stopping it and the binlog node");
     this.#registerPlaceholderServices();
     this.#staleAddresses.add(this.#self.address);
@@ -192,7 +193,7 @@ export class Membership {
       await this.#pdResources.close();
       throw error;
     }
-    this.#pd.member.reachableAt(address);
+    this.#pd.member.setAddress(address);
     this.#exportMetrics(this.#pd.source, this.#pdResources);
     return this.#pd.member;
   }
@@ -211,7 +212,7 @@ export class Membership {
     this.#exportMetrics(this.#binlog, this.#binlogResources);
   }
 
-  #exportMetrics({ metrics }: StatusSource, opened: Opened): void {
+  #exportMetrics({ metrics }: StatusSource, opened: ResourceStack): void {
     this.#metrics?.include(metrics);
     opened.add(metrics, (it) => this.#metrics?.exclude(it));
   }

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, type Env, type Logger, Opened, recoverWith, within } from '../../base/index.ts';
+import { awaitWithTimeout, ConfigError, type Env, type Logger, ResourceStack, recoverWith } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   installReplacementStore,
@@ -16,7 +16,7 @@ import type { Config } from '../config.ts';
 import { setBinlogGcBarrier } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
-import { openStorePart, type StoreComponent, type StoreRoleOptions } from '../roles/store.ts';
+import { openStoreComponent, type StoreComponent, type StoreRoleOptions } from '../roles/store.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { readStoreCount } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
@@ -46,7 +46,7 @@ const DEREGISTER_TIMEOUT_MS = 4000;
 const CLOSE_TIMEOUT_MS = 30_000;
 
 /** The parts that write to the cluster when they close. Without a quorum they are abandoned, so that the store closes. */
-class ClusterClients extends Opened {
+class ClusterClients extends ResourceStack {
   readonly #process: ProcessContext;
 
   constructor(process: ProcessContext) {
@@ -59,7 +59,7 @@ class ClusterClients extends Opened {
       () => true,
       recoverWith(() => false),
     );
-    if ((await within(this.#process.env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
+    if ((await awaitWithTimeout(this.#process.env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
       this.#process.log.warn('the cluster does not respond; stopping without deregistering this node');
   }
 }
@@ -79,7 +79,7 @@ function nodeConfig(config: Config, log: Logger): Config {
 async function lockAndVerifyDirectory(
   env: Env,
   directory: string,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<DirectoryState & Required<Pick<StoreRoleOptions, 'claimed'>>> {
   const { disk } = env;
   await refuseForeignDirectory(disk, directory);
@@ -114,7 +114,7 @@ async function enterCluster(
     if (state.record !== undefined && intent.peers.length > 0)
       await discovery.refuseIfRunningAt(state.record.address, intent.clusterId);
   } else if (intent.kind === 'join') await record(intent);
-  const plan = await discovery.confirm(intent);
+  const plan = await discovery.resolveStartPlan(intent);
   if (state.pd !== 'none' || plan.kind === 'create') await membership.openMember();
   const clusterId = plan.clusterId ?? membership.member?.clusterId;
   const memberIds = membership.members.map(({ memberId }) => memberId);
@@ -135,7 +135,7 @@ function gatewayOptions(
     copiesDirectory: join(config.server['data-dir'], 'columnar'),
     registerMetrics: (metrics) => {
       metrics.include(source.metrics);
-      membership.exportTo(metrics);
+      membership.exportMetricsTo(metrics);
     },
     isPreferred: () => membership.member?.driver !== undefined,
     checkHealth: () => {
@@ -146,7 +146,7 @@ function gatewayOptions(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openNode(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openNode(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
   const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
@@ -160,14 +160,14 @@ export async function openNode(parts: ProcessContext, opened: Opened): Promise<R
     const membership = opened.add(new Membership(server));
     const discovery = new Discovery(server, Buffer.from(env.random.bytes(16)).toString('hex'));
     // The store closes after the port.
-    const ofStore = opened.add(new Opened());
+    const ofStore = opened.add(new ResourceStack());
     const address = await server.listen(opened);
     const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
     const own = membership.member === undefined ? [] : [reachedAt];
     // The only PD member needs no other address, and one that did not respond to the checks may lead to another PD.
     const named = membership.members.length === 1 && peers.length === 0 ? [] : config.node.join;
     const endpoints = [...new Set([...own, ...peers, ...named, reachedAt])];
-    const store = await openStorePart(
+    const store = await openStoreComponent(
       server,
       { directory, claimed, endpoints, clusterId, ownMember: membership },
       ofStore,

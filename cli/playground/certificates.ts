@@ -9,7 +9,7 @@ export function certificatesIn(dataDir: string): string {
   return join(dataDir, 'certs');
 }
 
-export function flagsFor(dataDir: string, name: 'node' | 'client'): readonly string[] {
+export function playgroundTlsFlags(dataDir: string, name: 'node' | 'client'): readonly string[] {
   return tlsFlags(certificatesIn(dataDir), name);
 }
 

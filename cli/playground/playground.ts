@@ -9,7 +9,7 @@ import { ConfigError, realEnv, withResolvers } from '../../base/index.ts';
 import type { Config } from '../config.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import { printReady, untilStopped } from '../run-role.ts';
-import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
+import { certificatesIn, playgroundTlsFlags, prepareCertificates } from './certificates.ts';
 import {
   HOST,
   MAX_PORT,
@@ -87,7 +87,7 @@ function usesCombinedNodes(flags: Partial<PlaygroundFlags>, directory: string): 
   return true;
 }
 
-function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
+function planPlayground({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
   if (basePort === 0 || basePort + PORT_RANGE_SIZE - 1 > MAX_PORT) {
     throw new ConfigError(
       `--base-port ${basePort}: a playground needs ${PORT_RANGE_SIZE} consecutive ports between 1 and ${MAX_PORT}`,
@@ -109,7 +109,7 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
     directory: dataDir,
     basePort,
     labels: flags.labels,
-    tlsFlags: flags.tls === true ? flagsFor(dataDir, 'node') : [],
+    tlsFlags: flags.tls === true ? playgroundTlsFlags(dataDir, 'node') : [],
     formerPdCount: previousProcessCount(dataDir, 'pd'),
   });
 }
@@ -157,7 +157,7 @@ function printMessage(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function announce(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
+function printStartupSummary(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
   if (json === true) {
     const lines = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -177,7 +177,8 @@ function announce(parts: readonly RoleProcess[], { dataDir, json, tls, tikv }: P
     return `  ${name.padEnd(12)}${address.padEnd(30)}${scheme}://${HOST}:${statusPort}  process ${pid}\n`;
   });
   if (tikv !== undefined) rows.push('TiKV and PD write their logs to their own directories.\n');
-  if (tls === true) rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${flagsFor(dataDir, 'client').join(' ')}\n`);
+  if (tls === true)
+    rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${playgroundTlsFlags(dataDir, 'client').join(' ')}\n`);
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
 
@@ -208,7 +209,7 @@ function reportExit(ended: PlannedProcess, ending: string, wasReady: boolean): v
 /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
 export async function runPlayground(flags: PlaygroundFlags, config: Config): Promise<void> {
   checkStorage(flags);
-  const own = withSharedBudget(plan(flags), config, realEnv.host, printMessage);
+  const own = withSharedBudget(planPlayground(flags), config, realEnv.host, printMessage);
   const planned = flags.tikv === undefined ? own : planProcessesOnTikv(own, flags);
   await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
   mkdirSync(flags.dataDir, { recursive: true });
@@ -224,7 +225,7 @@ export async function runPlayground(flags: PlaygroundFlags, config: Config): Pro
   const outcome = await Promise.race([startRoles(group, planned, flags.dataDir), stopped, exited.promise]);
   if (outcome === true) {
     isReady = true;
-    announce(group.parts, flags);
+    printStartupSummary(group.parts, flags);
     await Promise.race([stopped, exited.promise]);
   }
   await group.end();

@@ -3,9 +3,9 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { ConfigError, hasFeature, Metrics, type Opened } from '../../base/index.ts';
+import { ConfigError, hasFeature, Metrics, type ResourceStack } from '../../base/index.ts';
 import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
-import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
+import { addBinlogService, announceNode, RemoteLog, startStatusPublisher } from '../../binlog/remote/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
 import { type Storage, waitUntilStorageReady } from '../../tikv-lite/index.ts';
 import { watchClock } from '../clock-watch.ts';
@@ -28,7 +28,7 @@ export interface BinlogRoleOptions extends ClusterConnection {
 export async function openBinlogComponent(
   server: RoleServer,
   place: BinlogRoleOptions,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<BinlogNode> {
   const { env, log } = server.process;
   const { directory, pd, storage, feed } = place;
@@ -49,14 +49,14 @@ export async function announceBinlog(
   server: RoleServer,
   node: BinlogNode,
   cluster: ClusterConnection,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<StatusSource> {
   const { links, reachedAt } = server;
   const { storage } = cluster;
   await announceNode(storage, reachedAt, true);
   opened.add(reachedAt, (it) => announceNode(storage, it, false));
   opened.add(startGcBarrierRenewal(cluster, reachedAt, node));
-  opened.add(startStatusNotices(node, storage, links.timers));
+  opened.add(startStatusPublisher(node, storage, links.timers));
   opened.add(startFormatUpgrade(cluster));
   const metrics = new Metrics();
   const skew = new ClockSkew(links.clock, storage);
@@ -68,7 +68,7 @@ export async function announceBinlog(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config } = parts;
   const { binlog: settings } = config;
   opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());

@@ -4,11 +4,11 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, Metrics, type Opened, TemporaryFiles, withResolvers } from '../../base/index.ts';
+import { ConfigError, Metrics, type ResourceStack, TemporaryFiles, withResolvers } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
 import { addressText, lockDirectory, parseAddress } from '../cluster-options.ts';
-import { addColumnarService, buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
+import { addColumnarService, buildAndNodeVersion, GrpcColumnarTransport } from '../columnar/grpc-links.ts';
 import { columnarSettings } from '../helper-settings.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
@@ -16,7 +16,7 @@ import { connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config, memory } = parts;
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
@@ -34,7 +34,7 @@ export async function openRole(parts: ProcessContext, opened: Opened): Promise<R
   });
   const columnar = columnarSettings(parts, temporary, { feed });
   if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
-  const links = opened.add(new GrpcNodeLinks({ ...server.links, pd }));
+  const links = opened.add(new GrpcColumnarTransport({ ...server.links, pd }));
   let node: ColumnarNode | undefined;
   addColumnarService(server.grpc, () => node);
   await server.listen(opened);
@@ -54,7 +54,7 @@ export async function openRole(parts: ProcessContext, opened: Opened): Promise<R
     }).catch(rethrowAsConfigError),
   );
   const running = node;
-  memory.measureProcesses('columnar', () => [running.replicas?.processId]);
+  memory.trackProcessUsage('columnar', () => [running.replicas?.processId]);
   const metrics = new Metrics();
   exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
   const health = async (): Promise<void> => void (await storage.currentTs());

@@ -1,6 +1,6 @@
 /** Connects a binlog node or a columnar node to PD and the stores. */
 
-import type { Opened } from '../../base/index.ts';
+import type { ResourceStack } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { type ChangeFeed, GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
@@ -14,7 +14,7 @@ export interface ClusterConnection extends StorageAccess {
 }
 
 /** Waits for as long as PD is unreachable. */
-export async function connectCluster(server: RoleServer, opened: Opened): Promise<ClusterConnection> {
+export async function connectCluster(server: RoleServer, opened: ResourceStack): Promise<ClusterConnection> {
   const { config } = server.process;
   const pd = opened.add(await GrpcPdClient.connect({ ...server.links, endpoints: pdEndpoints(config) }));
   server.cluster = pd;

@@ -1,6 +1,6 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
-import { ConfigError, type Env, Metrics, MIN_KEY, type Opened, pause } from '../../base/index.ts';
+import { ConfigError, type Env, Metrics, MIN_KEY, pause, type ResourceStack } from '../../base/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
@@ -107,7 +107,7 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
   exportMetric(metrics, 'shoal_pd_disk_slow', () => Number(disk.report.trouble === 'disk-slow'));
   exportMetric(metrics, 'shoal_raft_log_sync_seconds', () => (disk.report.syncMs ?? Number.NaN) / 1000);
   let elections = 0;
-  member.onLeading((driver) => {
+  member.onLeadershipChange((driver) => {
     if (driver !== undefined) elections++;
   });
   exportMetric(metrics, 'shoal_raft_elections', () => elections);
@@ -145,7 +145,11 @@ function bootstrapModeOf({ process, links, reachedAt: address }: RoleServer): Pd
 }
 
 /** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
-export async function openPdComponent(server: RoleServer, place: PdRoleOptions, opened: Opened): Promise<PdComponent> {
+export async function openPdComponent(
+  server: RoleServer,
+  place: PdRoleOptions,
+  opened: ResourceStack,
+): Promise<PdComponent> {
   const { env, config, log } = server.process;
   const { links, reachedAt } = server;
   const { directory, beginning } = place;
@@ -172,14 +176,14 @@ export async function openPdComponent(server: RoleServer, place: PdRoleOptions, 
 }
 
 /** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
-export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config } = parts;
   const server = await RoleServer.open(parts, config.pd, opened);
   const { name, 'data-dir': directory } = config.pd;
   const beginning = bootstrapModeOf(server);
   const { member, source } = await openPdComponent(server, { name, directory, beginning }, opened);
   const address = await server.listen(opened);
-  member.reachableAt(server.reachedAt);
+  member.setAddress(server.reachedAt);
   const greeting = `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`;
   const running = await server.serve('pd', source, greeting, opened);
   await awaitSingleMemberElection(env, member);

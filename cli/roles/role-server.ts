@@ -3,7 +3,7 @@
  * reports on them. A separate role has one to itself, and a node runs PD, the store and the binlog on the same one.
  */
 
-import type { Address, Opened } from '../../base/index.ts';
+import type { Address, ResourceStack } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { ReportProviders } from '../../dashboard/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
@@ -73,7 +73,7 @@ export class RoleServer {
     addMemberService(this.grpc, () => [...this.#members]);
   }
 
-  static async open(process: ProcessContext, settings: RoleServerSettings, opened: Opened): Promise<RoleServer> {
+  static async open(process: ProcessContext, settings: RoleServerSettings, opened: ResourceStack): Promise<RoleServer> {
     return new RoleServer(process, settings, await openSecurity(process.env, process.config, process.log, opened));
   }
 
@@ -88,13 +88,13 @@ export class RoleServer {
     return port === 0 ? '' : addressText({ host, port });
   }
 
-  async listen(opened: Opened): Promise<Address> {
+  async listen(opened: ResourceStack): Promise<Address> {
     this.#address = await opened.add(this.grpc).listen(this.#address);
     return this.#address;
   }
 
   /** Adds the metrics that all roles have, records them, and includes the role in the reports of this process. */
-  report(role: ReportedRole, opened: Opened): StatusSource {
+  report(role: ReportedRole, opened: ResourceStack): StatusSource {
     const { env, config, memory } = this.process;
     const { reachedAt: instance, statusAddress } = this;
     const { security } = this.links;
@@ -113,7 +113,7 @@ export class RoleServer {
   }
 
   /** Opens the HTTP status port of a process that has only this role. Closing the result closes `opened`. */
-  async serve(role: string, source: StatusSource, greeting: string, opened: Opened): Promise<RunningRole> {
+  async serve(role: string, source: StatusSource, greeting: string, opened: ResourceStack): Promise<RunningRole> {
     source.metrics.collectProcessMetrics();
     const address = { host: this.#address.host, port: this.#settings['status-port'] };
     const status: StatusSource['status'] = () => ({ ...source.status(), ...this.tlsStatus });

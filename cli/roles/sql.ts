@@ -1,7 +1,7 @@
 /** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
 import { pdGcBarrierHold } from '../../backup/index.ts';
-import type { Metrics, Opened, StoreId } from '../../base/index.ts';
+import type { Metrics, ResourceStack, StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { serverUuid, withColumnarNodeList } from '../../sql/index.ts';
@@ -20,7 +20,7 @@ import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import type { PdAccess } from '../cluster-clients.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
-import { buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
+import { buildAndNodeVersion, GrpcColumnarTransport } from '../columnar/grpc-links.ts';
 import { clusterMembers } from '../members/member-service.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
@@ -52,7 +52,7 @@ export interface GatewayClients
 export async function openGatewayClients(
   { env, config, log }: ProcessContext,
   { endpoints, tlsStatus, ownStore, ...links }: GatewayConnectionOptions,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<GatewayClients> {
   const { pd, clock, timers, random, security } = links;
   const stores = opened.add(new GrpcStoreClient({ ...links, tracer: env.tracer }));
@@ -91,7 +91,7 @@ export async function openGatewayClients(
     members: (own) => clusterMembers({ ...links, endpoints, storage }, own),
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),
-      links: new GrpcNodeLinks(links),
+      links: new GrpcColumnarTransport(links),
       build: buildAndNodeVersion(),
     },
     clusterCertificate: security && (() => security.certificates.cert),
@@ -123,7 +123,7 @@ export async function openGateway(
   parts: ProcessContext,
   { stores, tlsStatus, ...below }: GatewayClients,
   more: Partial<SqlFrontEndOptions>,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<RunningRole> {
   const { config } = parts;
   const frontEnd = await openSqlFrontEnd(parts, opened, {
@@ -147,7 +147,7 @@ export async function openGateway(
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { env, config, log } = parts;
   await env.disk.makeDirectory(config.server['data-dir']);
   const security = await openSecurity(env, config, log, opened);

@@ -1,6 +1,6 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
-import { ConfigError, Metrics, type Opened, withResolvers } from '../../base/index.ts';
+import { ConfigError, Metrics, type ResourceStack, withResolvers } from '../../base/index.ts';
 import { HeatHistory } from '../../dashboard/index.ts';
 import { GrpcPdClient, type GrpcPdClientOptions } from '../../pd/rpc/index.ts';
 import {
@@ -76,10 +76,10 @@ function addStoreServices(server: RoleServer, node: StoreNode, pd: GrpcPdClient)
 }
 
 /** Opens a store and adds its services to `server`. A new store cannot open until PD is reachable. */
-export async function openStorePart(
+export async function openStoreComponent(
   server: RoleServer,
   place: StoreRoleOptions,
-  opened: Opened,
+  opened: ResourceStack,
 ): Promise<StoreComponent> {
   const { env, config, log, memory } = server.process;
   const { store: settings } = config;
@@ -122,14 +122,14 @@ export async function openStorePart(
 }
 
 /** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */
-export async function openRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
+export async function openRole(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
   const { config } = parts;
   const { store: settings } = config;
   if (parseAddress(settings.addr).port === 0)
     throw new ConfigError('store.addr: the port cannot be 0, because the store registers this address with PD');
   const server = await RoleServer.open(parts, settings, opened);
   const place = { directory: settings['data-dir'], endpoints: pdEndpoints(config) };
-  const { node, source, expelled } = await openStorePart(server, place, opened);
+  const { node, source, expelled } = await openStoreComponent(server, place, opened);
   const address = await server.listen(opened);
   await node.registered;
   const greeting = `Store ${node.storeId} is ready on ${addressText(address)}`;

@@ -11,7 +11,7 @@ import { ConfigError, realEnv, withResolvers, withResource } from '../../base/in
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { commandClientOptions } from '../cluster-clients.ts';
 import type { Config } from '../config.ts';
-import { waysToConnect } from '../greeting.ts';
+import { connectionHints } from '../greeting.ts';
 import { withSharedBudget } from '../memory-settings.ts';
 import {
   HOST,
@@ -116,7 +116,7 @@ export async function runSeveralStores(config: Config, flags: SeveralStoresFlags
   const started = start(group, planned, config, flags.stores);
   let reason = await Promise.race([started, stopped, broken]);
   if (reason === undefined) {
-    announce(planned, directory, flags.json === true);
+    printStartupSummary(planned, directory, flags.json === true);
     reason = await Promise.race([stopped, broken]);
   }
   const isBroken = (await Promise.race([broken, Promise.resolve(undefined)])) !== undefined;
@@ -150,7 +150,7 @@ async function start(
   return undefined;
 }
 
-function announce(planned: readonly PlannedProcess[], directory: string, isJson: boolean): void {
+function printStartupSummary(planned: readonly PlannedProcess[], directory: string, isJson: boolean): void {
   const gateways = planned.filter(({ role }) => role === 'sql');
   if (isJson) {
     printReady(planned.map(({ role, name, port, statusPort }) => ({ role, host: HOST, port, name, statusPort })));
@@ -160,5 +160,5 @@ function announce(planned: readonly PlannedProcess[], directory: string, isJson:
   const urls = gateways.map(({ port }) => `mysql://root@${HOST}:${port}`).join(' and ');
   process.stdout.write(`Shoal is ready on ${urls}, with ${stores} stores in ${directory}/\n`);
   for (const { port, statusPort } of gateways.slice(0, 1))
-    process.stdout.write(`${waysToConnect({ host: HOST, port }, { host: HOST, port: statusPort })}\n`);
+    process.stdout.write(`${connectionHints({ host: HOST, port }, { host: HOST, port: statusPort })}\n`);
 }

@@ -27,7 +27,7 @@ export async function saveStoreCount(directory: string, count: number): Promise<
 }
 
 /** Returns the number of stores that `shoal start` must run. Throws ConfigError if the settings conflict. */
-export async function storesOf({ server }: Config): Promise<number> {
+export async function resolveStoreCount({ server }: Config): Promise<number> {
   const { 'data-dir': directory, stores: wanted, memory, init } = server;
   const former = memory ? 1 : await readStoreCount(directory);
   const count = wanted === 0 ? former : wanted;

@@ -1,7 +1,7 @@
 /** Describes what the shell is doing, for the progress line. */
 
 import { setTimeout } from 'node:timers/promises';
-import { counted, reportIfBug } from '../../base/index.ts';
+import { formatCount, reportIfBug } from '../../base/index.ts';
 import { progressBar } from '../progress.ts';
 import type { LocalFile } from './local-files.ts';
 import type { ServerSession } from './server-session.ts';
@@ -45,7 +45,7 @@ export class ProgressIndicator {
       return `Sending ${progressBar(upload.stream.bytesRead, upload.sizeBytes)}`;
     if (script === undefined || (script.sizeBytes === 0 && script.statements === 0)) return 'Running';
     const bar = script.sizeBytes === 0 ? 'Running' : progressBar(script.readBytes, script.sizeBytes);
-    return `${bar}, ${counted(script.statements, 'statement')} done`;
+    return `${bar}, ${formatCount(script.statements, 'statement')} done`;
   }
 
   /** Polls the server for the progress of the session's BACKUP or RESTORE until `signal` is aborted. Never rejects. */
@@ -54,7 +54,7 @@ export class ProgressIndicator {
     this.#jobDescription = label;
     try {
       await setTimeout(POLL_MS / 2, undefined, { signal });
-      await session.aside(async (rows) => {
+      await session.withSecondConnection(async (rows) => {
         for (;;) {
           const jobs = await rows(kind === 'backup' ? 'SHOW BACKUPS' : 'SHOW RESTORES');
           const own = jobs.find(

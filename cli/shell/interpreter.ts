@@ -56,7 +56,7 @@ export class Interpreter {
   #format: Format;
   #showsWarnings: boolean;
   #delimiter = ';';
-  #activity = new ProgressIndicator();
+  #progressIndicator = new ProgressIndicator();
   #stopReason: StopReason | undefined;
   #hasFailed = false;
   #hasWarnedOfEncoding = false;
@@ -75,7 +75,7 @@ export class Interpreter {
 
   /** False while the interpreter waits for input. */
   get isBusy(): boolean {
-    return this.#activity.isBusy;
+    return this.#progressIndicator.isBusy;
   }
 
   /** Returns whether typed text ends outside a statement, and can therefore run. */
@@ -92,29 +92,29 @@ export class Interpreter {
 
   /** Returns undefined if the script ran to its end. Errors are printed. */
   async run(script: Script): Promise<StopReason | undefined> {
-    this.#activity = new ProgressIndicator();
+    this.#progressIndicator = new ProgressIndicator();
     this.#stopReason = undefined;
     this.#hasFailed = false;
     this.#hasWarnedOfEncoding = false;
     const wasConnected = this.#session.isConnected;
-    const status = (): string | undefined => (this.#output.isPaging ? undefined : this.#activity.status());
+    const status = (): string | undefined => (this.#output.isPaging ? undefined : this.#progressIndicator.status());
     const work = (): Promise<void> => this.#runScript(script);
     await (process.stderr.isTTY ? this.#output.progress.during(status, work) : work());
     await this.#canceling;
     if (this.#options.isInteractive && wasConnected && !this.#session.isConnected)
-      await this.#reconnect().catch((error) => this.#report(error, ''));
+      await this.#reconnect().catch((error) => this.#reportError(error, ''));
     return this.#stopReason;
   }
 
   /** Handles Ctrl-C: the first one cancels the statement and the rest of the script, and the second one disconnects. */
   interrupt(): void {
     this.#stopReason = 'interrupted';
-    if (this.#activity.isCanceling) {
+    if (this.#progressIndicator.isCanceling) {
       this.#session.disconnect('closed by Ctrl-C');
       this.#abandonCanceling();
       return;
     }
-    this.#activity.isCanceling = true;
+    this.#progressIndicator.isCanceling = true;
     this.#output.warn('^C -- canceling the statement');
     const killed = this.#session.killQuery().catch(({ message }: Error) => {
       this.#output.warn(`The statement cannot be canceled (${message}). Press Ctrl-C again to disconnect.`);
@@ -129,9 +129,9 @@ export class Interpreter {
 
   async #runScript({ chunks, name, sizeBytes = 0 }: Script): Promise<void> {
     const [splitter, decoder] = [this.#newSplitter(), new TextFileDecoder()];
-    const outer = this.#activity.script;
+    const outer = this.#progressIndicator.script;
     const position: ScriptPosition = { name, sizeBytes, readBytes: 0, statements: 0 };
-    this.#activity.script = position;
+    this.#progressIndicator.script = position;
     const runItems = async (items: Iterable<ScriptItem>, chunkBytes = 0): Promise<boolean> => {
       const endBytes = position.readBytes + chunkBytes;
       for (const item of items) {
@@ -154,10 +154,10 @@ export class Interpreter {
       if (await runItems(splitter.write(decoder.write(new Uint8Array(), { isLast: true }))))
         await runItems(splitter.end());
     } catch (error) {
-      this.#report(error, ` in ${name ?? 'the input'}`);
+      this.#reportError(error, ` in ${name ?? 'the input'}`);
       this.#stopReason ??= 'failed';
     } finally {
-      this.#activity.script = outer;
+      this.#progressIndicator.script = outer;
       if (name === undefined) this.#delimiter = splitter.delimiter;
     }
   }
@@ -169,23 +169,23 @@ export class Interpreter {
       this.#hasWarnedOfEncoding = true;
       this.#output.warn(`Warning${place}: ${NOT_UTF8_HINT}`);
     }
-    this.#activity.isBusy = true;
+    this.#progressIndicator.isBusy = true;
     try {
       if (item.kind === 'statement') await this.#runStatement(item.sql, item.isVertical ? 'vertical' : this.#format);
       else await this.#runCommand(parseCommand(Buffer.from(item.sql).toString()));
     } catch (error) {
-      this.#report(error, place);
+      this.#reportError(error, place);
       // A deadlock, for example, ends the transaction, and KILL ends the connection.
       await this.#session.refreshStatus();
       if (!this.#session.isConnected) this.#stopReason ??= 'disconnected';
       if (!this.#options.force) this.#stopReason ??= 'failed';
     } finally {
       await this.#canceling;
-      this.#activity.isBusy = this.#sourceDepth > 0;
+      this.#progressIndicator.isBusy = this.#sourceDepth > 0;
     }
   }
 
-  #report(error: unknown, place: string): void {
+  #reportError(error: unknown, place: string): void {
     const { errno, sqlState, message } = error as ServerError;
     const code = errno !== undefined && errno > 0 ? ` ${errno} (${sqlState || 'HY000'})` : '';
     this.#hasFailed = true;
@@ -195,7 +195,7 @@ export class Interpreter {
   /** Replaces a connection that was lost at the prompt. A script never continues in another session. */
   async #requireConnection(): Promise<void> {
     const session = this.#session;
-    const isFirst = this.#sourceDepth === 0 && this.#activity.script?.statements === 0;
+    const isFirst = this.#sourceDepth === 0 && this.#progressIndicator.script?.statements === 0;
     if (!this.#options.isInteractive || !isFirst || session.isConnected) return;
     const wasTransactional = session.isInTransaction || !session.isAutocommit;
     await this.#reconnect();
@@ -217,7 +217,7 @@ export class Interpreter {
   }
 
   async #runStatement(sql: Uint8Array, format: Format): Promise<void> {
-    const [session, activity] = [this.#session, this.#activity];
+    const [session, activity] = [this.#session, this.#progressIndicator];
     await this.#requireConnection();
     const head = partOf(sql, 0, Math.min(sql.length, STATEMENT_PREFIX_BYTES)).toString('latin1');
     const word = FIRST_WORD.exec(head)![1]!.toLowerCase();

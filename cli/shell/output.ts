@@ -44,15 +44,15 @@ export class Output {
   readonly isTerminal = process.stdout.isTTY === true;
   pager: Pager;
   lendTerminal: SuspendTerminalInput = () => () => {};
-  #running: RunningPager | undefined;
+  #runningPager: RunningPager | undefined;
 
   get isPaging(): boolean {
-    return this.#running !== undefined;
+    return this.#runningPager !== undefined;
   }
 
   /** True if the user has left the pager, so that the rest of the result is not needed. */
   get isPagerClosed(): boolean {
-    return this.#running?.child.exitCode === 0;
+    return this.#runningPager?.child.exitCode === 0;
   }
 
   async print(text: string): Promise<void> {
@@ -70,19 +70,19 @@ export class Output {
     if (text === '') return;
     const { pager } = this;
     if (pager !== undefined && (pager.when === 'always' || isHigherThanTerminal(text)))
-      this.#running ??= this.#startPager(pager.command, text);
-    await (this.#running === undefined
+      this.#runningPager ??= this.#startPager(pager.command, text);
+    await (this.#runningPager === undefined
       ? this.print(text)
-      : writeTo(this.#running.child.stdin!, escapeControlCharacters(text, '\n\t')));
+      : writeTo(this.#runningPager.child.stdin!, escapeControlCharacters(text, '\n\t')));
   }
 
   /** Waits until the user has left the pager. */
   async endResult(): Promise<void> {
-    if (this.#running === undefined) return;
-    const { child, closed, first } = this.#running;
+    if (this.#runningPager === undefined) return;
+    const { child, closed, first } = this.#runningPager;
     child.stdin!.end();
     await closed;
-    this.#running = undefined;
+    this.#runningPager = undefined;
     if (child.pid !== undefined && !NOT_RUNNABLE_EXIT_CODES.has(child.exitCode)) return;
     await this.print(first);
     this.warn(`The pager '${this.pager?.command}' cannot be run and is now off. The output above may be incomplete.`);

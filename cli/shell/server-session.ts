@@ -107,7 +107,7 @@ export class ServerSession {
   /** Closes the socket immediately. A running statement fails with error 2013. */
   disconnect(reason: string): void {
     this.#connection?.destroy();
-    (this.#core as { stream?: Readable } | undefined)?.stream?.destroy();
+    (this.#coreConnection as { stream?: Readable } | undefined)?.stream?.destroy();
     this.#connection = undefined;
     const message = `Lost connection to the server (${reason.replace(/^Connection lost: |\.$/g, '')})`;
     this.#closed.abort(Object.assign(new Error(message), { errno: 2013, sqlState: 'HY000' }));
@@ -117,20 +117,20 @@ export class ServerSession {
     await this.#connection?.end().catch((error: Error) => this.disconnect(error.message));
   }
 
-  get #core(): CoreConnection | undefined {
+  get #coreConnection(): CoreConnection | undefined {
     return (this.#connection as { readonly connection: CoreConnection } | undefined)?.connection;
   }
 
   /** Asks for the transaction state, which an error does not report. It also notices a lost connection. */
   async refreshStatus(): Promise<void> {
-    const core = this.#core;
+    const core = this.#coreConnection;
     if (core === undefined) return;
     const { signal } = this.#closed;
     const { promise: aborted, resolve: onAbort } = withResolvers<Event>();
     signal.addEventListener('abort', onAbort);
     const pinged = pingStatus(core).then(
       (status) => (this.#status = status),
-      (error: Error) => this.#core === core && this.disconnect(error.message),
+      (error: Error) => this.#coreConnection === core && this.disconnect(error.message),
     );
     await Promise.race([pinged, aborted]);
     signal.removeEventListener('abort', onAbort);
@@ -143,7 +143,7 @@ export class ServerSession {
 
   /** Runs a statement. The caller must consume all events, or disconnect. */
   async *run(sql: string | Uint8Array, file?: Readable): AsyncGenerator<QueryEvent> {
-    const [core, closed] = [this.#core, this.#closed.signal];
+    const [core, closed] = [this.#coreConnection, this.#closed.signal];
     if (core === undefined) throw closed.reason;
     for await (const event of queryEvents(core, { sql: encodeStatement(sql), file, closed })) {
       if (event.kind === 'end') this.#status = event.status;
@@ -171,7 +171,9 @@ export class ServerSession {
   }
 
   /** Lends `work` a second connection, whose statements neither wait for this session nor change its state. */
-  async aside<Result>(work: (rows: (sql: string) => Promise<TextRows>) => Promise<Result>): Promise<Result> {
+  async withSecondConnection<Result>(
+    work: (rows: (sql: string) => Promise<TextRows>) => Promise<Result>,
+  ): Promise<Result> {
     const connection = await logIn(this.options, undefined);
     // A connection that breaks while it is idle fails at its next statement.
     connection.on('error', () => {});
@@ -190,6 +192,6 @@ export class ServerSession {
   /** Asks the server to abort the running statement. */
   async killQuery(): Promise<void> {
     const id = this.connectionId;
-    if (id !== undefined) await this.aside((rows) => rows(`KILL QUERY ${id}`));
+    if (id !== undefined) await this.withSecondConnection((rows) => rows(`KILL QUERY ${id}`));
   }
 }

@@ -13,7 +13,7 @@ import type { Routes, StatusSource } from './status-server.ts';
 const HEALTH_CHECK_TIMEOUT_MS = 2_000;
 
 /** Stands in for the Host header, which the HTTP/1.0 health checks of HAProxy do not have. */
-const UNNAMED_HOST = 'unnamed.invalid';
+const FALLBACK_HOST_HEADER = 'unnamed.invalid';
 
 function problemOf(source: StatusSource): Promise<string | undefined> {
   return healthFailure(source, HEALTH_CHECK_TIMEOUT_MS, () => {
@@ -43,5 +43,8 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
   const dashboard = await source.dashboard?.();
   if (dashboard !== undefined) dashboard.mount(app, () => problemOf(source));
   else app.get('/', async (context) => processPage(context, source.role, await problemOf(source)));
-  return { handle: getRequestListener(app.fetch, { hostname: UNNAMED_HOST }), close: async () => dashboard?.close() };
+  return {
+    handle: getRequestListener(app.fetch, { hostname: FALLBACK_HOST_HEADER }),
+    close: async () => dashboard?.close(),
+  };
 }

@@ -1,7 +1,7 @@
 /** Registers the Prometheus metrics of the SQL layer and its MySQL port. */
 
 import { type Metrics, physicalMsOf } from '../../base/index.ts';
-import { type LogReader, type MySqlServer, QueryStatistics, type SqlLayer } from '../../sql/index.ts';
+import { type BinlogDumpReader, type MySqlServer, QueryStatistics, type SqlLayer } from '../../sql/index.ts';
 import { exportMetric, exportMetrics } from './metric-definitions.ts';
 
 export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySqlServer): void {
@@ -19,9 +19,11 @@ export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySq
       sum: server.figures.totalMs / 1000,
     }),
     shoal_sql_errors: () => server.figures.errors,
-    shoal_resource_group_units: () => new Map(resources.shares().map(({ name, units }) => [name, units])),
-    shoal_resource_group_cpu_seconds: () => new Map(resources.shares().map(({ name, cpuMs }) => [name, cpuMs / 1000])),
-    shoal_resource_group_waiting: () => new Map(resources.shares().map(({ name, waiting }) => [name, waiting.length])),
+    shoal_resource_group_units: () => new Map(resources.runtimes().map(({ name, units }) => [name, units])),
+    shoal_resource_group_cpu_seconds: () =>
+      new Map(resources.runtimes().map(({ name, cpuMs }) => [name, cpuMs / 1000])),
+    shoal_resource_group_waiting: () =>
+      new Map(resources.runtimes().map(({ name, waiting }) => [name, waiting.length])),
   });
   if (offload !== undefined) {
     exportMetric(metrics, 'shoal_helper_processes', () => offload.helpers.processIds.length);
@@ -47,7 +49,7 @@ function registerReaderMetrics(metrics: Metrics, { context, slots }: SqlLayer): 
   const { binlog, replicas, clockHistory } = context;
   if (binlog === undefined) return;
   exportMetric(metrics, 'shoal_binlog_slot_behind_bytes', () => slots?.behindBytes ?? new Map());
-  const readers = (): LogReader[] => [...replicas.reading.values()].map(({ reader }) => reader);
+  const readers = (): BinlogDumpReader[] => [...replicas.reading.values()].map(({ reader }) => reader);
   exportMetric(metrics, 'shoal_binlog_readers', () => readers().length);
   exportMetric(metrics, 'shoal_binlog_reader_delay_seconds', () =>
     Math.max(0, ...readers().map((reader) => reader.secondsBehind(binlog, clockHistory.skew.nowMs()))),

@@ -79,7 +79,7 @@ export function parquetEncoder(fields: readonly FieldPacket[], warn: (message: s
   const output = new ParquetOutput(writing, columns, UTC, `Shoal ${version}`, ({ message }) => warn(message));
   return {
     rows: (rows) =>
-      output.piecesOf({
+      output.encodeBatch({
         length: rows.length,
         columns: readers.map(([type, parse], at) => ({
           kind: 'plain',

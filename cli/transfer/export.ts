@@ -5,7 +5,7 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Connection as CoreConnection, FieldPacket } from 'mysql2';
-import { counted, reportIfBug } from '../../base/index.ts';
+import { formatCount, reportIfBug } from '../../base/index.ts';
 import { Progress } from '../progress.ts';
 import { encodeStatement } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
@@ -98,9 +98,9 @@ export function runExport(source: string, file: string, flags: ExportFlags): Pro
     }
     if (file === '-') return write(file, chunks(), flags);
     await progress.during(
-      () => `exporting: ${counted(rowCount, 'row')}`,
+      () => `exporting: ${formatCount(rowCount, 'row')}`,
       () => write(file, chunks(), flags),
     );
-    progress.line(`Exported ${counted(rowCount, 'row')} to ${file}.`);
+    progress.line(`Exported ${formatCount(rowCount, 'row')} to ${file}.`);
   });
 }

@@ -5,7 +5,7 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { counted, reportIfBug } from '../../base/index.ts';
+import { formatCount, reportIfBug } from '../../base/index.ts';
 import type { ImportOptions, ImportProgress, ImportResult } from '../../importer/api.ts';
 import { type ImportSource, importFile, OPTION_NAMES } from '../../importer/index.ts';
 import { Progress, progressBar } from '../progress.ts';
@@ -25,7 +25,7 @@ function flagOf(name: keyof ImportOptions, value?: string | number | boolean): s
 }
 
 /** A file may have to be read twice, so a pipe is first copied to a temporary file. */
-async function withSource<T>(
+async function withRereadableSource<T>(
   path: string,
   signal: AbortSignal,
   work: (source: ImportSource) => Promise<T>,
@@ -42,7 +42,7 @@ async function withSource<T>(
   }
 }
 
-function report(result: ImportResult, isDry: boolean): string {
+function formatImportSummary(result: ImportResult, isDry: boolean): string {
   const { database, table, rowCount, columns, format, encoding, separator, header, sheet, notes } = result;
   const details = [
     format,
@@ -56,7 +56,7 @@ function report(result: ImportResult, isDry: boolean): string {
     `Format: ${details.filter((detail) => detail !== undefined).join(', ')}`,
     ...columns.map(({ name, type }) => `  ${type.padEnd(width)}  ${name}`),
     ...notes.map((note) => `Note: ${note}`),
-    `${isDry ? 'Would import' : 'Imported'} ${counted(rowCount, 'row')} into ${database}.${table}.`,
+    `${isDry ? 'Would import' : 'Imported'} ${formatCount(rowCount, 'row')} into ${database}.${table}.`,
   ].join('\n');
 }
 
@@ -72,8 +72,10 @@ export function runImport(path: string, flags: ImportFlags): Promise<number> {
     const connection = { driver, encode: encodeStatement, connect: () => logIn(flags, undefined) };
     const result = await new Progress(process.stderr).during(
       () => `${current.phase} ${progressBar(current.share, 1)}`,
-      () => withSource(path, signal, (source) => importFile(connection, source, options, flagOf)),
+      () => withRereadableSource(path, signal, (source) => importFile(connection, source, options, flagOf)),
     );
-    process.stdout.write(`${flags.json === true ? JSON.stringify(result) : report(result, flags.dryRun === true)}\n`);
+    process.stdout.write(
+      `${flags.json === true ? JSON.stringify(result) : formatImportSummary(result, flags.dryRun === true)}\n`,
+    );
   });
 }

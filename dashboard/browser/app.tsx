@@ -6,7 +6,7 @@ import type { Status } from '../reports/api.ts';
 import { Badge } from './parts/layout.tsx';
 import { Problems } from './parts/problems.tsx';
 import { useView } from './server.ts';
-import { route, theme, toggleTheme, useShared } from './state.ts';
+import { route, theme, toggleTheme, useObservable } from './state.ts';
 import { Activity } from './views/activity.tsx';
 import { Console } from './views/console.tsx';
 import { Heat } from './views/heat.tsx';
@@ -40,11 +40,11 @@ const TONES = {
 
 function App() {
   const { data: status, error } = useView('status', 3000);
-  const [name] = useShared(route).split('/');
+  const [name] = useObservable(route).split('/');
   const view = VIEWS.find((one) => one.name === name) ?? VIEWS[0];
   const state = error === undefined ? (status?.state ?? 'loading') : 'not responding';
   const problems = error === undefined ? (status?.problemDetails ?? []) : [{ message: error }];
-  const otherTheme = useShared(theme) === 'dark' ? 'Light' : 'Dark';
+  const otherTheme = useObservable(theme) === 'dark' ? 'Light' : 'Dark';
   useEffect(() => {
     document.title = `${view.title} · Shoal${TONES[state] === 'bad' || state === 'degraded' ? ` (${state})` : ''}`;
   }, [view, state]);

@@ -17,7 +17,7 @@ export const count = format((value) => Math.round(value).toLocaleString('en-US')
 export const decimal = format(threeDigits);
 export const percent = format((share) => `${threeDigits(Math.round(share * 1000) / 10)}%`);
 
-export const compact = format((value) =>
+export const compactNumber = format((value) =>
   value < 10_000
     ? threeDigits(value)
     : value.toLocaleString('en-US', { notation: 'compact', maximumSignificantDigits: 3 }),
@@ -43,7 +43,7 @@ export function clockTime(ms: number, withSeconds = true): string {
 }
 
 /** Gives the date too, unless it is today. */
-export const moment = format((ms) => {
+export const timestampText = format((ms) => {
   const date = new Date(ms);
   const isToday = date.toDateString() === new Date().toDateString();
   return isToday

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
-import { Shared, useShared } from './state.ts';
+import { Shared, useObservable } from './state.ts';
 
 type Login = Actions['login'][1];
 
@@ -41,7 +41,10 @@ function sessionHeader(): Record<string, string> {
   return login.value === null ? {} : { [SESSION_HEADER]: login.value.session };
 }
 
-export async function act<Name extends keyof Actions>(name: Name, body: Actions[Name][0]): Promise<Actions[Name][1]> {
+export async function postAction<Name extends keyof Actions>(
+  name: Name,
+  body: Actions[Name][0],
+): Promise<Actions[Name][1]> {
   const headers = { 'content-type': 'application/json', [TOKEN_HEADER]: token, ...sessionHeader() };
   const response = await request(`api/${name}`, { method: 'POST', headers, body: JSON.stringify(body) });
   return (await response.json()) as Actions[Name][1];
@@ -53,7 +56,7 @@ export async function kill(target: 'query' | 'connection', id: number): Promise<
   dataRevision.set(dataRevision.value + 1);
 }
 
-export interface Loaded<T> {
+export interface FetchState<T> {
   /** The latest data. It stays while later requests fail. */
   readonly data: T | undefined;
   readonly error: string | undefined;
@@ -64,9 +67,9 @@ export function useView<Name extends keyof ApiResponses>(
   name: Name,
   intervalMs: number,
   query = '',
-): Loaded<ApiResponses[Name]> {
-  const [loaded, setLoaded] = useState<Loaded<ApiResponses[Name]>>({ data: undefined, error: undefined });
-  const currentRevision = useShared(dataRevision);
+): FetchState<ApiResponses[Name]> {
+  const [loaded, setLoaded] = useState<FetchState<ApiResponses[Name]>>({ data: undefined, error: undefined });
+  const currentRevision = useObservable(dataRevision);
   useEffect(() => {
     let timer: number | undefined;
     let isLoading = false;

@@ -27,7 +27,7 @@ export class Shared<T> {
   }
 }
 
-export function useShared<T>(shared: Shared<T>): T {
+export function useObservable<T>(shared: Shared<T>): T {
   const [, setValue] = useState(() => shared.value);
   useEffect(() => {
     const update = (): void => setValue(() => shared.value);
@@ -45,10 +45,10 @@ addEventListener('hashchange', () => route.set(location.hash.slice(1)));
 export const spanMinutes = new Shared(15);
 
 /** The text in the console's editor. */
-export const draft = new Shared('');
+export const consoleDraft = new Shared('');
 
 export function openInConsole(sql: string): void {
-  draft.set(draft.value.trim() === '' ? sql : `${draft.value.trimEnd()}\n\n${sql}`);
+  consoleDraft.set(consoleDraft.value.trim() === '' ? sql : `${consoleDraft.value.trimEnd()}\n\n${sql}`);
   location.hash = 'console';
 }
 

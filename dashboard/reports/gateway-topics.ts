@@ -48,14 +48,14 @@ function statements({ context: { summaries } }: SqlLayer): Statements {
     rowsSent: summary.rowsSent,
     rowsAffected: summary.rowsAffected,
     fullScans: summary.scans,
-    lastSeenMs: summaries.dateOf(summary.lastMs),
+    lastSeenMs: summaries.toEpochMs(summary.lastMs),
   }));
   const failures = all.flatMap(({ schema, text, errors, lastFailure }): FailedStatement[] => {
     if (lastFailure === undefined) return [];
     const { errno, message, sample, atMs } = lastFailure;
     const digest = text?.slice(0, MAX_TEXT_CHARACTERS) ?? null;
     return [
-      { database: schema, digest, statement: sample, errno, message, count: errors, atMs: summaries.dateOf(atMs) },
+      { database: schema, digest, statement: sample, errno, message, count: errors, atMs: summaries.toEpochMs(atMs) },
     ];
   });
   return { digests, failures: failures.sort((a, b) => b.atMs - a.atMs).slice(0, MAX_FAILURES) };

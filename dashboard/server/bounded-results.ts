@@ -1,7 +1,7 @@
 /** Collects the results of the console's statements as text, up to fixed limits. */
 
 import { detachString } from '../../base/index.ts';
-import { type Batch, type Datum, type FieldType, textFunction } from '../../engine/index.ts';
+import { type Batch, type Datum, type FieldType, valueFormatterOf } from '../../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../../sql/index.ts';
 import type { ResultSet } from '../reports/api.ts';
 
@@ -14,7 +14,7 @@ const MAX_TOTAL_CHARACTERS = 2 << 20;
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 function formatter(type: FieldType): (value: NonNullable<Datum>) => string {
-  const text = textFunction(type);
+  const text = valueFormatterOf(type);
   return (value) => {
     const isBinary = value instanceof Uint8Array && type.vector === undefined && type.charset.name === 'binary';
     const shown = isBinary ? `0x${Buffer.from(value.subarray(0, MAX_VALUE_CHARACTERS)).toString('hex')}` : text(value);

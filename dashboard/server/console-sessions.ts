@@ -7,11 +7,11 @@ import { HTTPException } from 'hono/http-exception';
 import { type Env, PeriodicTask, reportIfBug, withResource } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import {
-  type AdmittedCredentials,
+  areCredentialsStillValid,
   type ClientSession,
-  isStillAdmitted,
   type MySqlServer,
   type SqlLayer,
+  type VerifiedCredentials,
 } from '../../sql/index.ts';
 import type { QueryOutcome } from '../reports/api.ts';
 import { BoundedResults } from './bounded-results.ts';
@@ -34,13 +34,13 @@ export function errorText({ errno, sqlState, message }: SqlError): string {
 }
 
 export class ConsoleSession {
-  readonly admission: AdmittedCredentials;
+  readonly admission: VerifiedCredentials;
   readonly #clock: Env['clock'];
   readonly #session: ClientSession;
   #runningQuery: Promise<unknown> | undefined;
   #lastUsedMs: number;
 
-  constructor(clock: Env['clock'], admission: AdmittedCredentials, session: ClientSession) {
+  constructor(clock: Env['clock'], admission: VerifiedCredentials, session: ClientSession) {
     this.admission = admission;
     this.#clock = clock;
     this.#session = session;
@@ -121,7 +121,7 @@ export class ConsoleSessions {
   }
 
   /** Returns the id of a new login. Throws SqlError. */
-  logIn(admission: AdmittedCredentials): Promise<{ readonly id: string; readonly session: ConsoleSession }> {
+  logIn(admission: VerifiedCredentials): Promise<{ readonly id: string; readonly session: ConsoleSession }> {
     return this.#withinSessionLimit(this.#sessionsByLogin.size, async () => {
       const id = Buffer.from(this.#options.env.random.bytes(32)).toString('hex');
       const opened = await this.#open(admission, () => void this.logOut(id));
@@ -136,7 +136,7 @@ export class ConsoleSessions {
   async find(id: string, host: string): Promise<ConsoleSession | undefined> {
     const session = this.#sessionsByLogin.get(id);
     if (session?.admission.host !== host) return undefined;
-    if (!(await isStillAdmitted(this.#options.sql.sessions, session.admission))) await this.logOut(id);
+    if (!(await areCredentialsStillValid(this.#options.sql.sessions, session.admission))) await this.logOut(id);
     session.touch();
     return this.#sessionsByLogin.get(id);
   }

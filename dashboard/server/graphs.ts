@@ -59,10 +59,10 @@ function alignSamplesToTimes(samples: readonly Sample[], timesMs: readonly numbe
   return timesMs.map((timeMs) => byTime.get(timeMs));
 }
 
-type Figure<Point> = (point: Point) => number | null | undefined;
+type ValueAccessor<Point> = (point: Point) => number | null | undefined;
 
 /** Returns no series if no point has a value. */
-function series<Point>(name: string, points: readonly Point[], figure: Figure<Point>): readonly Series[] {
+function series<Point>(name: string, points: readonly Point[], figure: ValueAccessor<Point>): readonly Series[] {
   const plain = points.map(figure).map((value) => (typeof value === 'number' ? Number(value.toPrecision(4)) : null));
   return plain.some((value) => value !== null) ? [{ name, values: plain }] : [];
 }
@@ -74,7 +74,7 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
   const lines = members.map((member) => ({ ...member, samples: alignSamplesToTimes(member.samples, timesMs) }));
   const byTime = timesMs.map((_, at) => lines.flatMap(({ samples }) => samples[at] ?? []));
 
-  const ofGateways = (name: string, figure: Figure<readonly Sample[]>): readonly Series[] =>
+  const ofGateways = (name: string, figure: ValueAccessor<readonly Sample[]>): readonly Series[] =>
     series(name, byTime, (samples) => (samples.some(({ queries }) => queries !== undefined) ? figure(samples) : null));
   const quantile = (percent: number): readonly Series[] =>
     ofGateways(`p${percent}`, (samples) => quantileMs(histogramOf(samples), percent / 100));

@@ -14,10 +14,10 @@ import { HTTPException } from 'hono/http-exception';
 import { type Env, LruCache } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import {
-  type AdmittedCredentials,
+  areCredentialsStillValid,
   checkPlainPassword,
-  isStillAdmitted,
   type SqlSessionFactory,
+  type VerifiedCredentials,
 } from '../../sql/index.ts';
 import { LastKnownValue } from '../reports/last-known.ts';
 
@@ -30,7 +30,7 @@ const ACCOUNT_REFRESH_TIMEOUT_MS = 2000;
 export const CLIENT_ATTRIBUTES: ReadonlyMap<string, string> = new Map([['_client_name', 'Shoal dashboard']]);
 
 /** A user name and the client's address, which together select an account. */
-export type Client = Pick<AdmittedCredentials, 'user' | 'host'>;
+export type Client = Pick<VerifiedCredentials, 'user' | 'host'>;
 
 export interface Visitor extends Client {
   /** False for a local browser that is treated as root. */
@@ -72,7 +72,7 @@ export class VisitorAuthenticator {
   readonly #sessions: SqlSessionFactory;
   readonly #accountRefresh: LastKnownValue<void>;
   /** The page sends its password with every request, and verifying one is deliberately slow. The key is a hash. */
-  readonly #verifiedLogins = new LruCache<string, AdmittedCredentials>(MAX_CACHED_PASSWORDS);
+  readonly #verifiedLogins = new LruCache<string, VerifiedCredentials>(MAX_CACHED_PASSWORDS);
 
   constructor(sessions: SqlSessionFactory, { timers, random }: Pick<Env, 'timers' | 'random'>) {
     this.token = Buffer.from(random.bytes(16)).toString('hex');
@@ -88,7 +88,8 @@ export class VisitorAuthenticator {
     }
     await this.#refreshAccounts(context);
     const host = addressOf(context);
-    if (isUnproxiedLoopback(context) && this.#isRootOpen(host)) return { user: ROOT, host, isLoggedIn: false };
+    if (isUnproxiedLoopback(context) && this.#allowsPasswordlessRoot(host))
+      return { user: ROOT, host, isLoggedIn: false };
     const given = basicCredentials(context);
     const isAdmitted = given !== undefined && (await this.#verifyPassword(context, given));
     if (isAdmitted && this.#sessions.loaded.holdsGlobally(given.user, host, 'PROCESS')) {
@@ -116,7 +117,7 @@ export class VisitorAuthenticator {
   }
 
   /** Verifies a password for a request that `admit` has passed, and reports a failure to the logs. Throws SqlError or HTTPException 403. */
-  async logIn(context: Context, { user, password }: Credentials): Promise<AdmittedCredentials> {
+  async logIn(context: Context, { user, password }: Credentials): Promise<VerifiedCredentials> {
     // Accounts without a password are only for local clients, and a local proxy may forward remote ones.
     if (password === '' && !isUnproxiedLoopback(context)) {
       throw new HTTPException(403, {
@@ -134,7 +135,7 @@ export class VisitorAuthenticator {
   }
 
   /** Whether root could log in without a password from this address. No failed login is counted if not. */
-  #isRootOpen(host: string): boolean {
+  #allowsPasswordlessRoot(host: string): boolean {
     const root = this.#sessions.loaded.findAccount(ROOT, host);
     if (root?.authenticationString.length !== 0 || root.locked || root.requireTls || root.isExpired === true)
       return false;
@@ -146,7 +147,7 @@ export class VisitorAuthenticator {
       .update(JSON.stringify([this.token, addressOf(context), given]))
       .digest('hex');
     const known = this.#verifiedLogins.get(key);
-    if (known !== undefined && (await isStillAdmitted(this.#sessions.loaded, known))) return true;
+    if (known !== undefined && (await areCredentialsStillValid(this.#sessions.loaded, known))) return true;
     this.#verifiedLogins.delete(key);
     try {
       this.#verifiedLogins.set(key, await this.logIn(context, given));

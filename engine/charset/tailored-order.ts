@@ -23,7 +23,7 @@ export function tailoredOrder(tailoring: Tailoring, root: WeightedOrderOptions):
   const contractions = Object.keys(tailoring.contractions).sort((left, right) => right.length - left.length);
   const levels = root.levels.map((weightsOf, level) => {
     const runs = tailoring.levels[level];
-    const own = runs === undefined ? weightsOf : tableOver(runs, weightsOf);
+    const own = runs === undefined ? weightsOf : createWeightLookup(runs, weightsOf);
     if (contractions.length === 0) return own;
     const contracted = contractions.map((text) => tailoring.contractions[text]?.[level] ?? []);
     return (codePoint: number): Weights => contracted[codePoint - FIRST_SURROGATE] ?? own(codePoint);
@@ -32,7 +32,7 @@ export function tailoredOrder(tailoring: Tailoring, root: WeightedOrderOptions):
   return contractions.length === 0 ? order : withContractions(order, contractions);
 }
 
-function tableOver(runs: string, computed: (codePoint: number) => Weights): (codePoint: number) => Weights {
+function createWeightLookup(runs: string, computed: (codePoint: number) => Weights): (codePoint: number) => Weights {
   const table = new WeightTable(runs, { computed, decomposeHangul: false });
   return (codePoint) => table.of(codePoint);
 }

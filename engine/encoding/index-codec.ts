@@ -112,9 +112,9 @@ export class IndexCodec {
    * Encodes a batch that is in index order and holds the index columns followed by the integer handle. Returns
    * undefined if the index is unique or a value is not a number.
    */
-  encodeEvenly({ columns, length }: Batch): FixedWidthPairs | undefined {
+  encodeFixedWidth({ columns, length }: Batch): FixedWidthPairs | undefined {
     if (this.index.unique) return undefined;
-    const tails = this.#integerKeyEncoder?.tailsOf(
+    const tails = this.#integerKeyEncoder?.encodeKeySuffixes(
       columns.map(({ values }) => values),
       length,
     );

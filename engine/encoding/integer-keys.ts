@@ -59,7 +59,7 @@ export class IntegerKeyEncoder {
    * Encodes `count` keys without their prefix, given one vector for each key part. Returns undefined unless all values
    * are numbers.
    */
-  tailsOf(parts: readonly (readonly Datum[])[], count: number): Uint8Array | undefined {
+  encodeKeySuffixes(parts: readonly (readonly Datum[])[], count: number): Uint8Array | undefined {
     const tailBytes = this.#zeroKeySuffix.length;
     const tails = Buffer.allocUnsafeSlow(count * tailBytes).fill(this.#zeroKeySuffix);
     const view = viewOf(tails);

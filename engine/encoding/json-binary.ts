@@ -44,13 +44,13 @@ const VALUE_ENTRY = 5;
  * document.
  */
 const MAX_REUSED_BUFFER_BYTES = 1 << 20;
-let kept = new ByteWriter();
+let reusedWriter = new ByteWriter();
 
 export function encodeJson({ root }: Json): Buffer {
-  const writer = kept;
+  const writer = reusedWriter;
   writer.clear();
   writePayload(writer.u8(typeCode(root)), root);
-  if (writer.length > MAX_REUSED_BUFFER_BYTES) kept = new ByteWriter();
+  if (writer.length > MAX_REUSED_BUFFER_BYTES) reusedWriter = new ByteWriter();
   return writer.toBytes();
 }
 

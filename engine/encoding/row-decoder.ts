@@ -78,7 +78,7 @@ export interface PackedRows {
 }
 
 /** Returns the total size of the keys and values, which may be in any order in the buffer. */
-export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'places'>, from = 0, to = count): number {
+export function packedRowsBytes({ count, places }: Pick<PackedRows, 'count' | 'places'>, from = 0, to = count): number {
   let bytes = 0;
   for (let at = 4 * from; at < 4 * to; at += 2) bytes += places[at + 1]! - places[at]!;
   return bytes;

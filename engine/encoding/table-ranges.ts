@@ -12,31 +12,31 @@ type TableWithPartitions = Pick<TableInfo, 'id' | 'partitioning'>;
 type TableWithIndexes = TableWithPartitions & Pick<TableInfo, 'indexes'>;
 
 /** Returns the physical table ids, in partition order. */
-export function storedIds({ id, partitioning }: TableWithPartitions): readonly TableId[] {
+export function physicalTableIds({ id, partitioning }: TableWithPartitions): readonly TableId[] {
   return partitioning === undefined ? [id] : partitionLeaves(partitioning).map((leaf) => leaf.id);
 }
 
 export function recordRanges(table: TableWithPartitions): readonly KeyRange[] {
-  return storedIds(table).map(recordRange);
+  return physicalTableIds(table).map(recordRange);
 }
 
 /** Returns the ids of all key ranges that hold rows or index entries. */
-export function rangeIds(table: TableWithIndexes): readonly TableId[] {
-  return table.indexes.some(isGlobalIndex) ? [table.id, ...storedIds(table)] : storedIds(table);
+export function keyRangeTableIds(table: TableWithIndexes): readonly TableId[] {
+  return table.indexes.some(isGlobalIndex) ? [table.id, ...physicalTableIds(table)] : physicalTableIds(table);
 }
 
 /** Returns the ranges of all rows and index entries. */
 export function tableRanges(table: TableWithIndexes): readonly KeyRange[] {
-  return rangeIds(table).map(tableRange);
+  return keyRangeTableIds(table).map(tableRange);
 }
 
 export function indexRanges(table: TableWithPartitions, index: IndexInfo): readonly KeyRange[] {
-  return (isGlobalIndex(index) ? [table.id] : storedIds(table)).map((id) => indexRange(id, index.id));
+  return (isGlobalIndex(index) ? [table.id] : physicalTableIds(table)).map((id) => indexRange(id, index.id));
 }
 
 const PREFIX_LENGTH = tablePrefix(0 as TableId).length;
 
 /** Returns the key with its table prefix replaced by `prefix`. */
-export function keyUnder(prefix: Key, key: Key): Key {
+export function withTablePrefix(prefix: Key, key: Key): Key {
   return (prefix + key.slice(PREFIX_LENGTH)) as Key;
 }

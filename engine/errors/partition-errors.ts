@@ -1,6 +1,6 @@
 /** MySQL's errors about partitioning. They are part of `sqlErrors`. */
 
-import { cut, error, generalError } from './sql-error.ts';
+import { error, generalError, truncateForMessage } from './sql-error.ts';
 
 export const partitionErrors = {
   noNativePartitioning: () =>
@@ -65,7 +65,8 @@ export const partitionErrors = {
       1520,
       'Reorganize of range partitions cannot change total ranges except for last partition where it can extend the range',
     ),
-  noPartitionForGivenValue: (value: string) => generalError(1526, `Table has no partition for value ${cut(value, 64)}`),
+  noPartitionForGivenValue: (value: string) =>
+    generalError(1526, `Table has no partition for value ${truncateForMessage(value, 64)}`),
   partitionNoTemporary: () => generalError(1562, 'Cannot create temporary table with partitions'),
   partitionConstDomain: () => generalError(1563, 'Partition constant is out of partition function domain'),
   partitionFunctionIsNotAllowed: () => generalError(1564, 'This partition function is not allowed'),
@@ -91,7 +92,10 @@ export const partitionErrors = {
   partitionInsteadOfSubpartition: () =>
     generalError(1734, 'Subpartitioned table, use subpartition instead of partition'),
   unknownPartition: (partition: string, table: string) =>
-    generalError(1735, `Unknown partition '${cut(partition, 64)}' in table '${cut(table, 64)}'`),
+    generalError(
+      1735,
+      `Unknown partition '${truncateForMessage(partition, 64)}' in table '${truncateForMessage(table, 64)}'`,
+    ),
   tablesDifferentMetadata: () => generalError(1736, 'Tables have different definitions'),
   rowDoesNotMatchPartition: () => generalError(1737, 'Found a row that does not match the partition'),
   partitionExchangeForeignKey: (table: string) =>
@@ -102,5 +106,5 @@ export const partitionErrors = {
     generalError(3855, `Column '${column}' has a partitioning function dependency and cannot be dropped or renamed.`),
   wrongPartitionName: () => generalError(1567, 'Incorrect partition name'),
   tooLongTablePartitionComment: (name: string, max: number) =>
-    generalError(1793, `Comment for table partition '${cut(name, 64)}' is too long (max = ${max})`),
+    generalError(1793, `Comment for table partition '${truncateForMessage(name, 64)}' is too long (max = ${max})`),
 } as const;

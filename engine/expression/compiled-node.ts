@@ -4,7 +4,7 @@
  *
  * A scalar function is written once, for non-null values. The `lift…` functions add NULL propagation and generate the
  * loops. All arguments are evaluated even if one is NULL. Functions that
- * short-circuit (IF, CASE, AND) are written for rows only, and `liftRows` applies them to a batch.
+ * short-circuit (IF, CASE, AND) are written for rows only, and `nodeFromRowFunction` applies them to a batch.
  */
 
 import type { Datum } from '../types/datum.ts';
@@ -95,7 +95,7 @@ export interface NodeTraits {
  * Creates the node of a call. For a batch, `row` is evaluated once for each row, or only once if the node is constant.
  * `loop` is used instead if it is given and the arguments may be evaluated for whole batches.
  */
-export function liftRows(
+export function nodeFromRowFunction(
   traits: NodeTraits,
   args: readonly CompiledNode[],
   row: RowFunction,
@@ -129,8 +129,8 @@ function rowByRow(columns: readonly number[], row: RowFunction): BatchFunction {
 }
 
 /** Lifts a function without arguments. */
-export function liftNullary(traits: NodeTraits, fn: (context: EvaluationContext) => Datum): CompiledNode {
-  return liftRows(traits, [], (_row, context) => fn(context));
+export function nullaryNode(traits: NodeTraits, fn: (context: EvaluationContext) => Datum): CompiledNode {
+  return nodeFromRowFunction(traits, [], (_row, context) => fn(context));
 }
 
 /** Computed strings that may be this long are not materialized for a whole batch. */
@@ -164,7 +164,7 @@ export function vectorizeUnary(traits: NodeTraits, a: CompiledNode, scalar: Unar
     const x = arg(input, context);
     return x === null ? null : fn(context, x);
   };
-  return liftRows(traits, [a], row, (batch, context) => {
+  return nodeFromRowFunction(traits, [a], row, (batch, context) => {
     const xs = a.values(batch, context);
     const result = new Array<Datum>(batch.length);
     for (let i = 0; i < result.length; i++) {
@@ -189,7 +189,7 @@ export function vectorizeBinary(
     const y = right(input, context);
     return x === null || y === null ? null : fn(context, x, y);
   };
-  return liftRows(traits, [a, b], row, (batch, context) => {
+  return nodeFromRowFunction(traits, [a, b], row, (batch, context) => {
     // A constant operand raises its warnings first.
     const constants = b.constant ? b.values(batch, context) : undefined;
     const xs = a.values(batch, context);
@@ -218,7 +218,7 @@ export function vectorizeTernary(
     const z = c.row(input, context);
     return x === null || y === null || z === null ? null : fn(context, x, y, z);
   };
-  return liftRows(traits, [a, b, c], row, (batch, context) => {
+  return nodeFromRowFunction(traits, [a, b, c], row, (batch, context) => {
     const xs = a.values(batch, context);
     const ys = b.values(batch, context);
     const zs = c.values(batch, context);
@@ -237,7 +237,7 @@ export function vectorizeTernary(
  * Lifts a function of any number of arguments, which it receives in an array that it must not retain. With the rule
  * 'propagate', any NULL argument gives NULL without a call.
  */
-export function liftMany(
+export function vectorizeVariadic(
   traits: NodeTraits,
   args: readonly CompiledNode[],
   nullRule: 'propagate' | 'pass',
@@ -254,7 +254,7 @@ export function liftMany(
     }
     return sawNull && propagate ? null : fn(context, values);
   };
-  return liftRows(traits, args, row, (batch, context) => {
+  return nodeFromRowFunction(traits, args, row, (batch, context) => {
     const inputs = args.map((arg) => arg.values(batch, context));
     const result = new Array<Datum>(batch.length);
     const values = new Array<Datum>(args.length);

@@ -5,7 +5,7 @@
  */
 
 import type { Datum } from '../types/datum.ts';
-import { type CompiledNode, liftRows } from './compiled-node.ts';
+import { type CompiledNode, nodeFromRowFunction } from './compiled-node.ts';
 import { type CallExpression, type Expression, operandsOf } from './expression.ts';
 import { type Compile, compileRuntimeConstants, isSameForAllRows } from './fixed-values.ts';
 import { compositeKey, groupKeyOf } from './group-key.ts';
@@ -52,7 +52,7 @@ export function compileOrAsHashLookup(or: CallExpression, compile: Compile): Com
     return groupDisjunctsByKey(written.map((_, i) => keyOf(values.slice(i * shared.length, (i + 1) * shared.length))));
   });
   const traits = { type: or.type, pure: true, quiet };
-  return liftRows(traits, isAll ? columns : sides, (row, context) => {
+  return nodeFromRowFunction(traits, isAll ? columns : sides, (row, context) => {
     const key = keyOf(columns.map((column) => column.row(row, context)));
     let answer: Datum = 0;
     for (const at of key === undefined ? written.keys() : candidateDisjuncts(sidesIn(context), key)) {

@@ -1,6 +1,6 @@
 /** Compiles IN with a long list that is the same for all rows into a hash set, which is built once per execution. */
 
-import { type CompiledNode, liftRows } from './compiled-node.ts';
+import { type CompiledNode, nodeFromRowFunction } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression } from './expression.ts';
 import { type Compile, compileRuntimeConstants, isSameForAllRows } from './fixed-values.ts';
@@ -21,7 +21,7 @@ export function compileLongInList(node: CallExpression, compile: Compile): Compi
     ? (context: EvaluationContext) => (ofConstants ??= make(context))
     : memoizePerExecution(items, make);
   const traits = { type: node.type, pure: true, quiet: list.quiet };
-  const compiled = liftRows(traits, [value], (row, context) => testIn(context)(value.row(row, context)));
+  const compiled = nodeFromRowFunction(traits, [value], (row, context) => testIn(context)(value.row(row, context)));
   if (compiled.constant) return compiled;
   return { ...compiled, values: (batch, context) => value.values(batch, context).map(testIn(context)) };
 }

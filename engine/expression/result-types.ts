@@ -14,7 +14,7 @@ export function binaryCollationOf(collation: Collation): Collation {
 }
 
 /** The scale of a DOUBLE or FLOAT without declared digits. */
-export const NOT_FIXED = 31;
+export const NOT_FIXED_DECIMALS = 31;
 
 const BIGINT = fieldTypes.bigint();
 const BIGINT_UNSIGNED = fieldTypes.bigint({ unsigned: true });
@@ -39,8 +39,8 @@ export function booleanType(): FieldType {
   return BOOLEAN;
 }
 
-export function doubleType(scale = NOT_FIXED): FieldType {
-  return scale === NOT_FIXED ? DOUBLE : fieldTypes.double({ length: 23, scale });
+export function doubleType(scale = NOT_FIXED_DECIMALS): FieldType {
+  return scale === NOT_FIXED_DECIMALS ? DOUBLE : fieldTypes.double({ length: 23, scale });
 }
 
 /** Widens FLOAT to DOUBLE, as arithmetic does. */

@@ -11,12 +11,12 @@ import { castToTextLossless } from './cast/lossless-cast.ts';
 import { aggregateCollations, type CollationDerivation } from './collation-aggregation.ts';
 import {
   type CompiledNode,
-  liftMany,
-  liftNullary,
-  liftRows,
+  nodeFromRowFunction,
+  nullaryNode,
   vectorizeBinary,
   vectorizeTernary,
   vectorizeUnary,
+  vectorizeVariadic,
 } from './compiled-node.ts';
 import type {
   ArgumentKind,
@@ -97,7 +97,7 @@ export function variadicWithNulls<K extends ArgumentKind>(
   return defineVariadic(spec, 'pass');
 }
 
-type ManyBody = (context: EvaluationContext, values: Datum[]) => Datum;
+type VariadicBody = (context: EvaluationContext, values: Datum[]) => Datum;
 
 function defineVariadic(spec: VariadicSpec<ArgumentKind, never>, nullRule: 'propagate' | 'pass'): FunctionDefinition {
   const { name, traits, kind } = spec;
@@ -110,15 +110,19 @@ function defineVariadic(spec: VariadicSpec<ArgumentKind, never>, nullRule: 'prop
     traits,
     resolve: (args, options) => resolveWithArgumentKinds(name, args, kindOf, spec, options),
     compile: (call, args) => {
-      const plain = spec.evaluate as ManyBody;
+      const plain = spec.evaluate as VariadicBody;
       const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i) === 'text');
-      const body = textual ? bridgeMany(plain, (i) => kindOf(i) === 'text', call) : plain;
-      return liftMany({ type: call.type, pure }, args, nullRule, body);
+      const body = textual ? adaptVariadicForBinaryStrings(plain, (i) => kindOf(i) === 'text', call) : plain;
+      return vectorizeVariadic({ type: call.type, pure }, args, nullRule, body);
     },
   };
 }
 
-function bridgeMany(body: ManyBody, isText: (index: number) => boolean, call: CallExpression): ManyBody {
+function adaptVariadicForBinaryStrings(
+  body: VariadicBody,
+  isText: (index: number) => boolean,
+  call: CallExpression,
+): VariadicBody {
   const returnsBytes = call.type.class === 'bytes';
   return (context, values) => {
     for (let i = 0; i < values.length; i++) {
@@ -130,14 +134,14 @@ function bridgeMany(body: ManyBody, isText: (index: number) => boolean, call: Ca
   };
 }
 
-interface SequentialSpec extends Pick<ScalarSpec<readonly ArgumentKind[]>, 'name' | 'args' | 'optional' | 'traits'> {
+interface RowByRowFunctionSpec extends Pick<ScalarSpec<readonly ArgumentKind[]>, 'name' | 'args' | 'optional' | 'traits'> {
   readonly result: FieldType;
   /** `argument` evaluates an argument, and returns undefined if it was omitted. */
   readonly evaluate: (context: EvaluationContext, argument: (index: number) => Datum | undefined) => Datum;
 }
 
 /** Defines a function that waits or changes the session, and is therefore called for one row at a time. */
-export function sequential(spec: SequentialSpec): FunctionDefinition {
+export function defineRowByRowFunction(spec: RowByRowFunctionSpec): FunctionDefinition {
   const { name, args: kinds, optional = 0, traits, result, evaluate } = spec;
   return {
     name,
@@ -149,7 +153,7 @@ export function sequential(spec: SequentialSpec): FunctionDefinition {
       return callOf(name, converted, result);
     },
     compile: ({ type }, args) =>
-      liftRows({ type, pure: false, sequential: true }, args, (row, context) =>
+      nodeFromRowFunction({ type, pure: false, sequential: true }, args, (row, context) =>
         evaluate(context, (index) => args[index]?.row(row, context)),
       ),
   };
@@ -189,7 +193,7 @@ function vectorizeBody(
   const body = textual ? adaptForBinaryStrings(original, isText, call) : original;
   switch (args.length) {
     case 0:
-      return liftNullary(traits, body as (context: EvaluationContext) => Datum);
+      return nullaryNode(traits, body as (context: EvaluationContext) => Datum);
     case 1:
       return vectorizeUnary(traits, args[0]!, body);
     case 2:
@@ -197,11 +201,15 @@ function vectorizeBody(
     case 3:
       return vectorizeTernary(traits, args[0]!, args[1]!, args[2]!, body);
     default:
-      return liftMany(traits, args, 'propagate', (context, values) => body(context, ...(values as never[])));
+      return vectorizeVariadic(traits, args, 'propagate', (context, values) => body(context, ...(values as never[])));
   }
 }
 
 function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, call: CallExpression): AnyBody {
-  const adapted = bridgeMany((context, values) => body(context, ...(values as never[])), isText, call);
+  const adapted = adaptVariadicForBinaryStrings(
+    (context, values) => body(context, ...(values as never[])),
+    isText,
+    call,
+  );
   return (context, ...values) => adapted(context, values);
 }

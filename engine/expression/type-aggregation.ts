@@ -136,7 +136,7 @@ function aggregateTemporals(types: readonly FieldType[]): FieldType {
  * IF and CASE return a decimal with the scale of the chosen branch. This pads it to the common scale, for storing or
  * sending it.
  */
-export function withAllDigits(expression: Expression): Expression {
+export function padToCommonScale(expression: Expression): Expression {
   const hasBranches = expression.kind === 'call' && (expression.name === 'if' || expression.name === 'case');
   return hasBranches && expression.type.class === 'decimal' ? resolveCast(expression, expression.type) : expression;
 }

@@ -12,7 +12,7 @@ import type { MemoryTracker } from './evaluation-context.ts';
 import type { CallExpression } from './expression.ts';
 
 /** Arguments up to this length, in characters or bytes, are never checked. */
-const SHORT_VALUE = 16_383;
+const MAX_UNCHECKED_LENGTH = 16_383;
 
 interface MemoryCost {
   readonly functions: RegExp;
@@ -44,7 +44,7 @@ export function checkMemoryFor(memory: MemoryTracker, bytes: number): void {
 
 /** Returns whether values of the type can be long enough to need a check. */
 export function needsMemoryCheck({ class: kind, length }: FieldType): boolean {
-  return (kind === 'string' || kind === 'bytes') && (length < 0 || length > SHORT_VALUE);
+  return (kind === 'string' || kind === 'bytes') && (length < 0 || length > MAX_UNCHECKED_LENGTH);
 }
 
 /** Wraps the argument of function `name` at `position` with a memory check, if it needs one. */
@@ -53,7 +53,7 @@ export function withMemoryCheck(name: string, position: number, argument: Compil
   const need = MEMORY_COSTS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
   if (need === undefined) return argument;
   return vectorizeUnary({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
-    if (value.length > SHORT_VALUE) checkMemoryFor(context.memory, need.bytes * countOccurrences(need.mark, value));
+    if (value.length > MAX_UNCHECKED_LENGTH) checkMemoryFor(context.memory, need.bytes * countOccurrences(need.mark, value));
     return value;
   });
 }

@@ -14,7 +14,7 @@ const line = (points: readonly Position[]): Shape => ({ kind: 'linestring', poin
 
 /**
  * Converts a shape as CAST does, or returns undefined if that is impossible. Ring orientation is not changed; see
- * `hasRightRings`.
+ * `hasStandardRingOrientation`.
  */
 export function castShape(shape: Shape, kind: ShapeKind): Shape | undefined {
   const made = shape.kind === kind ? shape : convertShapeKind(shape, kind);
@@ -50,8 +50,8 @@ function convertShapeKind(shape: Shape, kind: ShapeKind): Shape | undefined {
 }
 
 /** Returns whether outer rings are counterclockwise and inner rings clockwise. */
-export function hasRightRings(shape: Shape): boolean {
-  if ('parts' in shape) return shape.parts.every(hasRightRings);
+export function hasStandardRingOrientation(shape: Shape): boolean {
+  if ('parts' in shape) return shape.parts.every(hasStandardRingOrientation);
   return shape.kind !== 'polygon' || shape.rings.every((ring, at) => signedArea(ring) > 0 === (at === 0));
 }
 

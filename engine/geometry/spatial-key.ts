@@ -23,9 +23,9 @@ import { readGeometry } from './wkb.ts';
 export const SPATIAL_INDEX_FORMAT = 1;
 
 const SIZE_CLASS_OFFSET = 4;
-const POSITION_AT = 6;
+const CURVE_POSITION_OFFSET = 6;
 const CURVE_POSITION_BYTES = 10;
-const BOUNDING_BOX_OFFSET = POSITION_AT + CURVE_POSITION_BYTES;
+const BOUNDING_BOX_OFFSET = CURVE_POSITION_OFFSET + CURVE_POSITION_BYTES;
 /** The offset of the byte order flag in a geometry. */
 const BYTE_ORDER_OFFSET = 4;
 
@@ -90,11 +90,14 @@ export function spatialKeyOf(value: Datum): Buffer {
     bounds === undefined ? UNBOUNDED_SIZE_CLASS : box === undefined ? EMPTY_SIZE_CLASS : sizeClassOf(box);
   const corners =
     box === undefined ? [] : [box.minX, box.minY, ...(sizeClass === POINT_SIZE_CLASS ? [] : [box.maxX, box.maxY])];
-  const key = Buffer.alloc(box === undefined ? POSITION_AT : BOUNDING_BOX_OFFSET + 8 * corners.length);
+  const key = Buffer.alloc(box === undefined ? CURVE_POSITION_OFFSET : BOUNDING_BOX_OFFSET + 8 * corners.length);
   key.writeUInt32BE(bounds?.srid ?? 0);
   key.writeUInt16BE(sizeClass, SIZE_CLASS_OFFSET);
   if (box === undefined) return key;
-  key.set(zOrderPosition(quadrantOf(box.minX < 0, box.minY < 0), Math.abs(box.minX), Math.abs(box.minY)), POSITION_AT);
+  key.set(
+    zOrderPosition(quadrantOf(box.minX < 0, box.minY < 0), Math.abs(box.minX), Math.abs(box.minY)),
+    CURVE_POSITION_OFFSET,
+  );
   for (const [i, coordinate] of corners.entries()) key.writeDoubleBE(coordinate, BOUNDING_BOX_OFFSET + 8 * i);
   return key;
 }
@@ -119,7 +122,7 @@ function readBoundingBox(key: Buffer): Box {
 
 /** Returns the range of the keys in the same group as `key`. */
 export function sizeClassKeyRange(key: Buffer): KeyRange {
-  const start = key.toString('latin1', 0, POSITION_AT) as Key;
+  const start = key.toString('latin1', 0, CURVE_POSITION_OFFSET) as Key;
   return { start, end: prefixNextKey(start) };
 }
 
@@ -177,7 +180,7 @@ export class SpatialQueryWindow {
   }
 
   /** Returns whether the row of a key in these ranges must be tested. */
-  meets(key: Buffer): boolean {
+  mayIntersect(key: Buffer): boolean {
     if (key.readUInt16BE(SIZE_CLASS_OFFSET) === UNBOUNDED_SIZE_CLASS) return true;
     const { minX, minY, maxX, maxY } = readBoundingBox(key);
     return this.#boxes.some((box) => minX <= box.maxX && box.minX <= maxX && minY <= box.maxY && box.minY <= maxY);

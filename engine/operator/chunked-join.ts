@@ -145,7 +145,7 @@ export class ChunkedJoin implements Operator {
 }
 
 function markUnknownMatches(probe: HashJoinProbe, unknown: Uint8Array): void {
-  const isUnknown = probe.unknowns();
+  const isUnknown = probe.unknownMatchTest();
   for (let i = 0; i < unknown.length; i++) {
     if (unknown[i] === 0 && probe.matched[i] === 0 && isUnknown(i)) unknown[i] = 1;
   }

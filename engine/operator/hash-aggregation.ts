@@ -91,14 +91,14 @@ export class HashAggregation implements Operator {
   next(): ValueOrPromise<Batch | null> {
     if (this.#nextOutputGroup !== undefined) return this.#emitGroups(this.#nextOutputGroup);
     if (this.#groupBy.length === 0) for (const accumulator of this.#accumulators) accumulator.reserve(1);
-    const consumed = drainBatches(this.#input, this.#context, (batch) => this.#consume(batch));
+    const consumed = drainBatches(this.#input, this.#context, (batch) => this.#aggregateBatch(batch));
     return chain(
       chain(consumed, () => forEachSequentially(this.#distinctSpills, (spill) => spill.settle())),
       () => this.#emitGroups(0),
     );
   }
 
-  #consume(batch: Batch): ValueOrPromise<void> {
+  #aggregateBatch(batch: Batch): ValueOrPromise<void> {
     const isOneGroup = this.#groupBy.length === 0;
     const groups = isOneGroup ? zeroGroupIds(batch.length) : this.#grouping.assign(batch, this.#context);
     for (const accumulator of this.#accumulators) {

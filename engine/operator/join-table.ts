@@ -36,7 +36,7 @@ export class JoinHashTable {
   readonly #leftFunctions: readonly KeyFunction[];
   readonly #rightKeyFunctions: readonly KeyFunction[];
   /** The keys that are not null-safe. */
-  readonly #strictKeys: readonly number[];
+  readonly #nullRejectingKeys: readonly number[];
   readonly #keyIds: CompositeKeyDictionary;
   /** The first and last row of each key's chain. */
   readonly #chainHeads: number[] = [];
@@ -53,7 +53,7 @@ export class JoinHashTable {
     this.#context = context;
     this.#leftFunctions = options.leftKeys.map((key) => groupKeyOf(key.type));
     this.#rightKeyFunctions = options.rightKeys.map((key) => groupKeyOf(key.type));
-    this.#strictKeys = options.rightKeys.flatMap((_, i) => (options.nullSafeKeys?.includes(i) === true ? [] : [i]));
+    this.#nullRejectingKeys = options.rightKeys.flatMap((_, i) => (options.nullSafeKeys?.includes(i) === true ? [] : [i]));
     this.#keyIds = new CompositeKeyDictionary(options.rightKeys.map((key) => key.type));
   }
 
@@ -71,7 +71,7 @@ export class JoinHashTable {
     const start = this.#store.length;
     this.#store.append(batch);
     this.#reserve(this.#store.length);
-    const columns = this.#evaluate(this.#options.rightKeys, batch);
+    const columns = this.#evaluateKeys(this.#options.rightKeys, batch);
     const keys = this.#keyIds.assign(columns, batch.length, true);
     for (let i = 0; i < batch.length; i++) {
       if (this.#hasNullKey(columns, i)) this.#recordNullKeyRow(columns, i, start + i);
@@ -99,12 +99,12 @@ export class JoinHashTable {
     this.#nextInChain = grown;
   }
 
-  #evaluate(keys: readonly CompiledExpression[], batch: Batch): (readonly Datum[])[] {
+  #evaluateKeys(keys: readonly CompiledExpression[], batch: Batch): (readonly Datum[])[] {
     return keys.map((key) => key.evaluate(batch, this.#context).values);
   }
 
   #hasNullKey(columns: readonly (readonly Datum[])[], row: number): boolean {
-    for (const key of this.#strictKeys) if (columns[key]![row] === null) return true;
+    for (const key of this.#nullRejectingKeys) if (columns[key]![row] === null) return true;
     return false;
   }
 
@@ -130,7 +130,7 @@ export class JoinHashTable {
 
   /** Returns the first candidate row for each row of a left batch, or −1. */
   probe(batch: Batch): Int32Array {
-    const columns = this.#evaluate(this.#options.leftKeys, batch);
+    const columns = this.#evaluateKeys(this.#options.leftKeys, batch);
     const rows = this.#keyIds.assign(columns, batch.length, false);
     for (let i = 0; i < rows.length; i++) {
       const key = rows[i]!;
@@ -160,8 +160,8 @@ export class JoinHashTable {
    * Returns a test of whether an unmatched left row compares as unknown with some right row that satisfies `belongs`.
    * That is the case if all key parts are equal or NULL, and at least one is NULL.
    */
-  unknownTest(batch: Batch, belongs: (left: number, right: number) => boolean): (row: number) => boolean {
-    const columns = this.#evaluate(this.#options.leftKeys, batch);
+  unknownMatchPredicate(batch: Batch, belongs: (left: number, right: number) => boolean): (row: number) => boolean {
+    const columns = this.#evaluateKeys(this.#options.leftKeys, batch);
     return (left) => {
       const parts = columns.map((values, c) => (values[left] === null ? null : this.#leftFunctions[c]!(values[left]!)));
       const candidates = parts.includes(null) ? this.#allRows() : this.#nullKeyRows;
@@ -177,7 +177,7 @@ export class JoinHashTable {
 
   #allRows(): readonly NullKeyRow[] {
     if (this.#allRowsCache !== undefined) return this.#allRowsCache;
-    const columns = this.#evaluate(this.#options.rightKeys, this.#store.view());
+    const columns = this.#evaluateKeys(this.#options.rightKeys, this.#store.view());
     this.#allRowsCache = Array.from({ length: this.#store.length }, (_, row) => ({
       row,
       parts: columns.map((values, c) => (values[row] === null ? null : this.#rightKeyFunctions[c]!(values[row]!))),

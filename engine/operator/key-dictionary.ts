@@ -58,7 +58,7 @@ export class KeyDictionary {
   }
 
   /** Returns the number of each value. A new value gets the next number, or −1 unless `canGrow` is set. */
-  numbersOf(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
+  assignIds(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
     const numbers = newInt32s(length);
     for (let i = this.#assignIdsByAbbreviatedKey(values, numbers, canGrow); i < length; i++) {
       const value = values[i]!;

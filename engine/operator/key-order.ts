@@ -65,7 +65,7 @@ export class KeyOrder {
   }
 
   /** Returns the rows whose first key does not sort after that of `last`, a batch of one row. */
-  notAfter(batch: Batch, last: Batch): readonly number[] {
+  rowsUpToCutoff(batch: Batch, last: Batch): readonly number[] {
     const { column, descending } = this.#keys[0]!;
     const compare = this.#comparators[0]!;
     const { values } = batch.columns[column]!;
@@ -258,7 +258,7 @@ function dateTimeSortPrefix({ date, micros }: DateTime): number {
 
 /** The values of a repeated period tie with its end, and the comparator orders them. */
 function timestampSortPrefix(value: DateTime): number {
-  return dateTimeSortPrefix(value.repeatSeconds === 0 ? value : value.repeatEnd());
+  return dateTimeSortPrefix(value.repeatSeconds === 0 ? value : value.endOfRepeatedPeriod());
 }
 
 function bytesSortPrefix(value: Uint8Array): number {

@@ -13,7 +13,7 @@ export class OrderedMerge implements Operator {
   readonly output: readonly FieldType[];
   readonly #inputs: readonly Operator[];
   readonly #order: KeyOrder;
-  #merged: BatchSource<Batch> | undefined;
+  #mergedBatches: BatchSource<Batch> | undefined;
 
   constructor(inputs: readonly Operator[], output: readonly FieldType[], keys: readonly KeyColumn[]) {
     this.output = output;
@@ -23,12 +23,12 @@ export class OrderedMerge implements Operator {
 
   open(): ValueOrPromise<void> {
     const merge = new KWayMerge<Batch>(this.#order, this.#inputs);
-    this.#merged = merge.batches(gatherColumns(this.output), MAX_BATCH_ROWS);
+    this.#mergedBatches = merge.batches(gatherColumns(this.output), MAX_BATCH_ROWS);
     return forEachSequentially(this.#inputs, (input) => input.open());
   }
 
   next(): ValueOrPromise<Batch | null> {
-    return this.#merged?.next() ?? null;
+    return this.#mergedBatches?.next() ?? null;
   }
 
   close(): ValueOrPromise<void> {

@@ -54,7 +54,7 @@ export class HashJoinProbe {
     this.#finished = true;
     if (this.#emitsJoinedRows) return null;
     const { kind } = this.#options;
-    const isUnknown = isNullAware(kind) ? this.unknowns() : undefined;
+    const isUnknown = isNullAware(kind) ? this.unknownMatchTest() : undefined;
     return semiJoinOutput(kind, this.#batch, this.matched, isUnknown, this.#outputTypes) ?? null;
   }
 
@@ -139,9 +139,9 @@ export class HashJoinProbe {
    * Returns a test of whether an unmatched left row compares as unknown with some right row: a NULL on either side, and
    * no part unequal.
    */
-  unknowns(): (row: number) => boolean {
+  unknownMatchTest(): (row: number) => boolean {
     const { residual } = this.#options;
-    return this.#table.unknownTest(this.#batch, (left, right) =>
+    return this.#table.unknownMatchPredicate(this.#batch, (left, right) =>
       residual === undefined ? true : residual.select(this.#joinedBatch([left], [right]), this.#context).length === 1,
     );
   }

@@ -21,6 +21,6 @@ export class TopNCutoff {
    */
   passing(batch: Batch): readonly number[] | undefined {
     if (this.#cutoffRow === undefined) return undefined;
-    return this.#cutoffRow.order.notAfter(batch, this.#cutoffRow.row);
+    return this.#cutoffRow.order.rowsUpToCutoff(batch, this.#cutoffRow.row);
   }
 }

@@ -62,7 +62,7 @@ export class SortedRows {
   readonly #outputTypes: readonly FieldType[];
   #store: RowStore;
   #runs: SortedRun[] = [];
-  #spilled: ExternalSort<Batch, BatchSpillFile> | undefined;
+  #externalSort: ExternalSort<Batch, BatchSpillFile> | undefined;
   #merge: BatchSource<Batch> | undefined;
   #chargedBytes = 0;
 
@@ -109,7 +109,7 @@ export class SortedRows {
     this.#finishSortedRun();
     const { order, types } = this.#sortKeyAppender;
     const context = this.#context;
-    this.#spilled ??= new ExternalSort({
+    this.#externalSort ??= new ExternalSort({
       order: rowOrder(order, 0),
       gather: gatherColumns(types),
       write: (file, batch, blocks) => file.write(batch, blocks),
@@ -118,7 +118,7 @@ export class SortedRows {
       isContinuous: false,
       yieldPoint: () => yieldOrInterrupt(context),
     });
-    await this.#spilled.addRun(mergeRuns(this.#runs.splice(0), order, types));
+    await this.#externalSort.addRun(mergeRuns(this.#runs.splice(0), order, types));
     context.memory.release(this.#chargedBytes);
     this.#chargedBytes = 0;
   }
@@ -127,7 +127,7 @@ export class SortedRows {
   next(): ValueOrPromise<Batch | null> {
     if (this.#merge !== undefined) return this.#merge.next();
     this.#finishSortedRun();
-    const spilled = this.#spilled;
+    const spilled = this.#externalSort;
     const merged = spilled
       ? this.#mergeSpilled(spilled)
       : mergeRuns(this.#runs, this.#sortKeyAppender.order, this.#outputTypes);
@@ -148,8 +148,8 @@ export class SortedRows {
     this.#runs = [];
     this.#merge = undefined;
     this.#store = new RowStore(this.#sortKeyAppender.types);
-    const spilled = this.#spilled;
-    this.#spilled = undefined;
+    const spilled = this.#externalSort;
+    this.#externalSort = undefined;
     return spilled?.close();
   }
 }

@@ -18,7 +18,7 @@ import type { Operator } from './operator.ts';
 import { pullNextBatch } from './pull.ts';
 
 /** The accumulators are replaced after this many groups, because they keep the state of every group they have seen. */
-const MANY_GROUPS = 4096;
+const MAX_GROUPS_PER_ACCUMULATOR = 4096;
 
 export class StreamingAggregation implements Operator {
   readonly output: readonly FieldType[];
@@ -88,7 +88,8 @@ export class StreamingAggregation implements Operator {
   #consume(batch: Batch): ValueOrPromise<Batch | undefined> {
     const closed = new RowStore(this.output);
     const isFull =
-      this.#groupCount >= MANY_GROUPS || this.#accumulators.some(({ heldBytes }) => heldBytes !== undefined);
+      this.#groupCount >= MAX_GROUPS_PER_ACCUMULATOR ||
+      this.#accumulators.some(({ heldBytes }) => heldBytes !== undefined);
     return chain(isFull && this.#groupCount > 0 ? this.#finishCurrentGroup(batch, closed) : batch, (rest) => {
       if (rest.length > 0) this.#aggregateBatch(rest, closed);
       return closed.length === 0 ? undefined : closed.view();

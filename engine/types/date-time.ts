@@ -125,11 +125,11 @@ export class DateTime {
   compareInstant(other: DateTime): number {
     if ((this.repeatSeconds === 0) === (other.repeatSeconds === 0)) return this.compare(other);
     if (this.repeatSeconds === 0) return -other.compareInstant(this);
-    return this.repeatEnd().compare(other) > 0 ? 1 : -1;
+    return this.endOfRepeatedPeriod().compare(other) > 0 ? 1 : -1;
   }
 
   /** For a second occurrence, returns the first local time after the repeated period. */
-  repeatEnd(): DateTime {
+  endOfRepeatedPeriod(): DateTime {
     return this.plus(0, this.repeatSeconds * MICROS_PER_SECOND - this.microsecond) ?? this;
   }
 

@@ -68,7 +68,7 @@ export class GtidSet {
     const header = reader.u64le();
     const hasTags = header >> 56n === TAGGED_ENCODING_MARKER;
     for (let sources = hasTags ? BigInt.asUintN(48, header >> 8n) : header; sources > 0n; sources--) {
-      const uuid = sourceText(reader.bytes(SOURCE_UUID_BYTES));
+      const uuid = uuidFromBytes(reader.bytes(SOURCE_UUID_BYTES));
       const source = taggedSource(uuid, hasTags ? readGtidTag(reader) : '');
       for (let count = reader.u64le(); count > 0n; count--) {
         const first = reader.u64le();
@@ -146,7 +146,7 @@ export class GtidSet {
     writer.u64le(hasTags ? (TAGGED_ENCODING_MARKER << 56n) | (count << 8n) | TAGGED_ENCODING_MARKER : count);
     for (const [source, runs] of this.#intervals) {
       const [uuid = '', tag = ''] = source.split(':');
-      writer.bytes(sourceBytes(uuid));
+      writer.bytes(uuidToBytes(uuid));
       if (hasTags) writer.bytes(gtidTagBytes(tag));
       writer.u64le(BigInt(runs.length));
       for (const [first, last] of runs) writer.u64le(first).u64le(last + 1n);
@@ -200,11 +200,11 @@ export function readGtidTag(reader: ByteReader): string {
   return tag;
 }
 
-export function sourceBytes(source: string): Buffer {
+export function uuidToBytes(source: string): Buffer {
   return Buffer.from(source.replaceAll('-', ''), 'hex');
 }
 
-export function sourceText(bytes: Uint8Array): string {
+export function uuidFromBytes(bytes: Uint8Array): string {
   const hex = Buffer.from(bytes).toString('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }

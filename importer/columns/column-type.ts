@@ -2,7 +2,7 @@
 
 import { defined } from '../../base/index.ts';
 import { type Cell, ImportError, isFreeText, quoteForMessage, type Settings, textOf } from '../reading.ts';
-import { type DateOrder, ISO, parseMoment } from './dates.ts';
+import { type DateOrder, ISO, parseDateTime } from './dates.ts';
 import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
 import {
   CANDIDATE_TYPE_BITS,
@@ -241,7 +241,7 @@ export function cellConverter(
       return numberText(defined(parseNumber(text, conversion), 'the profile has seen every number'));
     }
     if (ISO.test(text)) return text;
-    return defined(parseMoment(text, conversion, settings.dateOrder !== undefined), 'the profile has seen every date')
+    return defined(parseDateTime(text, conversion, settings.dateOrder !== undefined), 'the profile has seen every date')
       .text;
   };
 }

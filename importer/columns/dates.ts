@@ -68,7 +68,7 @@ function dateParts(
   return year.length === 2 && isOrderGiven ? [(year < '70' ? '20' : '19') + year, Number(month), day, rest] : undefined;
 }
 
-export function parseMoment(text: string, order: DateOrder, isOrderGiven: boolean): ParsedDateCell | undefined {
+export function parseDateTime(text: string, order: DateOrder, isOrderGiven: boolean): ParsedDateCell | undefined {
   if (ISO.test(text)) {
     if (!isDate(Number(text.slice(0, 4)), Number(text.slice(5, 7)), Number(text.slice(8, 10)))) return undefined;
     const hasTime = text.length > 10;

@@ -38,7 +38,7 @@ function findColumnByName<Column extends { readonly name: string }>(
  * Returns the name of each column and its type if that is given, by an option or by the table that exists. Throws if a name is
  * unknown.
  */
-export function declarations(
+export function declaredColumns(
   names: readonly string[],
   existing: readonly ColumnNameAndType[] | undefined,
   settings: Settings,
@@ -106,7 +106,7 @@ export function planImportColumns(
     isJson: detected.header === undefined,
     allowsVarchar: profiles.filter(isText).length <= MAX_VARCHAR_COLUMNS,
   };
-  const columns = declarations(columnNames(written, notes), existing, settings).map(
+  const columns = declaredColumns(columnNames(written, notes), existing, settings).map(
     ({ name, type }, at): PlannedColumn => {
       const position = positions[at] as number;
       const profile = profiles[position] as ColumnProfile;

@@ -4,7 +4,7 @@
  */
 
 import { type Cell, isFreeText, type Settings, type TypedCell, textOf } from '../reading.ts';
-import { type DateOrder, dependsOnDateOrder, parseMoment, timeDecimals } from './dates.ts';
+import { type DateOrder, dependsOnDateOrder, parseDateTime, timeDecimals } from './dates.ts';
 import {
   type DecimalMark,
   type FloatType,
@@ -52,7 +52,7 @@ export function looksLikeValue(cell: Cell | undefined): boolean {
     !isFreeText(cell ?? '') ||
     MISSING_VALUE_PATTERN.test(text) ||
     SHORT_DATE.test(text) ||
-    new ColumnProfile({}).fitsOf(text, 0) !== 0
+    new ColumnProfile({}).candidateTypesOf(text, 0) !== 0
   );
 }
 
@@ -115,7 +115,7 @@ export class ColumnProfile {
       this.examples.missing ??= { line, text };
       return;
     }
-    const fits = this.fitsOf(isFreeText(cell) ? text : cell, line);
+    const fits = this.candidateTypesOf(isFreeText(cell) ? text : cell, line);
     if (typeof cell !== 'string' && cell.kind === 'text' && !this.#hasConfiguredNotation(fits))
       this.examples.statedText ??= { line, text };
     this.count++;
@@ -153,7 +153,7 @@ export class ColumnProfile {
   }
 
   /** Returns the interpretations of one value, and records its extent. */
-  fitsOf(cell: string | TypedCell, line: number): number {
+  candidateTypesOf(cell: string | TypedCell, line: number): number {
     if (typeof cell !== 'string') {
       if (cell.kind === 'number') return this.#addUnambiguousNumber(cell.text, line);
       return cell.kind === 'string' ? this.#addTemporal(cell.text, line) : 0;
@@ -215,7 +215,7 @@ export class ColumnProfile {
     let fits = 0;
     let other: string | undefined;
     for (const order of orders) {
-      const moment = parseMoment(text, order, dateOrder !== undefined);
+      const moment = parseDateTime(text, order, dateOrder !== undefined);
       if (moment === undefined) continue;
       if (other !== undefined && other !== moment.text) this.examples.ambiguous ??= { line, text };
       other = moment.text;

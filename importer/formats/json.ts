@@ -27,7 +27,7 @@ interface JsonTextWithLine {
   readonly line: number;
 }
 
-function find(pattern: RegExp, text: string, from: number): number {
+function indexOfPattern(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from;
   return pattern.test(text) ? pattern.lastIndex - 1 : INCOMPLETE_VALUE;
 }
@@ -44,9 +44,9 @@ function stringEnd(text: string, start: number): number {
 /** Returns the offset after the value at `start`. It does not validate the value. */
 function valueEnd(text: string, start: number, line: number): number {
   if (text[start] === '"') return stringEnd(text, start);
-  if (text[start] !== '{' && text[start] !== '[') return find(SCALAR_END, text, start);
+  if (text[start] !== '{' && text[start] !== '[') return indexOfPattern(SCALAR_END, text, start);
   let depth = 0;
-  for (let at = start; at !== INCOMPLETE_VALUE; at = find(QUOTE_OR_BRACKET, text, at)) {
+  for (let at = start; at !== INCOMPLETE_VALUE; at = indexOfPattern(QUOTE_OR_BRACKET, text, at)) {
     const character = text[at];
     at = character === '"' ? stringEnd(text, at) : at + 1;
     if (at === INCOMPLETE_VALUE) break;
@@ -69,12 +69,12 @@ function membersOf({ text, line }: JsonTextWithLine): readonly (readonly [name: 
     throw new ImportError(`the record is not valid JSON: ${cause}`, line + countLines(text, 0, position));
   }
   const members: [string, string, number][] = [];
-  for (let at = find(NEXT_TOKEN, text, 1); text[at] === '"'; ) {
+  for (let at = indexOfPattern(NEXT_TOKEN, text, 1); text[at] === '"'; ) {
     const nameEnd = stringEnd(text, at);
-    const start = find(NEXT_TOKEN, text, nameEnd);
+    const start = indexOfPattern(NEXT_TOKEN, text, nameEnd);
     const end = valueEnd(text, start, line);
     members.push([unquoted(text.slice(at, nameEnd), line), text.slice(start, end), start]);
-    at = find(NEXT_TOKEN, text, end);
+    at = indexOfPattern(NEXT_TOKEN, text, end);
   }
   return members;
 }
@@ -117,7 +117,7 @@ class RecordSplitter {
     if (chunk !== undefined && text.length < this.#minRescanLength) return [];
     const records: JsonTextWithLine[] = [];
     let done = 0;
-    for (let at = find(NEXT_TOKEN, text, 0); at !== INCOMPLETE_VALUE; at = find(NEXT_TOKEN, text, done)) {
+    for (let at = indexOfPattern(NEXT_TOKEN, text, 0); at !== INCOMPLETE_VALUE; at = indexOfPattern(NEXT_TOKEN, text, done)) {
       this.#line += countLines(text, done, at);
       done = at;
       const isRecord = this.#startsRecordAt(text, at);

@@ -1,6 +1,6 @@
 /** Finds the table in the rows of a CSV file or a sheet: the titles above it, its header, and a row of totals below it. */
 
-import { parseMoment } from '../columns/dates.ts';
+import { parseDateTime } from '../columns/dates.ts';
 import { parseNumber } from '../columns/numbers.ts';
 import { looksLikeValue } from '../columns/profile.ts';
 import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
@@ -77,7 +77,7 @@ function hasLabelAboveValues([first, ...others]: readonly Row[]): boolean {
 function startsWithHeader(rows: readonly Row[]): boolean {
   const [first] = rows;
   if (first === undefined || !hasNonHeaderValues(first) || hasLabelAboveValues(rows)) return true;
-  const isDate = (cell: Cell | undefined): boolean => parseMoment(textOf(cell), 'ymd', false) !== undefined;
+  const isDate = (cell: Cell | undefined): boolean => parseDateTime(textOf(cell), 'ymd', false) !== undefined;
   const isNumber = (cell: Cell | undefined): boolean => parseNumber(textOf(cell), 'point') !== undefined;
   if (first.cells.filter((cell, at) => isDate(cell) && isNumber(rows[1]?.cells[at])).length > 1) return true;
   const years = nonEmptyCells(first).filter(looksLikeValue).map(textOf);

@@ -38,7 +38,7 @@ export class JoinChain {
     }
   }
 
-  get takesCondition(): boolean {
+  get hasOpenJoin(): boolean {
     return this.#operators.length > 0;
   }
 
@@ -53,7 +53,7 @@ export class JoinChain {
   }
 
   /** Turns the open join `table full JOIN …` into a full outer join of `table`, which loses that alias. */
-  takeAliasAsFull(table: BaseTable): void {
+  reinterpretAliasAsFullJoin(table: BaseTable): void {
     if (this.#operands.at(-2) !== table) return;
     this.#operands.splice(-2, 1, { ...table, alias: undefined });
     this.#operators.splice(-1, 1, { type: 'full', natural: false });

@@ -53,7 +53,7 @@ const MS_PER_SECOND = 1000;
 /** The half-life of a rate after the traffic stops. */
 const HALF_LIFE_MS = 20_000;
 /** The weight of the first complete report after a split against the estimated rates. */
-const ESTIMATE_SHARE = 0.5;
+const POST_SPLIT_REPORT_WEIGHT = 0.5;
 /** The hot thresholds, the same as in TiKV's PD. A region is hot if it reaches any of them. */
 const HOT_THRESHOLDS: Readonly<Record<FlowKind, FlowRate>> = {
   read: { bytes: 8192, keys: 128, requests: 128 },
@@ -100,7 +100,7 @@ export class HotRegions {
   }
 
   /** Returns by how much a store's load typically differs from one report to the next. */
-  noiseOf(storeId: StoreId): number {
+  loadNoiseOf(storeId: StoreId): number {
     return this.#loadNoiseByStore.get(storeId) ?? 0;
   }
 
@@ -141,8 +141,8 @@ export class HotRegions {
     for (const { regionId, range } of parts) {
       const inside = whole.loadKeys.filter((key) => key >= range.start && (range.end === undefined || key < range.end));
       const share = whole.loadKeys.length === 0 ? 1 / parts.length : inside.length / whole.loadKeys.length;
-      const read = { ...whole.read, ...scaled(whole.read, share) };
-      const write = { ...whole.write, ...scaled(whole.write, share) };
+      const read = { ...whole.read, ...scaleFlowRate(whole.read, share) };
+      const write = { ...whole.write, ...scaleFlowRate(whole.write, share) };
       const noise = Math.round(whole.noise * share);
       this.#setHotRegion(regionId, {
         ...whole,
@@ -168,9 +168,9 @@ export class HotRegions {
     const perSecond = MS_PER_SECOND / intervalMs;
     const read = { bytes: flow.bytesRead, keys: flow.keysRead, requests: flow.readRequests };
     const written = { bytes: flow.bytesWritten, keys: flow.keysWritten, requests: flow.writeRequests };
-    const rates = { read: scaled(read, perSecond), write: scaled(written, perSecond) };
+    const rates = { read: scaleFlowRate(read, perSecond), write: scaleFlowRate(written, perSecond) };
     const share =
-      known === undefined ? 1 : Math.max(known.isEstimated ? ESTIMATE_SHARE : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
+      known === undefined ? 1 : Math.max(known.isEstimated ? POST_SPLIT_REPORT_WEIGHT : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
     const noise = known?.noise ?? 0;
     const difference = known === undefined ? 0 : Math.abs(leaderOnlyLoad(rates) - leaderOnlyLoad(known));
     const next: HotRegion = {
@@ -200,7 +200,7 @@ export class HotRegions {
 
   #adjustStoreLoads(region: HotRegion, sign: 1 | -1): void {
     const { leader, noise } = region;
-    if (leader !== undefined) this.#loadNoiseByStore.set(leader, this.noiseOf(leader) + sign * noise);
+    if (leader !== undefined) this.#loadNoiseByStore.set(leader, this.loadNoiseOf(leader) + sign * noise);
     for (const storeId of region.stores) {
       const work = sign * loadOnStore(region, storeId);
       this.#loadByStore.set(storeId, this.loadOf(storeId) + work);
@@ -209,7 +209,7 @@ export class HotRegions {
   }
 }
 
-function scaled({ bytes, keys, requests }: FlowRate, factor: number): FlowRate {
+function scaleFlowRate({ bytes, keys, requests }: FlowRate, factor: number): FlowRate {
   const scale = (rate: number): number => Math.round(rate * factor);
   return { bytes: scale(bytes), keys: scale(keys), requests: scale(requests) };
 }

@@ -121,13 +121,13 @@ export class RegionTree {
    * Returns at most `limit` regions with a peer on the store, round-robin: each call continues where the previous one
    * stopped.
    */
-  peersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
-    return this.#stores.get(storeId)?.peers.forEachSequentially(limit) ?? [];
+  nextPeersOn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
+    return this.#stores.get(storeId)?.peers.takeNext(limit) ?? [];
   }
 
-  /** Like `peersInTurn`, for the regions that the store leads. */
+  /** Like `nextPeersOn`, for the regions that the store leads. */
   leadersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
-    return this.#stores.get(storeId)?.leaders.forEachSequentially(limit) ?? [];
+    return this.#stores.get(storeId)?.leaders.takeNext(limit) ?? [];
   }
 
   /** The number of regions for which this PD instance has received a heartbeat. */

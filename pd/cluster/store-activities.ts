@@ -45,11 +45,11 @@ export class StoreActivities {
   }
 
   /** Returns whether the clients of the store's node have used the region lately. */
-  isUsedOn(storeId: StoreId, regionId: RegionId): boolean {
+  wasAccessedFromNode(storeId: StoreId, regionId: RegionId): boolean {
     return this.#accessedRegionsByStore.get(storeId)?.regions.has(regionId) === true;
   }
 
-  isUsedOnAnyNode(regionId: RegionId): boolean {
+  wasAccessedFromAnyNode(regionId: RegionId): boolean {
     return [...this.#accessedRegionsByStore.values()].some(({ regions }) => regions.has(regionId));
   }
 }

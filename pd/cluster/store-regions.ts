@@ -39,7 +39,7 @@ export class RoundRobinRegions extends Map<RegionId, RegionEntry> {
   #cursor: IterableIterator<RegionEntry> | undefined;
 
   /** Yields at most `limit` distinct regions, continuing where the previous call stopped. */
-  *forEachSequentially(limit: number): Generator<RegionInfo> {
+  *takeNext(limit: number): Generator<RegionInfo> {
     for (let left = Math.min(limit, this.size); left > 0; left--) {
       let next = this.#cursor?.next();
       if (next === undefined || next.done === true) {

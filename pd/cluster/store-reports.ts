@@ -26,7 +26,7 @@ export class StoreReports {
   }
 
   /** Returns the report of a store. For a store without a heartbeat, it creates one that starts the timeout now. */
-  expect(storeId: StoreId, nowMs: number): StoreReport {
+  getOrCreate(storeId: StoreId, nowMs: number): StoreReport {
     return memoized(this.#reports, storeId, () => ({ heartbeat: undefined, heardAtMs: nowMs, heardAtWallMs: 0 }));
   }
 
@@ -34,7 +34,7 @@ export class StoreReports {
     this.#disconnectedAtMs.delete(storeId);
   }
 
-  connectionBroke(storeId: StoreId, nowMs: number): void {
+  markDisconnected(storeId: StoreId, nowMs: number): void {
     this.#disconnectedAtMs.set(storeId, nowMs);
   }
 
@@ -48,7 +48,7 @@ export class StoreReports {
    * Returns the stores that cannot reach PD according to other stores. A report counts for `validMs`, and only until PD
    * hears from the store itself.
    */
-  reportedWithoutPd(nowMs: number, validMs: number): ReadonlySet<StoreId> {
+  storesUnableToReachPd(nowMs: number, validMs: number): ReadonlySet<StoreId> {
     const found = new Set<StoreId>();
     for (const { heartbeat, heardAtMs } of this.#reports.values()) {
       if (heartbeat?.storesWithoutPd === undefined || nowMs - heardAtMs >= validMs) continue;

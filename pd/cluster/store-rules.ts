@@ -67,7 +67,7 @@ export function isRegisteredAtAddress(stores: Stores, { storeId, address, labels
 }
 
 /** Throws PdError 'store-not-found'. */
-export function knownStore(stores: Stores, storeId: number): StoreDescriptor {
+export function requireStore(stores: Stores, storeId: number): StoreDescriptor {
   const found = stores.get(storeId as StoreId);
   if (found === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
   return found;
@@ -75,7 +75,7 @@ export function knownStore(stores: Stores, storeId: number): StoreDescriptor {
 
 /** Changes the state of a store. Throws PdError if the store is unknown or a tombstone. */
 export function withStoreState(stores: Stores, storeId: StoreId, state: StoreDescriptor['state']): Stores {
-  const store = knownStore(stores, storeId);
+  const store = requireStore(stores, storeId);
   if (store.state === state) return stores;
   if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
   return new Map(stores).set(storeId, { ...store, state });

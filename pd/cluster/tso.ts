@@ -36,7 +36,7 @@ export class TimestampState {
     this.#fractionalPhysicalMs = this.#physicalMs;
   }
 
-  /** Returns the time to pass to `take` and `wantedBoundMs`: the wall clock, unless that is far behind the timestamps. */
+  /** Returns the time to pass to `take` and `nextBoundToPersistMs`: the wall clock, unless that is far behind the timestamps. */
   nowMs(clock: Clock): number {
     const wallMs = clock.nowMs();
     const monotonicMs = clock.monotonicMs();
@@ -49,13 +49,13 @@ export class TimestampState {
   }
 
   /** Returns the next bound to persist, or undefined while the current one is far enough ahead. */
-  wantedBoundMs(nowMs: number): number | undefined {
+  nextBoundToPersistMs(nowMs: number): number | undefined {
     const needMs = Math.max(this.#physicalMs, nowMs);
     return this.#persistedUpperBoundMs - needMs < TSO_SAVE_WINDOW_MS / 2 ? needMs + TSO_SAVE_WINDOW_MS : undefined;
   }
 
   /** Raises all future timestamps to at least `physicalMs`, regardless of the clock. */
-  raise(physicalMs: number): void {
+  advanceTo(physicalMs: number): void {
     if (physicalMs <= this.#physicalMs) return;
     this.#physicalMs = physicalMs;
     this.#logical = 0;
@@ -63,7 +63,7 @@ export class TimestampState {
   }
 
   /** Records that `boundMs` has been persisted. */
-  boundSaved(boundMs: number): void {
+  markBoundPersisted(boundMs: number): void {
     assert(boundMs >= this.#persistedUpperBoundMs, 'the durable bound never goes back');
     this.#persistedUpperBoundMs = boundMs;
   }

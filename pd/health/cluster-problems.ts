@@ -4,8 +4,8 @@ import type { StoreId } from '../../base/index.ts';
 import type { Region } from '../protocol/meta.ts';
 import type { StoreFaultKind } from '../protocol/store-trouble.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
-import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
-import { troublesOf } from '../schedule/store-troubles.ts';
+import { isStoreUnavailable, regionsWithoutMajority } from '../schedule/quorum.ts';
+import { storeFaultsOf } from '../schedule/store-troubles.ts';
 import { type Condition, type Problem, problem } from './conditions.ts';
 import { type RegionHealthSummary, summarizeRegionHealth } from './region-faults.ts';
 
@@ -63,7 +63,7 @@ export function idsText(noun: string, ids: Iterable<number>): string {
 function storeProblems(view: ClusterView, seen: StoreView, { silent }: RegionHealthSummary): readonly Problem[] {
   const { storeId, address } = seen.store;
   const name = `Store ${storeId} at ${address}`;
-  const found = troublesOf(view, seen).map(({ kind, reason, replicas }) => {
+  const found = storeFaultsOf(view, seen).map(({ kind, reason, replicas }) => {
     const [condition, predicate] = CONDITIONS_BY_STORE_FAULT[kind];
     const regionIds = replicas?.map(({ regionId }) => regionId);
     const where = regionIds === undefined ? '' : `, in ${idsText('region', regionIds)}`;
@@ -80,7 +80,7 @@ function storeProblems(view: ClusterView, seen: StoreView, { silent }: RegionHea
 
 function quorumProblems(view: ClusterView): readonly Problem[] {
   const regions = regionsWithoutMajority(view, view.stores.keys());
-  return regions.length === 0 ? [] : [quorumProblem(regions, (storeId) => isMissing(view, storeId))];
+  return regions.length === 0 ? [] : [quorumProblem(regions, (storeId) => isStoreUnavailable(view, storeId))];
 }
 
 /** Describes regions that have lost their quorum, and names the stores that they miss. */

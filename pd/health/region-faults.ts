@@ -3,7 +3,7 @@
 import type { RegionId, StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
-import { hasMajority, isMissing } from '../schedule/quorum.ts';
+import { hasMajority, isStoreUnavailable } from '../schedule/quorum.ts';
 import { fitRegion } from '../schedule/rules/fit.ts';
 
 /** The problems that the replicas of a region can have. */
@@ -42,7 +42,7 @@ export function faultsOf(view: ClusterView, info: RegionInfo): readonly RegionFa
     ['extra-peer', !isShort && orphans.length > 0],
     ['wrong-place', misfits > 0 || (isShort && orphans.length > 0)],
     ['no-leader', info.leader === undefined || !info.isHeard],
-    ['no-majority', !hasMajority(info.region, (storeId) => !isMissing(view, storeId))],
+    ['no-majority', !hasMajority(info.region, (storeId) => !isStoreUnavailable(view, storeId))],
   ];
   return faults.flatMap(([fault, isThere]) => (isThere ? [fault] : []));
 }
@@ -57,7 +57,7 @@ export function summarizeRegionHealth(view: ClusterView): RegionHealthSummary {
     const faults = faultsOf(view, info);
     for (const fault of faults) counts[fault]++;
     // Without a current report from the leader, the rest would be outdated.
-    if (!info.isHeard || leader === undefined || isMissing(view, leader.storeId)) continue;
+    if (!info.isHeard || leader === undefined || isStoreUnavailable(view, leader.storeId)) continue;
     if (faults.includes('miss-peer') && view.rules.replicaCount(region.range) <= view.stores.size)
       incomplete.push(region.regionId);
     for (const { peer } of downPeers) {

@@ -13,7 +13,7 @@ export interface StoreCpu {
 }
 
 /** A sample of the transactions that wrote to a region and had their primary key in another one. */
-export interface CommitLink {
+export interface CrossRegionCommitSample {
   readonly regionId: RegionId;
   /** A region key. The store may have no replica of that region, so PD looks it up. */
   readonly primary: Key;
@@ -34,5 +34,5 @@ export interface StoreActivity {
   readonly activeSeconds: number;
   /** The regions that the gateway's clients have used lately. The node remembers them, because PD's leader changes. */
   readonly usedRegions: readonly RegionId[];
-  readonly commitLinks: readonly CommitLink[];
+  readonly commitLinks: readonly CrossRegionCommitSample[];
 }

@@ -23,7 +23,7 @@ import { compareEpochs, type Region } from '../protocol/meta.ts';
 import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { type LostRegion, MAX_RECORDED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
-import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
+import { isStoreUnavailable, regionsWithoutMajority } from '../schedule/quorum.ts';
 import type { DurableState } from '../state/durable-state.ts';
 import {
   type Inventories,
@@ -142,7 +142,7 @@ export class Recovery {
     const view = this.#host.view();
     const waiting = pendingStores(round);
     if (waiting.length > 0) {
-      const waitingFor = waiting.map((storeId) => ({ ...describe(storeId), isSilent: isMissing(view, storeId) }));
+      const waitingFor = waiting.map((storeId) => ({ ...describe(storeId), isSilent: isStoreUnavailable(view, storeId) }));
       return { ...none, waitingFor };
     }
     const regions = this.#lostRegions(planRecovery(round.inventories));
@@ -200,12 +200,12 @@ export class Recovery {
     }
     for (const storeId of storeIds) {
       if (!stores.has(storeId)) throw new PdError('store-not-found', `store ${storeId} is not known`);
-      if (isMissing(view, storeId)) continue;
+      if (isStoreUnavailable(view, storeId)) continue;
       rejectPdRequest(`store ${storeId} is alive; unsafe recovery can remove only permanently lost stores`);
     }
     if (storeIds.length > 0) return [...new Set(storeIds)];
     const missed = new Set(this.regionsWithoutMajority.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)));
-    return [...missed].filter((storeId) => stores.has(storeId) && isMissing(view, storeId));
+    return [...missed].filter((storeId) => stores.has(storeId) && isStoreUnavailable(view, storeId));
   }
 
   #lossAssessmentFor(lost: readonly StoreId[]): DataLossAssessment {
@@ -254,7 +254,7 @@ export class Recovery {
     const { lead, shrink, remove } = plan;
     const isLast = lead.length + shrink.length + remove.length === 0;
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
-    await this.#recordStep(describe(plan, create));
+    await this.#recordStep(describeRecoveryPlan(plan, create));
     if (this.#host.nowMs() - this.#lastProgressAtMs > NO_PROGRESS_TIMEOUT_MS) {
       await this.#finishRecovery('some regions are making no progress; see the logs of the stores');
       return;
@@ -339,7 +339,7 @@ export class Recovery {
 
 /** Returns whether the store has sent no heartbeat to this PD leader but has not timed out yet. */
 function lacksHeartbeat(view: ClusterView, storeId: StoreId): boolean {
-  return view.stores.get(storeId)?.heartbeat === undefined && !isMissing(view, storeId);
+  return view.stores.get(storeId)?.heartbeat === undefined && !isStoreUnavailable(view, storeId);
 }
 
 /** Returns the stores that have not responded in the round yet. */
@@ -353,7 +353,7 @@ function lostStoresOf(survivals: readonly SurvivingRegion[], inventories: Invent
   return [...new Set(members.map(({ storeId }) => storeId))].filter((storeId) => !inventories.has(storeId));
 }
 
-function describe({ lead, shrink, remove, gaps }: RecoveryPlan, create: readonly Region[]): string {
+function describeRecoveryPlan({ lead, shrink, remove, gaps }: RecoveryPlan, create: readonly Region[]): string {
   const parts: readonly (readonly [readonly unknown[], string])[] = [
     [lead, 'elect a leader without a quorum'],
     [shrink, 'remove their lost peers'],

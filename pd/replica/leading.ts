@@ -5,7 +5,7 @@
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import { DurableTimestampOracle } from '../server/bounded-oracle.ts';
-import { type DurableState, StateKeeper } from '../state/durable-state.ts';
+import { type DurableState, DurableStateStore } from '../state/durable-state.ts';
 import { notLeaderError, type Replica } from './replica.ts';
 import { changeBetween } from './shared-map.ts';
 import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
@@ -14,11 +14,11 @@ import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
  * The cluster state as changed by this leader. It is the only writer in its term, so each change is computed from the
  * result of the previous one. `state` must match the current map of `replica`.
  */
-export function replicatedState(replica: Replica, state: DurableState): StateKeeper {
+export function replicatedState(replica: Replica, state: DurableState): DurableStateStore {
   const { term } = replica;
   // These are the entries that this version derives from the state. Entries that other versions added are left untouched.
   let saved = mapOfState(state);
-  return new StateKeeper(state, {
+  return new DurableStateStore(state, {
     checkWritable() {
       if (replica.term !== term) throw notLeaderError();
     },

@@ -38,11 +38,11 @@ export class Lease {
 
   /** Call this before Raft's tick, so that the heartbeats of that tick renew the lease. */
   tick(): void {
-    if (this.#node.beatsNext && !this.#isOnlyVoter()) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
+    if (this.#node.isHeartbeatDue && !this.#isOnlyVoter()) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
   }
 
   /** Call this when the node has become leader, before it sends its first messages. */
-  elected(): void {
+  onElected(): void {
     this.#electedAtMs = this.#clock.monotonicMs();
   }
 

@@ -73,12 +73,12 @@ export class MemberHealth {
   }
 
   /** Returns the trouble of another member if it is worse than this one's. */
-  worseTroubleOf(memberId: number): MemberDiskFault | undefined {
-    return this.#peerHealthReports.troubleWorseThan(this.#report.trouble, memberId);
+  worseDiskFaultOf(memberId: number): MemberDiskFault | undefined {
+    return this.#peerHealthReports.faultWorseThan(this.#report.trouble, memberId);
   }
 
   /** Returns whether another member is known to be fitter to lead than this one. */
-  isFitter(memberId: number): boolean {
+  isHealthier(memberId: number): boolean {
     const reports = this.#peerHealthReports;
     const other = reports.get(memberId);
     const { trouble, syncMs } = this.#report;

@@ -121,7 +121,7 @@ export class Replica {
     this.memberId = options.memberId;
     this.#options = options;
     this.health = new MemberHealth(clock, options.logger);
-    this.#hardState = restore(this.#storage, rounds);
+    this.#hardState = restoreRaftStorage(this.#storage, rounds);
     const { index, confState, data } = this.#storage.snapshot();
     this.#appliedIndex = index;
     this.#replicatedState = decodeMap(data);
@@ -132,7 +132,7 @@ export class Replica {
       id: options.memberId,
       electionTick: ELECTION_TICKS,
       heartbeatTick: HEARTBEAT_TICKS,
-      storage: this.#storageOfRaft(),
+      storage: this.#createRaftStorage(),
       randomBelow: () => 1 + random.below(ELECTION_JITTER_TICKS),
       applied: index,
       checkQuorum: true,
@@ -141,7 +141,7 @@ export class Replica {
       stepDownOnRemoval: true,
       ...(options.logger?.isLevelEnabled('debug') === true && { onEvent: raftEventLogger(options.logger) }),
     });
-    this.#lease = new Lease(this.#node, clock, () => this.#isAlone);
+    this.#lease = new Lease(this.#node, clock, () => this.#isOnlyVoter);
   }
 
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
@@ -274,7 +274,7 @@ export class Replica {
     if (this.health.needsProbe) this.#probeDisk();
     const nowMs = this.#options.clock.monotonicMs();
     if (!this.#node.isLeader || nowMs - this.#lastLeaderEvictionMs < LEADER_EVICTION_RETRY_MS) return;
-    const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#isCaughtUp(id));
+    const heir = this.#confState.voters.find((id) => this.health.isHealthier(id) && this.#isCaughtUp(id));
     if (heir === undefined) return;
     this.#lastLeaderEvictionMs = nowMs;
     void this.handOver(heir);
@@ -285,7 +285,7 @@ export class Replica {
     const { journal } = this.#options;
     if (this.#isReadyLoopRunning || this.#isClosed || this.#pendingDiskProbe !== undefined || journal.isFull) return;
     const round = { hardState: this.#hardState, entries: [] };
-    this.#pendingDiskProbe = this.#untilWritten(() => journal.append(round)).finally(() => {
+    this.#pendingDiskProbe = this.#writeWithRetry(() => journal.append(round)).finally(() => {
       this.#pendingDiskProbe = undefined;
     });
   }
@@ -299,13 +299,13 @@ export class Replica {
    * transfer has completed or timed out.
    */
   async handOver(memberId?: number): Promise<void> {
-    if (!this.#node.isLeader || this.#isAlone) return;
+    if (!this.#node.isLeader || this.#isOnlyVoter) return;
     const { progress } = this.#node.status();
     const others = this.#confState.voters.filter(
       (id) => id !== this.memberId && progress.get(id)?.recentActive === true,
     );
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
-    const to = memberId ?? others.find((id) => this.health.worseTroubleOf(id) === undefined) ?? others[0];
+    const to = memberId ?? others.find((id) => this.health.worseDiskFaultOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
     this.#lease.handOver();
     this.#tickAfter(1);
@@ -316,7 +316,7 @@ export class Replica {
     const untilMs = clock.monotonicMs() + ELECTION_MS;
     while (this.#node.isLeader && clock.monotonicMs() < untilMs) await pause(timers, TICK_MS);
     // The transferee might still campaign after the timeout, so only a new term can have a lease again.
-    if (this.#node.isLeader) this.#node.standAgain();
+    if (this.#node.isLeader) this.#node.campaignInNewTerm();
     this.#startReadyLoop();
   }
 
@@ -329,13 +329,13 @@ export class Replica {
     await this.#options.journal.close();
   }
 
-  get #isAlone(): boolean {
+  get #isOnlyVoter(): boolean {
     const { voters, votersOutgoing } = this.#confState;
     return voters.length === 1 && voters[0] === this.memberId && votersOutgoing.length === 0;
   }
 
   #tick(): void {
-    if (this.#isAlone && !this.#node.isLeader) this.#node.campaign();
+    if (this.#isOnlyVoter && !this.#node.isLeader) this.#node.campaign();
     for (let due = this.#timerTicks > 1 ? this.#skipIdleTicks() : this.#dueTicks(MAX_TICKS_PER_TIMER); due > 0; due--) {
       this.#lease.tick();
       if (this.#defersElection()) this.#node.tickQuiesced();
@@ -431,7 +431,7 @@ export class Replica {
   async #processReadyLoop(): Promise<void> {
     while (!this.#isClosed && this.#node.hasReady()) {
       const ready = this.#node.ready();
-      if (ready.softState?.raftState === 'StateLeader') this.#lease.elected();
+      if (ready.softState?.raftState === 'StateLeader') this.#lease.onElected();
       if (ready.softState !== undefined && this.#timerTicks > 1) this.#tickAfter(1);
       this.#send(ready.messages);
       if (!(await this.#write(ready))) return;
@@ -459,7 +459,7 @@ export class Replica {
   async #write({ hardState = this.#hardState, snapshot, entries, mustSync }: Ready): Promise<boolean> {
     this.#hardState = hardState;
     if (!mustSync && snapshot === undefined) return true;
-    const isWritten = await this.#untilWritten(() => this.#options.journal.append({ hardState, snapshot, entries }));
+    const isWritten = await this.#writeWithRetry(() => this.#options.journal.append({ hardState, snapshot, entries }));
     if (snapshot !== undefined) this.#storage.applySnapshot(snapshot);
     this.#storage.append(entries);
     return isWritten;
@@ -468,7 +468,7 @@ export class Replica {
   async #compactJournal(): Promise<void> {
     const { index } = this.#newestSnapshot();
     this.#storage.compact(Math.max(this.#storage.firstIndex() - 1, index - RETAINED_LOG_ENTRIES));
-    await this.#untilWritten(() => this.#options.journal.begin(this.#fullStateRecord()));
+    await this.#writeWithRetry(() => this.#options.journal.begin(this.#fullStateRecord()));
   }
 
   /** Returns a snapshot at the applied index. An older one might not include the member that needs it. */
@@ -479,7 +479,7 @@ export class Replica {
     return this.#storage.snapshot();
   }
 
-  #storageOfRaft(): Storage {
+  #createRaftStorage(): Storage {
     const storage = this.#storage;
     return {
       initialState: () => storage.initialState(),
@@ -500,7 +500,7 @@ export class Replica {
     return { hardState: this.#hardState, snapshot, entries: typeof entries === 'string' ? [] : entries };
   }
 
-  async #untilWritten(write: () => Promise<void>): Promise<boolean> {
+  async #writeWithRetry(write: () => Promise<void>): Promise<boolean> {
     if (this.#pendingDiskProbe !== undefined) await this.#pendingDiskProbe;
     for (let tries = 0; !this.#isClosed; tries++) {
       try {
@@ -577,7 +577,7 @@ export function notLeaderError(): PdError {
 }
 
 /** Loads the journal's records into Raft's storage and returns the last hard state. */
-function restore(storage: MemoryStorage, rounds: readonly JournalRecord[]): HardState {
+function restoreRaftStorage(storage: MemoryStorage, rounds: readonly JournalRecord[]): HardState {
   let hardState: HardState = { term: 0, vote: 0, commit: 0 };
   for (const round of rounds) {
     if (round.snapshot !== undefined && round.snapshot.index > 0) storage.applySnapshot(round.snapshot);

@@ -155,12 +155,12 @@ export class ReplicatedPd {
   }
 
   /** Sets this member's address. The change is replicated when this member is the leader. */
-  reachableAt(address: string): void {
+  setAddress(address: string): void {
     this.#address = address;
   }
 
   /** Registers a listener that is called when this member gains or loses the leadership. */
-  onLeading(listener: (driver: PlacementDriver | undefined) => void): void {
+  onLeadershipChange(listener: (driver: PlacementDriver | undefined) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -229,7 +229,7 @@ export class ReplicatedPd {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
       rejectPdRequest(`cannot transfer the PD leadership: no voting member has the id ${memberId}`);
-    const trouble = memberId === undefined ? undefined : this.replica.health.worseTroubleOf(memberId);
+    const trouble = memberId === undefined ? undefined : this.replica.health.worseDiskFaultOf(memberId);
     if (trouble !== undefined)
       rejectPdRequest(`cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`);
     await this.replica.handOver(memberId);
@@ -264,7 +264,7 @@ export class ReplicatedPd {
     if (home === undefined || home === this.#address || nowMs < this.#nextAffinityMoveMs) return;
     const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
     if (member === undefined || !this.replica.activeMembers.includes(member.memberId)) return;
-    if (this.replica.health.worseTroubleOf(member.memberId) !== undefined) return;
+    if (this.replica.health.worseDiskFaultOf(member.memberId) !== undefined) return;
     logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
     this.#nextAffinityMoveMs = nowMs + LEADER_TRANSFER_RETRY_MS;
     this.#leaderTransferTarget = member.memberId;

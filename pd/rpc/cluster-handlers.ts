@@ -19,8 +19,8 @@ export function clusterHandlers(driver: PlacementDriver): PdUnaryHandlers {
     }),
     bootstrap: async ({ store, region }) => {
       await driver.bootstrap(
-        storeFromProto(given(store, 'the bootstrap request has no store')),
-        regionFromProto(given(region, 'the bootstrap request has no region')),
+        storeFromProto(requiredField(store, 'the bootstrap request has no store')),
+        regionFromProto(requiredField(region, 'the bootstrap request has no region')),
       );
       return {};
     },
@@ -30,7 +30,7 @@ export function clusterHandlers(driver: PlacementDriver): PdUnaryHandlers {
       return { id: BigInt(first + count - 1), count };
     },
     putStore: async ({ store }) => {
-      await driver.putStore(storeFromProto(given(store, 'the request has no store')));
+      await driver.putStore(storeFromProto(requiredField(store, 'the request has no store')));
       return {};
     },
     getStore: ({ storeId }) => {
@@ -44,7 +44,7 @@ export function clusterHandlers(driver: PlacementDriver): PdUnaryHandlers {
       stores: driver.getAllStores({ includeTombstones: !request.excludeTombstoneStores }).map(storeToProto),
     }),
     storeHeartbeat: (request) => {
-      const heartbeat = storeHeartbeatFromProto(given(request.stats, 'the store heartbeat has no statistics'));
+      const heartbeat = storeHeartbeatFromProto(requiredField(request.stats, 'the store heartbeat has no statistics'));
       const { storeReport } = request;
       const orders = driver.storeHeartbeat(heartbeat, storeReport && replicaInventoryFromProto(storeReport));
       const store = driver.getStore(heartbeat.storeId);
@@ -67,7 +67,7 @@ export function clusterHandlers(driver: PlacementDriver): PdUnaryHandlers {
   };
 }
 
-export function given<T>(value: T | undefined, message: string): T {
+export function requiredField<T>(value: T | undefined, message: string): T {
   if (value === undefined) throw new PdError('invalid-value', message);
   return value;
 }

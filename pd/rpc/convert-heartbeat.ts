@@ -108,13 +108,13 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
     slowScore: BigInt(Math.floor(heartbeat.slowScore ?? 1)),
     ...(heartbeat.flow === undefined ? {} : trafficStatsToProto(heartbeat.flow)),
     activity: heartbeat.activity && activityToProto(heartbeat.activity),
-    troubles: heartbeat.troubles?.map(troubleToProto) ?? [],
+    troubles: heartbeat.troubles?.map(storeFaultToProto) ?? [],
     syncMicros: BigInt(Math.ceil((heartbeat.syncMs ?? 0) * MICROS_PER_MS)),
     storesWithoutPd: heartbeat.storesWithoutPd?.map(BigInt) ?? [],
   });
 }
 
-function troubleToProto({ kind, reason, replicas = [] }: StoreFault): pdpb.StoreTrouble {
+function storeFaultToProto({ kind, reason, replicas = [] }: StoreFault): pdpb.StoreTrouble {
   return {
     kind,
     reason,
@@ -122,7 +122,7 @@ function troubleToProto({ kind, reason, replicas = [] }: StoreFault): pdpb.Store
   };
 }
 
-function troublesFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly StoreFault[] {
+function storeFaultsFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly StoreFault[] {
   return troubles.flatMap((trouble) => {
     const kind = STORE_FAULT_KINDS.find((known) => known === trouble.kind);
     const replicas = trouble.replicas.map(({ regionId, peerId }) => ({
@@ -212,7 +212,7 @@ export function storeHeartbeatFromProto(stats: pdpb.StoreStats): StoreHeartbeat 
     slowScore: Math.max(1, Number(stats.slowScore)),
     flow: trafficStatsFromProto(stats),
     ...(stats.activity && { activity: activityFromProto(stats.activity) }),
-    ...(stats.troubles.length > 0 && { troubles: troublesFromProto(stats.troubles) }),
+    ...(stats.troubles.length > 0 && { troubles: storeFaultsFromProto(stats.troubles) }),
     ...(stats.syncMicros > 0n && { syncMs: Number(stats.syncMicros) / MICROS_PER_MS }),
     ...(stats.storesWithoutPd.length > 0 && {
       storesWithoutPd: stats.storesWithoutPd.map((storeId) => Number(storeId) as StoreId),

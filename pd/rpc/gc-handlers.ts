@@ -13,7 +13,7 @@ const MS_PER_SECOND = 1000;
 /** A TTL of at least this many seconds never expires. */
 const FOREVER_SECONDS = 1n << 40n;
 
-export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): PdUnaryHandlers {
+export function gcHandlers(driver: PlacementDriver, nowMs: () => number): PdUnaryHandlers {
   return {
     getGCState: (request) => ({
       gcState: stateToProto(driver.gcState, request.excludeGcBarriers, nowMs()),

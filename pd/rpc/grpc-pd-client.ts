@@ -76,7 +76,7 @@ export class GrpcPdClient implements PdClient {
       timers,
       header,
     });
-    leader.onMove(() => this.#heartbeats.moved());
+    leader.onLeaderChange(() => this.#heartbeats.moved());
   }
 
   /** Tries all endpoints until one responds, without a time limit. Rejects if a server is not a PD. */
@@ -147,7 +147,7 @@ export class GrpcPdClient implements PdClient {
     heartbeat: StoreHeartbeat,
     inventory?: StoreReplicaInventory,
   ): Promise<RecoveryOrders | undefined> {
-    this.#heartbeats.greet(heartbeat.storeId);
+    this.#heartbeats.openForStore(heartbeat.storeId);
     const stats = storeHeartbeatToProto(heartbeat);
     const storeReport = inventory && replicaInventoryToProto(inventory);
     const { recoveryPlan } = await this.#call('storeHeartbeat', { stats, storeReport });
@@ -185,15 +185,15 @@ export class GrpcPdClient implements PdClient {
   }
 
   async getRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    return withLeader(await this.#call('getRegion', { regionKey: keyToBytes(regionKey) }));
+    return regionWithLeaderFromProto(await this.#call('getRegion', { regionKey: keyToBytes(regionKey) }));
   }
 
   async getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined> {
-    return withLeader(await this.#call('getPrevRegion', { regionKey: keyToBytes(regionKey) }));
+    return regionWithLeaderFromProto(await this.#call('getPrevRegion', { regionKey: keyToBytes(regionKey) }));
   }
 
   async getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined> {
-    return withLeader(await this.#call('getRegionByID', { regionId: BigInt(regionId) }));
+    return regionWithLeaderFromProto(await this.#call('getRegionByID', { regionId: BigInt(regionId) }));
   }
 
   async scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]> {
@@ -201,7 +201,7 @@ export class GrpcPdClient implements PdClient {
     const request = { startKey: keyToBytes(start), endKey: endToProto(end), limit };
     const { regions } = await this.#call('scanRegions', request);
     return regions.flatMap((one) => {
-      const known = withLeader(one);
+      const known = regionWithLeaderFromProto(one);
       return known === undefined ? [] : [{ ...known, statistics: statisticsFromProto(one) }];
     });
   }
@@ -291,7 +291,7 @@ function statisticsFromProto(region: pdpb.Region): RegionStatistics {
   };
 }
 
-function withLeader({ region, leader }: pdpb.RegionResponse | pdpb.GetRegionResponse): RegionWithLeader | undefined {
+function regionWithLeaderFromProto({ region, leader }: pdpb.RegionResponse | pdpb.GetRegionResponse): RegionWithLeader | undefined {
   if (region === undefined) return undefined;
   const isLed = leader !== undefined && leader.id !== 0n;
   return { region: regionFromProto(region), leader: isLed ? peerFromProto(leader) : undefined };

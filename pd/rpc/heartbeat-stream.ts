@@ -62,7 +62,7 @@ export class HeartbeatStream {
   }
 
   /** Opens the stream even if the store leads no region, because PD uses a broken stream to detect a failed store. */
-  greet(storeId: StoreId): void {
+  openForStore(storeId: StoreId): void {
     this.#storeId = storeId;
     if (this.#isClosed || this.#isBroken || this.#call !== undefined) return;
     this.#call = this.#connect();
@@ -111,6 +111,6 @@ export class HeartbeatStream {
 
   #notifyReconnect(): void {
     for (const listener of this.#reconnectListeners) listener();
-    if (this.#storeId !== undefined) this.greet(this.#storeId);
+    if (this.#storeId !== undefined) this.openForStore(this.#storeId);
   }
 }

@@ -4,7 +4,7 @@
  * single PD, a failed call is not retried here. A client in use refreshes its list of members, because PD may grow.
  */
 
-import { pause, reportIfBug, within } from '../../base/index.ts';
+import { awaitWithTimeout, pause, reportIfBug } from '../../base/index.ts';
 import {
   type CallOptions,
   GrpcChannel,
@@ -52,7 +52,7 @@ const NO_LEADER_TIMEOUT_MS = 4000;
 /** The polling interval while no member is reachable at startup. */
 const RETRY_MS = 500;
 /** The age at which the list of members is refreshed, for a single PD and for a group. */
-const SINGLE_REFRESH_MS = 5000;
+const SINGLE_PD_REFRESH_MS = 5000;
 const GROUP_MEMBERS_REFRESH_MS = 60_000;
 
 export class LeaderFinder {
@@ -87,7 +87,7 @@ export class LeaderFinder {
     const { endpoints, timers, logger, clusterId } = options;
     if (clusterId !== undefined) {
       finder.#clusterId = clusterId;
-      void finder.suspect(finder.#leaderConnection);
+      void finder.reportFailure(finder.#leaderConnection);
       return finder;
     }
     /** Log each unreachable address only once. */
@@ -109,13 +109,13 @@ export class LeaderFinder {
         }
       });
       try {
-        await within(timers, RETRY_MS, Promise.race(answers));
+        await awaitWithTimeout(timers, RETRY_MS, Promise.race(answers));
       } catch (error) {
         finder.close();
         throw error;
       }
       if (finder.#clusterId === 0n) continue;
-      if (!finder.#isLeaderFound) void finder.suspect(finder.#leaderConnection);
+      if (!finder.#isLeaderFound) void finder.reportFailure(finder.#leaderConnection);
       return finder;
     }
   }
@@ -129,7 +129,7 @@ export class LeaderFinder {
   }
 
   /** True if PD has several members, so that the leader can change. */
-  get isGroup(): boolean {
+  get hasMultipleMembers(): boolean {
     return this.#addresses.size > 1 || (this.#options.ownMember?.members.length ?? 0) > 1;
   }
 
@@ -142,16 +142,16 @@ export class LeaderFinder {
   }
 
   /** Registers a listener that is called when the leader changes. */
-  onMove(listener: () => void): void {
+  onLeaderChange(listener: () => void): void {
     this.#leaderChangeListeners.add(listener);
   }
 
   /**
    * Reports a problem with the leader and starts a search. Resolves when a leader is found, which may be the same one.
    */
-  suspect(link: PdConnection): Promise<void> {
+  reportFailure(link: PdConnection): Promise<void> {
     if (link !== this.#leaderConnection || this.#isClosed) return Promise.resolve();
-    if (!this.isGroup) return this.#askForMembers();
+    if (!this.hasMultipleMembers) return this.#askForMembers();
     this.#pendingLeaderSearch ??= this.#searchLeader().finally(() => {
       this.#pendingLeaderSearch = undefined;
     });
@@ -161,7 +161,7 @@ export class LeaderFinder {
   /** Refreshes an old list of members in the background. Once the only known member has died, it would be too late. */
   refresh(): void {
     const ageMs = this.#options.clock.monotonicMs() - this.#refreshedAtMs;
-    if (ageMs < (this.#addresses.size > 1 ? GROUP_MEMBERS_REFRESH_MS : SINGLE_REFRESH_MS) || this.#isClosed) return;
+    if (ageMs < (this.#addresses.size > 1 ? GROUP_MEMBERS_REFRESH_MS : SINGLE_PD_REFRESH_MS) || this.#isClosed) return;
     void this.#askForMembers();
   }
 
@@ -188,13 +188,13 @@ export class LeaderFinder {
       const link = this.#leaderConnection;
       try {
         const call = request(link.service, { timeoutMs: endMs + longPollMs - clock.monotonicMs() }, link);
-        return await this.#whileLeading(link, call, LEADER_SEARCH_AFTER_MS + longPollMs);
+        return await this.#rejectOnLeaderChange(link, call, LEADER_SEARCH_AFTER_MS + longPollMs);
       } catch (error) {
         const isAway = error instanceof RpcError && error.code === 'unavailable';
-        if (isAway && !this.isGroup) await this.suspect(link);
+        if (isAway && !this.hasMultipleMembers) await this.reportFailure(link);
         const leftMs = endMs - clock.monotonicMs() - PROBE_INTERVAL_MS;
-        if (!isAway || !this.isGroup || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
-        await within(timers, leftMs, this.suspect(link));
+        if (!isAway || !this.hasMultipleMembers || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
+        await awaitWithTimeout(timers, leftMs, this.reportFailure(link));
         if (link === this.#leaderConnection) await pause(timers, PROBE_INTERVAL_MS / 2);
         if (clock.monotonicMs() >= endMs) throw pdErrorOf(error);
       }
@@ -208,9 +208,9 @@ export class LeaderFinder {
   }
 
   /** Returns the call's response. Rejects with 'unavailable' if the leader changes first. */
-  async #whileLeading<Response>(link: PdConnection, call: Promise<Response>, silenceMs: number): Promise<Response> {
-    if (!this.isGroup) return await call;
-    const watch = this.#options.timers.after(silenceMs, () => void this.suspect(link));
+  async #rejectOnLeaderChange<Response>(link: PdConnection, call: Promise<Response>, silenceMs: number): Promise<Response> {
+    if (!this.hasMultipleMembers) return await call;
+    const watch = this.#options.timers.after(silenceMs, () => void this.reportFailure(link));
     let moved = (): void => undefined;
     const leaves = new Promise<never>((_, reject) => {
       moved = () => reject(new RpcError('unavailable', `${link.address} is no longer the PD leader`));
@@ -234,7 +234,7 @@ export class LeaderFinder {
       for (const address of this.#addresses)
         this.#probe(this.#connectionTo(address), PROBE_TIMEOUT_MS).catch(reportIfBug);
       const isLong = this.#options.clock.monotonicMs() - this.#searchingSinceMs > BACK_OFF_AFTER_MS;
-      await within(this.#options.timers, isLong ? BACKOFF_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS, found);
+      await awaitWithTimeout(this.#options.timers, isLong ? BACKOFF_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS, found);
     }
   }
 

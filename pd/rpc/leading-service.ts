@@ -30,7 +30,7 @@ const TIMEOUT_MS = 3000;
 /** The timeout of SplitRegions, which waits for the splits. */
 const LONG_TIMEOUT_MS = 30_000;
 
-export class LeadingService {
+export class LeaderForwardingService {
   readonly #server: GrpcServer;
   readonly #member: ReplicatedPd;
   readonly #context: RpcContext;
@@ -44,7 +44,7 @@ export class LeadingService {
     this.#member = member;
     this.#context = context;
     // After a change of leadership, existing streams point to the wrong member.
-    member.onLeading(() => {
+    member.onLeadershipChange(() => {
       for (const stream of [...this.#streams]) stream.cancel(notLeader());
     });
   }

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/index.ts';
 import { type GrpcServer, type Handlers, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
-import { gcStateHandlers } from './gc-handlers.ts';
+import { gcHandlers } from './gc-handlers.ts';
 import {
   lookUpHandlers,
   regionChangeHandlers,
@@ -29,7 +29,7 @@ export function leaderHandlers(
       ...lookUpHandlers(driver),
       ...regionChangeHandlers(driver),
       ...(isTikvOnly && tikvOnlySplitHandlers(driver)),
-      ...gcStateHandlers(driver, nowMs),
+      ...gcHandlers(driver, nowMs),
     }),
     loadGlobalConfig: ({ names }) =>
       pdpb.LoadGlobalConfigResponse.create({

@@ -7,7 +7,7 @@ import { coversKeyRange } from '../cluster/region-tree.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { OperatorState } from '../schedule/operator.ts';
 import type { InstructionListener, PlacementDriver } from '../server/placement-driver.ts';
-import { given } from './cluster-handlers.ts';
+import { requiredField } from './cluster-handlers.ts';
 import { downPeersToProto, instructionToProto, regionHeartbeatFromProto } from './convert-heartbeat.ts';
 import { errorToProto } from './errors.ts';
 import { peerToProto, rangeFromProto, regionFromProto, regionToProto } from './metapb.ts';
@@ -57,7 +57,7 @@ export function lookUpHandlers(driver: PlacementDriver): PdUnaryHandlers {
 export function regionChangeHandlers(driver: PlacementDriver): PdUnaryHandlers {
   return {
     askBatchSplit: async (request) => {
-      const region = regionFromProto(given(request.region, 'the request has no region'));
+      const region = regionFromProto(requiredField(request.region, 'the request has no region'));
       const ids = await driver.askBatchSplit(region, request.splitCount);
       return {
         ids: ids.map(({ newRegionId, newPeerIds }) => ({
@@ -117,7 +117,7 @@ export function serveHeartbeats(
     if (request.header?.clusterId !== responder.clusterId) return;
     const heartbeat = regionHeartbeatFromProto(request);
     if (heartbeat !== undefined) driver.regionHeartbeat(heartbeat, listener);
-    else if (request.leader !== undefined) driver.greet(Number(request.leader.storeId) as StoreId, listener);
+    else if (request.leader !== undefined) driver.registerListener(Number(request.leader.storeId) as StoreId, listener);
   });
   stream.onEnd(() => stream.end());
   stream.onClose(() => driver.dropListener(listener));

@@ -22,7 +22,7 @@ import { addressOfUrl } from '../replica/member.ts';
 import { MEMBER_DISK_FAULTS } from '../replica/member-health.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { stateInMap } from '../replica/shared-state.ts';
-import { LeadingService } from './leading-service.ts';
+import { LeaderForwardingService } from './leading-service.ts';
 import {
   etcdHeader,
   etcdMembers,
@@ -43,11 +43,13 @@ const RETRY_MS = 100;
 export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, options: RpcContext): { close(): void } {
   const isSecure = options.security !== undefined;
   const group = membershipOf(member);
-  const leading = new LeadingService(server, member, options);
+  const leading = new LeaderForwardingService(server, member, options);
   server.add(pdpb.PDDefinition, { ...leading.handlers, ...memberHandlers(group, isSecure) });
   addMemberChanges(server, member, leading, options);
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));
-  server.add(pdmemberpb.ReplicationDefinition, { exchange: (stream) => takeMessages(member, stream, server.guard) });
+  server.add(pdmemberpb.ReplicationDefinition, {
+    exchange: (stream) => receiveMemberMessages(member, stream, server.guard),
+  });
   addHealthService(server, [pdpb.PDDefinition.fullName]);
   return leading;
 }
@@ -73,7 +75,7 @@ function membershipOf(member: ReplicatedPd): PdMembership {
   };
 }
 
-function takeMessages(
+function receiveMemberMessages(
   member: ReplicatedPd,
   stream: MessageStream<pdmemberpb.Messages, never>,
   guard: IdentityGuard | undefined,
@@ -121,7 +123,12 @@ function takeMessages(
  * Handles etcd's calls for changing the members and the leader. Any member accepts them and forwards them to the
  * leader.
  */
-function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: LeadingService, options: RpcContext): void {
+function addMemberChanges(
+  server: GrpcServer,
+  pd: ReplicatedPd,
+  leading: LeaderForwardingService,
+  options: RpcContext,
+): void {
   const group = membershipOf(pd);
   const isSecure = options.security !== undefined;
   server.add(etcdserverpb.ClusterDefinition, {

@@ -9,7 +9,7 @@ import { PdError } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS } from './leader-finder.ts';
 
 const MEGABYTE = 1 << 20;
-const TROUBLES_BY_STATE: Record<string, TikvStoreStats['trouble']> = { Down: 'down', Disconnected: 'disconnected' };
+const FAULTS_BY_STATE: Record<string, TikvStoreStats['trouble']> = { Down: 'down', Disconnected: 'disconnected' };
 const NUMBER_OR_ZERO_SCHEMA = z.number().default(0);
 
 const REGIONS_RESPONSE_SCHEMA = z.object({
@@ -101,7 +101,7 @@ export class TikvPdApi implements TikvPdStats {
           score: status[`${kind}_score`],
           sizeMb: status[`${kind}_size`],
         });
-        return [id, { trouble: TROUBLES_BY_STATE[state], leaders: scores('leader'), regions: scores('region') }];
+        return [id, { trouble: FAULTS_BY_STATE[state], leaders: scores('leader'), regions: scores('region') }];
       }),
     );
   }

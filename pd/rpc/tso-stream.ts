@@ -50,7 +50,7 @@ export class TsoStream {
     this.#leader = leader;
     this.#timers = timers;
     this.#header = header;
-    leader.onMove(() => this.#onStreamError(this.#call, 'the PD leader has changed'));
+    leader.onLeaderChange(() => this.#onStreamError(this.#call, 'the PD leader has changed'));
   }
 
   /** Rejects with PdError 'unavailable'. */
@@ -132,8 +132,8 @@ export class TsoStream {
     this.#call = undefined;
     call.cancel();
     const link = this.#link;
-    if (!this.#leader.isGroup || link === undefined) {
-      if (link !== undefined) void this.#leader.suspect(link);
+    if (!this.#leader.hasMultipleMembers || link === undefined) {
+      if (link !== undefined) void this.#leader.reportFailure(link);
       this.#rejectWaiters(message);
       return;
     }
@@ -148,7 +148,7 @@ export class TsoStream {
 
   /** Waits until a leader is found, plus a short delay if it is the same one that just failed. */
   async #waitBeforeRetry(link: PdConnection): Promise<void> {
-    await this.#leader.suspect(link);
+    await this.#leader.reportFailure(link);
     if (link === this.#leader.current) await pause(this.#timers, RETRY_MS);
   }
 
@@ -170,7 +170,7 @@ export class TsoStream {
       this.#hasWatchdog = false;
       if (this.#batchesInFlight.length === 0 && this.#unsentRequests.length === 0) return;
       this.#watchdogMisses = this.#hasReceivedResponse ? 0 : this.#watchdogMisses + 1;
-      if (this.#watchdogMisses > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
+      if (this.#watchdogMisses > 0 && this.#link !== undefined) void this.#leader.reportFailure(this.#link);
       if (this.#watchdogMisses >= MAX_WATCHDOG_MISSES) this.#abandonStream('the request timed out');
       this.#startWatchdog();
     });

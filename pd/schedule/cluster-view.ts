@@ -79,7 +79,7 @@ export function hasEnoughHeartbeats({ regions }: ClusterView): boolean {
 /** Leaders are not moved for this long after a split, because the stores are still busy with the new regions. */
 const SPLIT_COOLDOWN_MS = 10_000;
 /** Splits within this interval of each other count as one series. */
-export const SPLIT_STEP_MS = 2000;
+export const SPLIT_SERIES_GAP_MS = 2000;
 export const MAX_RECENT_SPLIT_MS = 60_000;
 
 /**
@@ -89,7 +89,7 @@ export const MAX_RECENT_SPLIT_MS = 60_000;
 export function isRecentlySplit({ splits, splitRunMs, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits.get(regionId);
   if (splitAtMs === undefined) return false;
-  return nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_STEP_MS), MAX_RECENT_SPLIT_MS);
+  return nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_SERIES_GAP_MS), MAX_RECENT_SPLIT_MS);
 }
 
 /**

@@ -19,7 +19,7 @@ import {
   hasEnoughHeartbeats,
   MAX_RECENT_SPLIT_MS,
   type ObservedCluster,
-  SPLIT_STEP_MS,
+  SPLIT_SERIES_GAP_MS,
 } from './cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 import type { OperatorKind, OperatorPlan } from './operator.ts';
@@ -69,7 +69,7 @@ export class Coordinator {
   #hasMoreWork = false;
 
   /** Handles an accepted region heartbeat. Returns the region's next instruction, if any. */
-  regionHeard(
+  onRegionHeartbeat(
     info: RegionInfo,
     isChanged: boolean,
     config: ScheduleConfig,
@@ -81,41 +81,41 @@ export class Coordinator {
     if (!isScheduled) return undefined;
     const instruction = this.operators.advance(info, config, nowMs);
     if (!this.operators.has(regionId)) {
-      this.#hasMoreWork ||= this.operators.holdsBack || this.#schedulers.some(({ isBusy }) => isBusy);
+      this.#hasMoreWork ||= this.operators.hasDeferredTransfers || this.#schedulers.some(({ isBusy }) => isBusy);
     }
     return instruction;
   }
 
-  storeHeard({ storeId, activity }: StoreHeartbeat, nowMs: number): void {
+  onStoreHeartbeat({ storeId, activity }: StoreHeartbeat, nowMs: number): void {
     if (activity === undefined || !this.#activities.heard(storeId, activity, nowMs)) return;
     this.#leaderPreferences.claimed(storeId, leaderDemandOf(this.#activities, storeId), nowMs);
   }
 
   /** The address of the node that should lead PD, as of the last tick. */
-  get pdHome(): string | undefined {
+  get preferredPdLeader(): string | undefined {
     return this.#preferredPdLeader;
   }
 
   /** Keeps leader affinity from undoing at once what an administrator has asked for. */
-  placedByAdmin(regionId: RegionId, nowMs: number): void {
+  recordAdminPlacement(regionId: RegionId, nowMs: number): void {
     this.#leaderPreferences.moved(regionId, 'admin', nowMs);
   }
 
-  regionsSplit(regions: readonly Region[], nowMs: number): void {
+  onRegionsSplit(regions: readonly Region[], nowMs: number): void {
     const sinceMs = nowMs - this.#lastSplitAtMs;
-    this.#splitSeriesDurationMs = sinceMs < SPLIT_STEP_MS ? this.#splitSeriesDurationMs + sinceMs : 0;
+    this.#splitSeriesDurationMs = sinceMs < SPLIT_SERIES_GAP_MS ? this.#splitSeriesDurationMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
     for (const { regionId } of regions) this.#recentSplits.set(regionId, nowMs);
   }
 
   /** Lets the regions in a range of dropped data merge without waiting for `splitMergeIntervalMs`. */
-  rangeDropped(range: KeyRange, { regions }: ClusterView): void {
+  onRangeDropped(range: KeyRange, { regions }: ClusterView): void {
     for (const { region } of regions.scan(range, MAX_DROPPED_RANGE_BOUNDARIES))
       if (region.range.start >= range.start) this.#droppedRangeBoundaries.set(region.range.start, true);
   }
 
   /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
-  get isHungry(): boolean {
+  get hasMoreWork(): boolean {
     return this.#hasMoreWork;
   }
 
@@ -123,10 +123,10 @@ export class Coordinator {
   feed(view: ClusterView): RegionInstruction[] {
     this.#hasMoreWork = false;
     if (!hasEnoughHeartbeats(view)) return [];
-    const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
+    const heldBack = this.operators.hasDeferredTransfers ? this.operators.tick(view) : [];
     const begun = this.#schedulers
       .filter(({ name, isBusy }) => isBusy && !view.config.pausedSchedulers.includes(name))
-      .flatMap((scheduler) => this.#run(scheduler, view))
+      .flatMap((scheduler) => this.#runScheduler(scheduler, view))
       .flatMap((regionId) => {
         const info = view.regions.get(regionId);
         return (info && this.operators.advance(info, view.config, view.nowMs)) ?? [];
@@ -137,7 +137,7 @@ export class Coordinator {
   /** Runs one round of checkers and schedulers. Returns the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
     this.#slowStore = nextSlowStore(seen);
-    const view = this.withMemory(seen);
+    const view = this.withSchedulingState(seen);
     this.#startedAtMs ??= view.nowMs;
     this.#activities.expire(view.nowMs);
     this.#leaderPreferences.tick(view);
@@ -152,7 +152,7 @@ export class Coordinator {
   }
 
   /** Returns the view that the schedulers get. */
-  withMemory(seen: ObservedCluster): ClusterView {
+  withSchedulingState(seen: ObservedCluster): ClusterView {
     return {
       ...seen,
       operators: this.operators,
@@ -170,7 +170,7 @@ export class Coordinator {
   scatter(regionIds: readonly RegionId[], view: ClusterView): readonly RegionId[] {
     const { plans, unfit } = scatter(view, regionIds);
     for (const plan of plans) this.operators.add(plan, view);
-    for (const regionId of regionIds) this.placedByAdmin(regionId, view.nowMs);
+    for (const regionId of regionIds) this.recordAdminPlacement(regionId, view.nowMs);
     return unfit;
   }
 
@@ -214,7 +214,7 @@ export class Coordinator {
     for (const store of view.stores.values()) {
       const condition = conditionOf(store, config);
       if (condition === 'up' || condition === 'disconnected') continue;
-      for (const info of regions.peersInTurn(store.store.storeId, REGIONS_CHECKED_PER_STORE)) {
+      for (const info of regions.nextPeersOn(store.store.storeId, REGIONS_CHECKED_PER_STORE)) {
         if (this.operators.count('replica') >= config.replicaScheduleLimit) return;
         this.#checkRegion(info, view);
       }
@@ -243,18 +243,18 @@ export class Coordinator {
   #undoSplits(view: ClusterView): void {
     const { operators } = this;
     if (view.config.pausedSchedulers.includes('balance-hot-region')) return;
-    for (const { source, target } of this.#loadSplitTrials.review(view))
+    for (const { source, target } of this.#loadSplitTrials.evaluateTrials(view))
       if (operators.count('merge') < 2 * view.config.mergeScheduleLimit) operators.addPair(source, target, view);
   }
 
   /** Records an operator that a scheduler has started. */
   #onOperatorStarted(name: SchedulerName, plan: OperatorPlan, view: ClusterView): void {
-    this.#loadSplitTrials.operatorStarted(view, plan);
+    this.#loadSplitTrials.onOperatorStarted(view, plan);
     if (!plan.steps.some(({ kind }) => kind === 'transfer-leader')) return;
     const info = view.regions.get(plan.regionId);
     // A leader that is held on its store leaves only because the store lacks CPU time or disk space.
     const lacksSpace =
-      name === 'balance-region' && info !== undefined && this.#leaderPreferences.holdOn(view, info) !== undefined;
+      name === 'balance-region' && info !== undefined && this.#leaderPreferences.pinReason(view, info) !== undefined;
     if (name === 'leader-affinity') this.#leaderPreferences.moved(plan.regionId, 'affinity', view.nowMs);
     else if (name === 'balance-hot-region' || lacksSpace)
       this.#leaderPreferences.moved(plan.regionId, 'relief', view.nowMs);
@@ -263,7 +263,7 @@ export class Coordinator {
   #schedule(view: ClusterView): void {
     for (const scheduler of this.#schedulers) {
       if (view.config.pausedSchedulers.includes(scheduler.name)) continue;
-      if (scheduler.nextAtMs <= view.nowMs) this.#run(scheduler, view);
+      if (scheduler.nextAtMs <= view.nowMs) this.#runScheduler(scheduler, view);
     }
   }
 
@@ -271,7 +271,7 @@ export class Coordinator {
    * Runs a scheduler and returns the regions for which it started operators. A scheduler that finds no work backs off
    * exponentially.
    */
-  #run(scheduler: SchedulerRunState, view: ClusterView): readonly RegionId[] {
+  #runScheduler(scheduler: SchedulerRunState, view: ClusterView): readonly RegionId[] {
     const { propose, kind, limit } = SCHEDULER_DEFINITIONS[scheduler.name];
     const most = Math.max(BASE_OPERATORS_PER_TICK, view.stores.size);
     const mayBegin = Math.min(view.config[limit] - this.operators.count(kind), most);

@@ -10,7 +10,7 @@ import { durationText } from './settings.ts';
 import { isSplitWorthwhile } from './split-trials.ts';
 
 /** Returns no reasons for a region that is not hot. */
-export function explainHeat(view: ClusterView, { region, leader }: RegionInfo): readonly SchedulingReason[] {
+export function explainHotRegion(view: ClusterView, { region, leader }: RegionInfo): readonly SchedulingReason[] {
   const { hot, config } = view;
   const found = hot.get(region.regionId);
   if (found === undefined) return [];

@@ -17,9 +17,9 @@ import {
   mayLead,
   type StoreView,
 } from './cluster-view.ts';
-import { explainHeat } from './explain-hot-region.ts';
+import { explainHotRegion } from './explain-hot-region.ts';
 import type { OperatorPlan } from './operator.ts';
-import { hasMajority, isMissing } from './quorum.ts';
+import { hasMajority, isStoreUnavailable } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isSingleUnconstrainedRule } from './rules/fit.ts';
 import { meetsIsolationLevel } from './rules/isolation.ts';
@@ -28,8 +28,8 @@ import { isMovable } from './schedulers/balance-region.ts';
 import { leaderScore, type PeerRejectionReason, whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { describeStep } from './step.ts';
-import { failureOf } from './store-condition.ts';
-import { troublesOf } from './store-troubles.ts';
+import { storeFailureReason } from './store-condition.ts';
+import { storeFaultsOf } from './store-troubles.ts';
 
 export interface SchedulingReason {
   readonly about: 'operator' | 'replicas' | 'merge' | 'leader' | 'balance' | 'heat' | 'store';
@@ -42,7 +42,7 @@ export interface SchedulingReason {
 }
 
 /** Returns a function that builds the reasons about one subject. */
-function reasonsAbout(about: SchedulingReason['about']) {
+function reasonBuilderFor(about: SchedulingReason['about']) {
   return (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({ about, verdict, text });
 }
 
@@ -52,7 +52,7 @@ export function explainRegion(view: ClusterView, info: RegionInfo): readonly Sch
   const former: SchedulingReason[] = [];
   if (operator !== undefined) {
     const { description, steps, state, done } = operator;
-    const say = reasonsAbout('operator');
+    const say = reasonBuilderFor('operator');
     if (view.operators.has(regionId)) return [say('under-way', `${description}: ${steps}; ${done} steps are done`)];
     former.push(say('fine', `the last one, ${description}, ended with ${state}: ${steps}`));
   }
@@ -65,15 +65,15 @@ export function explainRegion(view: ClusterView, info: RegionInfo): readonly Sch
     explainLeader(view, info),
     explainBalance(view, info),
     ...explainAffinity(view, info),
-    ...explainHeat(view, info),
+    ...explainHotRegion(view, info),
   ];
 }
 
 /** Returns the reason why PD cannot schedule the region at all, if there is one. */
 function whyNotScheduled(view: ClusterView, info: RegionInfo): SchedulingReason | undefined {
   const { heardCount, size } = view.regions;
-  const missing = info.region.peers.filter(({ storeId }) => isMissing(view, storeId));
-  if (!hasMajority(info.region, (storeId) => !isMissing(view, storeId))) {
+  const missing = info.region.peers.filter(({ storeId }) => isStoreUnavailable(view, storeId));
+  if (!hasMajority(info.region, (storeId) => !isStoreUnavailable(view, storeId))) {
     const stores = missing.map(({ storeId }) => storeText(view, storeId)).join(', ');
     const text =
       `it has no quorum: too many of its ${info.region.peers.length} replicas are on ${stores}. Start these stores; ` +
@@ -93,7 +93,7 @@ function whyNotScheduled(view: ClusterView, info: RegionInfo): SchedulingReason 
 function storeText(view: ClusterView, storeId: StoreId): string {
   const store = view.stores.get(storeId);
   if (store === undefined) return `store ${storeId} (gone)`;
-  if (failureOf(store) !== undefined) return `store ${storeId} (failed)`;
+  if (storeFailureReason(store) !== undefined) return `store ${storeId} (failed)`;
   return isServing(view, store) ? `store ${storeId}` : `store ${storeId} (silent for ${durationText(store.silentMs)})`;
 }
 
@@ -126,14 +126,14 @@ export function explainReplicas(view: ClusterView, info: RegionInfo): readonly S
   });
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
-  if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: wrongRole(view, info, rules) }];
+  if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: describeLeaderRuleViolation(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
   const kept = isSingleUnconstrainedRule(rules) ? '' : `; the rules are ${rules.map(describeRule).join('; ')}`;
   return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
 /** Describes a region whose replicas are placed correctly but whose leader violates the rules and cannot be moved. */
-function wrongRole(view: ClusterView, { leader, region }: RegionInfo, rules: readonly PlacementRule[]): string {
+function describeLeaderRuleViolation(view: ClusterView, { leader, region }: RegionInfo, rules: readonly PlacementRule[]): string {
   const refusals = region.peers.flatMap(({ storeId }) => {
     const store = view.stores.get(storeId);
     if (store === undefined || storeId === leader?.storeId) return [];
@@ -194,9 +194,9 @@ export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRej
   switch (refusal) {
     case 'not-serving':
       if (seen.store.state === 'offline') return 'is being emptied';
-      return failureOf(seen) === undefined ? `has been silent for ${durationText(seen.silentMs)}` : 'has failed';
+      return storeFailureReason(seen) === undefined ? `has been silent for ${durationText(seen.silentMs)}` : 'has failed';
     case 'troubled':
-      return `is in trouble (${troublesOf(view, seen)
+      return `is in trouble (${storeFaultsOf(view, seen)
         .map(({ kind }) => kind)
         .join(', ')})`;
     case 'pending-peers':
@@ -226,7 +226,7 @@ const MERGE_OBSTACLE_MESSAGES: Readonly<Record<MergeObstacle, string>> = {
 
 function explainMerge(view: ClusterView, info: RegionInfo): SchedulingReason {
   const { config, regions, uptimeMs } = view;
-  const say = reasonsAbout('merge');
+  const say = reasonBuilderFor('merge');
   if (config.mergeScheduleLimit === 0) return say('forbidden', 'merge-schedule-limit is 0');
   if (!isSmall(view, info)) {
     return say('fine', 'it is larger than max-merge-region-size, or has more keys than max-merge-region-keys');
@@ -248,7 +248,7 @@ function explainMerge(view: ClusterView, info: RegionInfo): SchedulingReason {
 
 function explainLeader(view: ClusterView, { region, leader }: RegionInfo): SchedulingReason {
   const { pausedSchedulers, leaderScheduleLimit } = view.config;
-  const say = reasonsAbout('leader');
+  const say = reasonBuilderFor('leader');
   if (pausedSchedulers.includes('balance-leader'))
     return say('forbidden', 'balance-leader is paused (paused-schedulers)');
   if (leaderScheduleLimit === 0) return say('forbidden', 'leader-schedule-limit is 0');
@@ -260,7 +260,7 @@ function explainLeader(view: ClusterView, { region, leader }: RegionInfo): Sched
 
 function explainBalance(view: ClusterView, info: RegionInfo): SchedulingReason {
   const { pausedSchedulers, regionScheduleLimit } = view.config;
-  const say = reasonsAbout('balance');
+  const say = reasonBuilderFor('balance');
   if (pausedSchedulers.includes('balance-region'))
     return say('forbidden', 'balance-region is paused (paused-schedulers)');
   if (regionScheduleLimit === 0) return say('forbidden', 'region-schedule-limit is 0');

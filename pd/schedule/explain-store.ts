@@ -9,8 +9,8 @@ import { explainStoreLoad } from './explain-hot-region.ts';
 import { explainReplicas, refusalText, type SchedulingReason } from './explain-region.ts';
 import { whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
-import { conditionOf, failureOf } from './store-condition.ts';
-import { troublesOf } from './store-troubles.ts';
+import { conditionOf, storeFailureReason } from './store-condition.ts';
+import { storeFaultsOf } from './store-troubles.ts';
 
 /** The number of reasons listed for the blocked regions of a down or offline store. */
 const MAX_LISTED_REGIONS = 3;
@@ -44,7 +44,7 @@ function explainStoreCondition(view: ClusterView, store: StoreView): SchedulingR
       return { about, verdict: 'waiting', text };
     }
     case 'down': {
-      const why = failureOf(store) === undefined ? `silent for ${silent}` : 'it has failed';
+      const why = storeFailureReason(store) === undefined ? `silent for ${silent}` : 'it has failed';
       return { about, verdict: 'under-way', text: `is down: ${why}; ${replicas} to rebuild elsewhere` };
     }
     case 'offline':
@@ -55,7 +55,7 @@ function explainStoreCondition(view: ClusterView, store: StoreView): SchedulingR
 }
 
 function explainStoreFaults(view: ClusterView, store: StoreView): readonly SchedulingReason[] {
-  return troublesOf(view, store)
+  return storeFaultsOf(view, store)
     .filter(({ kind }) => kind !== 'unreachable')
     .map(({ kind, reason }) => ({ about: 'store', verdict: 'forbidden', text: `${kind}: ${reason}` }));
 }

@@ -18,7 +18,7 @@ export function projectedLoads({ hot, stores, operators }: ClusterView): Map<Sto
     if (!operators.has(region.regionId)) continue;
     const holders = new Set(region.stores);
     let { leader } = region;
-    for (const step of operators.stepsAhead(region.regionId)) {
+    for (const step of operators.remainingSteps(region.regionId)) {
       if (step.kind === 'add-learner') holders.add(step.peer.storeId);
       else if (step.kind === 'remove-peer') holders.delete(step.peer.storeId);
       else if (step.kind === 'transfer-leader') leader = step.to;
@@ -43,7 +43,7 @@ export function worsensHotLoad(
   const work = loadOnStore(region, from);
   if (work <= (hot.totalLoad / stores.size) * NEGLIGIBLE_LOAD_FRACTION) return false;
   const loads = projectedLoads(view);
-  return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.noiseOf(from);
+  return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.loadNoiseOf(from);
 }
 
 /**

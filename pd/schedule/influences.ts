@@ -4,7 +4,13 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { changesAhead, type Operator, type StoreChange, type StoreLoadDelta, ZERO_LOAD_DELTA } from './operator.ts';
+import {
+  type Operator,
+  remainingStoreChanges,
+  type StoreChange,
+  type StoreLoadDelta,
+  ZERO_LOAD_DELTA,
+} from './operator.ts';
 
 interface RecordedOperatorInfluence {
   readonly at: number;
@@ -25,7 +31,7 @@ export class PendingOperatorInfluences {
     const counted = this.#influenceByOperator.get(operator);
     if (counted?.at === operator.at && counted.leader === leader) return;
     if (counted !== undefined) this.#applyStoreChanges(counted.changes, -1);
-    const changes = changesAhead(operator, leader);
+    const changes = remainingStoreChanges(operator, leader);
     this.#applyStoreChanges(changes, 1);
     this.#influenceByOperator.set(operator, { at: operator.at, leader, changes });
   }

@@ -57,7 +57,7 @@ export class OperatorController {
   }
 
   /** True if non-urgent operators are waiting for other leader transfers to finish. */
-  get holdsBack(): boolean {
+  get hasDeferredTransfers(): boolean {
     return this.#hasDeferredTransfers;
   }
 
@@ -170,7 +170,7 @@ export class OperatorController {
   }
 
   /** Returns the steps that the region's operator has not completed yet. */
-  stepsAhead(regionId: RegionId): Operator['rest'] {
+  remainingSteps(regionId: RegionId): Operator['rest'] {
     return this.#operators.get(regionId)?.rest ?? [];
   }
 

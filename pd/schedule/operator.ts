@@ -97,7 +97,7 @@ export interface StoreChange extends StoreLoadDelta {
  * Returns the changes that an operator's remaining steps make on each store. `leader` is the store of the region's
  * current leader.
  */
-export function changesAhead(operator: Operator, leader: StoreId | undefined): readonly StoreChange[] {
+export function remainingStoreChanges(operator: Operator, leader: StoreId | undefined): readonly StoreChange[] {
   const changes: StoreChange[] = [];
   const change = (storeId: StoreId, leaders: number, peers: number): void => {
     changes.push({ storeId, leaders, peers, bytes: peers * operator.weightBytes });

@@ -4,7 +4,7 @@ import type { StoreId } from '../../base/index.ts';
 import { isJoint, isVoterInNewConfig } from '../cluster/region-info.ts';
 import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { failureOf, isHeartbeatOverdue } from './store-condition.ts';
+import { storeFailureReason, isHeartbeatOverdue } from './store-condition.ts';
 
 type IsStoreAvailable = (storeId: StoreId) => boolean;
 
@@ -23,9 +23,9 @@ function isMajority(voters: readonly PeerDescriptor[], isThere: IsStoreAvailable
 }
 
 /** Returns whether a store is unknown, removed, unreachable or failed, regardless of its administrative state. */
-export function isMissing({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
+export function isStoreUnavailable({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
   const store = stores.get(storeId);
-  return store === undefined || isHeartbeatOverdue(store, config) || failureOf(store) !== undefined;
+  return store === undefined || isHeartbeatOverdue(store, config) || storeFailureReason(store) !== undefined;
 }
 
 /**
@@ -33,7 +33,7 @@ export function isMissing({ stores, config }: Pick<ClusterView, 'stores' | 'conf
  * reachable.
  */
 export function regionsWithoutMajority(view: ClusterView, missing: Iterable<StoreId>): readonly Region[] {
-  const isThere = (storeId: StoreId): boolean => !isMissing(view, storeId);
+  const isThere = (storeId: StoreId): boolean => !isStoreUnavailable(view, storeId);
   const found = new Map<number, Region>();
   for (const storeId of missing) {
     if (isThere(storeId)) continue;

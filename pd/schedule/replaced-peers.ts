@@ -3,12 +3,12 @@
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PeerDescriptor } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { failureOf } from './store-condition.ts';
+import { storeFailureReason } from './store-condition.ts';
 
 export function whyReplaced(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): 'down' | 'offline' | undefined {
   const store = view.stores.get(peer.storeId);
   if (store === undefined || store.store.state === 'tombstone') return 'offline';
-  if (failureOf(store) !== undefined) return 'down';
+  if (storeFailureReason(store) !== undefined) return 'down';
   const { maxStoreDownMs } = view.config;
   const down = info.downPeers.find((one) => one.peer.peerId === peer.peerId);
   // Both the region's leader and PD must have lost contact with the store, so that one broken network link moves

@@ -24,13 +24,13 @@ const MAX_MEASURED_REGIONS = 64;
  * A store that led one write of a transaction leads two and follows two once the transaction spans both halves. A leader
  * pays for a write twice, so the cost rises from 2 to 6.
  */
-const EXTRA_WRITES = 4;
+const CROSS_REGION_EXTRA_WRITES = 4;
 /** A two-phase commit also writes and deletes a lock for each key. */
 const TWO_PHASE_EXTRA_KEYS = 2;
 
 /** Returns whether the load that a store loses with half of a region exceeds that of the extra two-phase commits. */
 export function isSplitWorthwhile(region: HotRegion): boolean {
-  return leaderOnlyLoad(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
+  return leaderOnlyLoad(region) / 2 > loadOfWrite(CROSS_REGION_EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
 }
 
 export class SplitTrials implements LoadSplitTrialsView {
@@ -45,7 +45,7 @@ export class SplitTrials implements LoadSplitTrialsView {
   }
 
   /** Begins a trial if the operator splits a region of a saturated store. */
-  operatorStarted(view: ClusterView, { regionId, steps: [step] }: OperatorPlan): void {
+  onOperatorStarted(view: ClusterView, { regionId, steps: [step] }: OperatorPlan): void {
     const key = step?.kind === 'split' ? step.keys[0] : undefined;
     if (key === undefined) return;
     const [region, range] = [view.hot.get(regionId), view.regions.get(regionId)?.region.range];
@@ -58,7 +58,7 @@ export class SplitTrials implements LoadSplitTrialsView {
   }
 
   /** Judges the trials that have ended, and yields the merges that undo the failed ones. */
-  *review(view: ClusterView): Generator<MergePlan> {
+  *evaluateTrials(view: ClusterView): Generator<MergePlan> {
     for (const trial of this.#trials) {
       if (view.nowMs >= trial.untilMs) this.#finishTrial(trial, view);
       if (trial.state !== 'undoing') continue;

@@ -24,7 +24,7 @@ export interface StoreLiveness {
 
 export function conditionOf(heard: StoreLiveness, config: ScheduleConfig): StoreCondition {
   if (heard.store.state !== 'up') return heard.store.state;
-  if (heard.silentMs >= config.maxStoreDownMs || failureOf(heard) !== undefined) return 'down';
+  if (heard.silentMs >= config.maxStoreDownMs || storeFailureReason(heard) !== undefined) return 'down';
   return isHeartbeatOverdue(heard, config) ? 'disconnected' : 'up';
 }
 
@@ -34,6 +34,6 @@ export function isHeartbeatOverdue(heard: StoreLiveness, config: ScheduleConfig)
 }
 
 /** Returns the reason if the store's last heartbeat said that it has failed. */
-export function failureOf({ heartbeat }: Pick<StoreLiveness, 'heartbeat'>): string | undefined {
+export function storeFailureReason({ heartbeat }: Pick<StoreLiveness, 'heartbeat'>): string | undefined {
   return findStoreFault(heartbeat?.troubles, 'failed')?.reason;
 }

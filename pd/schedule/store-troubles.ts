@@ -9,7 +9,7 @@ const PD_UNREACHABLE_FAULT: StoreFault = { kind: 'no-pd', reason: 'it reaches ot
 const UNREACHABLE: StoreFault = { kind: 'unreachable', reason: 'PD receives no heartbeats from it' };
 
 /** Returns the troubles of a store, the worst first. */
-export function troublesOf(view: Pick<ClusterView, 'stores' | 'config'>, store: StoreView): readonly StoreFault[] {
+export function storeFaultsOf(view: Pick<ClusterView, 'stores' | 'config'>, store: StoreView): readonly StoreFault[] {
   const own = store.heartbeat?.troubles ?? [];
   if (findStoreFault(own, 'failed') !== undefined) return sortFaultsBySeverity(own);
   if (store.isReportedWithoutPd === true)

@@ -28,7 +28,7 @@ export class GcBarrierExpiryClock {
   }
 
   /** Returns the state with every expiry moved by as much as the wall clock has jumped since it was set. */
-  corrected(state: FullGcState): FullGcState {
+  adjustForClockJumps(state: FullGcState): FullGcState {
     const offsetMs = this.#wallClockOffsetMs();
     const barriers = state.barriers.map((barrier) => {
       const jumpMs = Math.round(offsetMs - (this.#wallClockOffsets.get(barrier) ?? this.#offsetAtStartMs));

@@ -41,7 +41,7 @@ export class DurableTimestampOracle implements TimestampOracle {
     const nowMs = this.#state.nowMs(this.#clock);
     const ts = this.#state.take(nowMs, count);
     if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
-    if (this.#pendingBoundSave === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
+    if (this.#pendingBoundSave === undefined && this.#state.nextBoundToPersistMs(nowMs) !== undefined) {
       // A failure is ignored here. The call that exhausts the bound saves it again and reports the error.
       this.extend().catch(reportIfBug);
     }
@@ -50,7 +50,7 @@ export class DurableTimestampOracle implements TimestampOracle {
 
   /** Raises all future timestamps to at least `physicalMs`. The change is durable when the promise resolves. */
   async raise(physicalMs: number): Promise<void> {
-    this.#state.raise(physicalMs);
+    this.#state.advanceTo(physicalMs);
     await this.getTs();
   }
 
@@ -63,9 +63,9 @@ export class DurableTimestampOracle implements TimestampOracle {
   }
 
   async #persistUpperBound(): Promise<void> {
-    const boundMs = this.#state.wantedBoundMs(this.#state.nowMs(this.#clock));
+    const boundMs = this.#state.nextBoundToPersistMs(this.#state.nowMs(this.#clock));
     if (boundMs === undefined) return;
     await this.#boundStorage.save(boundMs);
-    this.#state.boundSaved(boundMs);
+    this.#state.markBoundPersisted(boundMs);
   }
 }

@@ -17,7 +17,7 @@ import {
 } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import { peerState, type RegionInfo } from '../cluster/region-info.ts';
-import { knownStore } from '../cluster/store-rules.ts';
+import { requireStore } from '../cluster/store-rules.ts';
 import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -38,14 +38,14 @@ import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { TopicNotifier } from './notice-board.ts';
 import type { PlacementDriver } from './placement-driver.ts';
 import { listRuleGroups, placementStates, rangeOfHex } from './rule-admin.ts';
-import type { TroubleLog } from './trouble-log.ts';
+import type { StoreFaultLog } from './trouble-log.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
 export interface ClusterAdminDependencies extends Pick<RecoveryDependencies, 'state' | 'view' | 'change'> {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
   readonly notices: TopicNotifier;
-  readonly troubles: TroubleLog;
+  readonly troubles: StoreFaultLog;
   readonly driver: Pick<PlacementDriver, 'getAllStores' | 'removeStore' | 'keepStore' | 'gcState'>;
   raiseTimestamps(toMs: number): Promise<void>;
   prepareIds(count: number): Promise<void>;
@@ -152,7 +152,7 @@ export class ClusterAdmin implements PdAdmin {
         return;
       case 'ranges-dropped': {
         const view = this.#host.view();
-        for (const range of question.ranges) this.#host.coordinator.rangeDropped(rangeOfHex(range), view);
+        for (const range of question.ranges) this.#host.coordinator.onRangeDropped(rangeOfHex(range), view);
         return;
       }
       case 'publish-notices':
@@ -172,7 +172,7 @@ export class ClusterAdmin implements PdAdmin {
       }
       case 'evict-leaders':
       case 'allow-leaders': {
-        const storeId = knownStore(this.#host.state().stores, question.storeId).storeId;
+        const storeId = requireStore(this.#host.state().stores, question.storeId).storeId;
         const isEvicted = question.kind === 'evict-leaders';
         return await this.#setSetting('evict-leader-stores', (config) =>
           listTextTogglingItem(config.evictLeaderStores, storeId, isEvicted),
@@ -200,7 +200,7 @@ export class ClusterAdmin implements PdAdmin {
     await this.#host.prepareIds(IDS_PER_OPERATOR);
     const view = this.#host.view();
     const [first, second] = plansFor(view, operator);
-    this.#host.coordinator.placedByAdmin(operator.regionId as RegionId, view.nowMs);
+    this.#host.coordinator.recordAdminPlacement(operator.regionId as RegionId, view.nowMs);
     if (first === undefined || (second === undefined && first.steps.length === 0)) return;
     const isTaken =
       second === undefined ? view.operators.add(first, view) : view.operators.addPair(first, second, view);
@@ -271,7 +271,7 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #explainStore(storeId: number): readonly SchedulingReason[] {
-    const store = knownStore(this.#host.state().stores, storeId);
+    const store = requireStore(this.#host.state().stores, storeId);
     const view = this.#host.view();
     const seen = view.stores.get(store.storeId) ?? { store, heartbeat: undefined, silentMs: 0 };
     return explainStore(view, seen);
@@ -279,7 +279,7 @@ export class ClusterAdmin implements PdAdmin {
 
   /** The address of the node that should lead PD, because its clients make most requests. */
   get pdHome(): string | undefined {
-    return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.pdHome;
+    return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.preferredPdLeader;
   }
 }
 

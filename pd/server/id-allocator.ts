@@ -4,17 +4,17 @@
  */
 
 import { reportIfBug } from '../../base/index.ts';
-import type { StateKeeper } from '../state/durable-state.ts';
+import type { DurableStateStore } from '../state/durable-state.ts';
 
 const IDS_PER_RESERVATION = 1000;
 
 export class IdAllocator {
-  readonly #stateKeeper: StateKeeper;
+  readonly #stateKeeper: DurableStateStore;
   #next: number;
   #isReserving = false;
 
   /** Ids that were reserved but not used before a restart are skipped. */
-  constructor(file: StateKeeper) {
+  constructor(file: DurableStateStore) {
     this.#stateKeeper = file;
     this.#next = file.state.idBound;
   }
@@ -31,13 +31,13 @@ export class IdAllocator {
   }
 
   /** Returns one id from the persisted window without waiting, or undefined while the next window is being reserved. */
-  takeNow(): number | undefined {
+  tryAllocate(): number | undefined {
     const { idBound } = this.#stateKeeper.state;
     if (idBound - this.#next < IDS_PER_RESERVATION / 2) this.#reserveIdRange();
     return this.#next < idBound ? this.#next++ : undefined;
   }
 
-  /** Reserves enough ids for `count` calls of `takeNow`. Rejects like `allocate`. */
+  /** Reserves enough ids for `count` calls of `tryAllocate`. Rejects like `allocate`. */
   async prepare(count: number): Promise<void> {
     const bound = this.#next + count;
     if (bound > this.#stateKeeper.state.idBound) await this.#raiseBound(bound + IDS_PER_RESERVATION);

@@ -49,7 +49,7 @@ export function localPdClient(pd: PlacementDriver): PdClient {
     getGcState: async () => pd.gcState,
     advanceTxnSafePoint: async (target) => (await pd.advanceTxnSafePoint(target)).txnSafePoint,
     advanceGcSafePoint: async (target) => (await pd.advanceGcSafePoint(target)).gcSafePoint,
-    setGcBarrier: async (barrierId, ts, ttlSeconds) => await pd.holdGarbage(barrierId, ts, ttlSeconds),
+    setGcBarrier: async (barrierId, ts, ttlSeconds) => await pd.setGcBarrierWithTtl(barrierId, ts, ttlSeconds),
 
     ask: (question) => pd.admin.ask(question),
     async close() {

@@ -44,7 +44,7 @@ import {
   checkRemoval,
   clusterVersion,
   isRegisteredAtAddress,
-  knownStore,
+  requireStore,
   withRegisteredStore,
   withStoreState,
 } from '../cluster/store-rules.ts';
@@ -64,7 +64,7 @@ import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE, type ScheduleConfig } from '../schedule/config.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
-import { isMissing } from '../schedule/quorum.ts';
+import { isStoreUnavailable } from '../schedule/quorum.ts';
 import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { PlacementRuleIndex } from '../schedule/rules/rule-book.ts';
 import { applyScheduleSettings, type Settings } from '../schedule/settings.ts';
@@ -72,10 +72,10 @@ import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts
 import { AddressClaims } from '../schedule/store-replacement.ts';
 import {
   type DurableState,
+  type DurableStateStore,
   newClusterId,
   newClusterState,
   openStateFile,
-  type StateKeeper,
 } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { GcBarrierExpiryClock } from './barrier-clock.ts';
@@ -84,7 +84,7 @@ import { ClusterAdmin } from './cluster-admin.ts';
 import { IdAllocator } from './id-allocator.ts';
 import { LocalTimestampOracle } from './local-oracle.ts';
 import { TopicNotifier } from './notice-board.ts';
-import { TroubleLog } from './trouble-log.ts';
+import { StoreFaultLog } from './trouble-log.ts';
 
 export interface PlacementDriverOptions {
   readonly env: Env;
@@ -105,7 +105,7 @@ export interface PdDependencies {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly logger?: Logger | undefined;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
-  readonly state: StateKeeper;
+  readonly state: DurableStateStore;
   /** The PlacementDriver closes the oracle. */
   readonly oracle: DurableTimestampOracle;
   /** The previously known regions, none of which has sent a heartbeat yet. The PlacementDriver closes the file. */
@@ -135,7 +135,7 @@ export class PlacementDriver {
   readonly clusterId: bigint;
   readonly #env: PdDependencies['env'];
   readonly #logger: Logger | undefined;
-  readonly #stateKeeper: StateKeeper;
+  readonly #stateKeeper: DurableStateStore;
   readonly #ids: IdAllocator;
   readonly #oracle: DurableTimestampOracle;
   readonly #tree: RegionTree;
@@ -148,7 +148,7 @@ export class PlacementDriver {
   #cachedScheduleConfig: { readonly settings: Settings; readonly config: ScheduleConfig } | undefined;
   /** The state of each store at the last tick. */
   #previousStoreStates: ReadonlyMap<StoreId, StoreCondition> = new Map();
-  readonly #storeFaultLog: TroubleLog;
+  readonly #storeFaultLog: StoreFaultLog;
   readonly #addressClaims = new AddressClaims();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
@@ -177,14 +177,14 @@ export class PlacementDriver {
     const host: RecoveryDependencies = {
       logger,
       state: () => this.#state,
-      view: () => this.#view(),
+      view: () => this.#buildClusterView(),
       change: (change) => this.#updateDurableState(change),
       allocateIds: (count) => this.allocateIds(count),
       nowMs: () => env.clock.nowMs(),
     };
     this.recovery = new Recovery(host);
     this.#topicNotifier = new TopicNotifier(env);
-    this.#storeFaultLog = new TroubleLog(logger);
+    this.#storeFaultLog = new StoreFaultLog(logger);
     this.admin = this.#newAdmin(host);
     this.clusterId = state.state.clusterId;
     this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
@@ -274,7 +274,7 @@ export class PlacementDriver {
       }),
     );
     this.#addressClaims.settle(store.storeId);
-    this.#reports.expect(store.storeId, this.#nowMs);
+    this.#reports.getOrCreate(store.storeId, this.#nowMs);
   }
 
   getStore(storeId: StoreId): StoreDescriptor | undefined {
@@ -292,7 +292,7 @@ export class PlacementDriver {
 
   /** Returns the store's last heartbeat, if this PD instance has received one. */
   storeReport(storeId: StoreId): StoreHeartbeat | undefined {
-    const { heartbeat } = this.#reports.expect(storeId, this.#nowMs);
+    const { heartbeat } = this.#reports.getOrCreate(storeId, this.#nowMs);
     return heartbeat === undefined ? undefined : { ...heartbeat, leaderCount: this.#tree.loadOf(storeId).leaderCount };
   }
 
@@ -302,7 +302,7 @@ export class PlacementDriver {
    */
   async removeStore(storeId: StoreId): Promise<void> {
     await this.#updateDurableState((state) => {
-      checkRemoval(state.stores, storeId, this.#schedule.maxReplicas);
+      checkRemoval(state.stores, storeId, this.#scheduleConfig.maxReplicas);
       return { ...state, stores: withStoreState(state.stores, storeId, 'offline') };
     });
   }
@@ -328,10 +328,10 @@ export class PlacementDriver {
   storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: StoreReplicaInventory): RecoveryOrders | undefined {
     this.#checkBootstrapped();
     const { storeId } = heartbeat;
-    const store = knownStore(this.#state.stores, storeId);
+    const store = requireStore(this.#state.stores, storeId);
     if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
-    this.#coordinator.storeHeard(heartbeat, this.#nowMs);
+    this.#coordinator.onStoreHeartbeat(heartbeat, this.#nowMs);
     this.#hotRegions.heard(heartbeat, this.#tree);
     return this.recovery.heard(storeId, inventory);
   }
@@ -345,7 +345,7 @@ export class PlacementDriver {
   }
 
   get maxReplicas(): number {
-    return this.#schedule.maxReplicas;
+    return this.#scheduleConfig.maxReplicas;
   }
 
   /** The version of the oldest store, or '' if there are no stores. */
@@ -359,7 +359,7 @@ export class PlacementDriver {
     for (const [storeId, known] of this.#listeners) {
       if (known !== listener) continue;
       this.#listeners.delete(storeId);
-      this.#reports.connectionBroke(storeId, this.#nowMs);
+      this.#reports.markDisconnected(storeId, this.#nowMs);
     }
   }
 
@@ -367,7 +367,7 @@ export class PlacementDriver {
    * Associates a store with its connection, even if it leads no region. Dropping the listener then indicates that the
    * store may have failed.
    */
-  greet(storeId: StoreId, listener: InstructionListener): void {
+  registerListener(storeId: StoreId, listener: InstructionListener): void {
     this.#listeners.set(storeId, listener);
     this.#reports.connected(storeId);
   }
@@ -379,7 +379,7 @@ export class PlacementDriver {
    */
   regionHeartbeat(heartbeat: RegionHeartbeat, listener: InstructionListener): boolean {
     if (!this.isBootstrapped || this.#isTombstoneStore(heartbeat.leader.storeId)) return false;
-    this.greet(heartbeat.leader.storeId, listener);
+    this.registerListener(heartbeat.leader.storeId, listener);
     const nowMs = this.#nowMs;
     const known = this.#tree.get(heartbeat.region.regionId);
     const info = infoOfHeartbeat(heartbeat, nowMs, known);
@@ -389,9 +389,9 @@ export class PlacementDriver {
       this.#ids.skipTo(highestIdOf(heartbeat.region) + 1);
       this.#hotRegions.moved(info);
     }
-    const instruction = this.#coordinator.regionHeard(info, isChanged, this.#schedule, nowMs);
+    const instruction = this.#coordinator.onRegionHeartbeat(info, isChanged, this.#scheduleConfig, nowMs);
     if (instruction !== undefined && !this.recovery.isRunning) this.#send(instruction);
-    if (this.#coordinator.isHungry) this.#rescheduleSoon();
+    if (this.#coordinator.hasMoreWork) this.#rescheduleSoon();
     return true;
   }
 
@@ -405,7 +405,7 @@ export class PlacementDriver {
     this.#env.timers.after(RESCHEDULE_DELAY_MS, () => {
       this.#isReschedulePending = false;
       if (this.#isClosed || this.recovery.isRunning) return;
-      for (const instruction of this.#coordinator.feed(this.#view())) this.#send(instruction);
+      for (const instruction of this.#coordinator.feed(this.#buildClusterView())) this.#send(instruction);
     });
   }
 
@@ -441,7 +441,7 @@ export class PlacementDriver {
    */
   reportBatchSplit(regions: readonly Region[]): void {
     this.#checkBootstrapped();
-    this.#coordinator.regionsSplit(regions, this.#nowMs);
+    this.#coordinator.onRegionsSplit(regions, this.#nowMs);
     this.#hotRegions.split(regions);
     const first = regions[0];
     const parent = first === undefined ? undefined : this.#tree.find(first.range.start);
@@ -478,8 +478,8 @@ export class PlacementDriver {
   /** Spreads the peers and leaders of regions over the stores. Returns the regions that cannot be moved now. */
   async scatterRegions(regionIds: readonly RegionId[]): Promise<readonly RegionId[]> {
     this.#checkBootstrapped();
-    await withRetryableWriteErrors(() => this.#ids.prepare(regionIds.length * this.#schedule.maxReplicas));
-    return this.#coordinator.scatter(regionIds, this.#view());
+    await withRetryableWriteErrors(() => this.#ids.prepare(regionIds.length * this.#scheduleConfig.maxReplicas));
+    return this.#coordinator.scatter(regionIds, this.#buildClusterView());
   }
 
   /** See `PdClient.splitRegions`. */
@@ -493,7 +493,7 @@ export class PlacementDriver {
         const regionIds = keys.flatMap((key) => this.#regionAt(key) ?? []);
         return { regionIds, isComplete: regionIds.length === keys.length };
       }
-      const view = this.#view();
+      const view = this.#buildClusterView();
       this.#coordinator.split(missing, view);
       for (const instruction of this.#coordinator.operators.tick(view)) this.#send(instruction);
       await pause(this.#env.timers, pauseMs);
@@ -518,7 +518,7 @@ export class PlacementDriver {
 
   /** The GC state without expired barriers. */
   get gcState(): FullGcState {
-    const gc = this.#barrierClock.corrected(this.#state.gc);
+    const gc = this.#barrierClock.adjustForClockJumps(this.#state.gc);
     return { ...gc, barriers: liveBarriers(gc, this.#env.clock.nowMs()) };
   }
 
@@ -540,7 +540,7 @@ export class PlacementDriver {
     });
   }
 
-  async holdGarbage(barrierId: string, ts: Ts, ttlSeconds: number): Promise<void> {
+  async setGcBarrierWithTtl(barrierId: string, ts: Ts, ttlSeconds: number): Promise<void> {
     await this.setGcBarrier({ barrierId, ts, expiresAtMs: this.#env.clock.nowMs() + ttlSeconds * 1000 });
   }
 
@@ -565,7 +565,7 @@ export class PlacementDriver {
     return this.#env.clock.monotonicMs();
   }
 
-  get #schedule(): ScheduleConfig {
+  get #scheduleConfig(): ScheduleConfig {
     const { settings } = this.#state;
     if (this.#cachedScheduleConfig?.settings !== settings) {
       this.#cachedScheduleConfig = { settings, config: applyScheduleSettings(this.#initialScheduleConfig, settings) };
@@ -575,7 +575,7 @@ export class PlacementDriver {
 
   /** The resolved placement rules. They are rebuilt only when the rule groups or the scheduling configuration change. */
   get #rules(): PlacementRuleIndex {
-    const [groups, config] = [this.#state.rules, this.#schedule];
+    const [groups, config] = [this.#state.rules, this.#scheduleConfig];
     if (this.#cachedPlacementRules?.groups !== groups || this.#cachedPlacementRules.config !== config)
       this.#cachedPlacementRules = { groups, config, book: new PlacementRuleIndex(groups, defaultRule(config)) };
     return this.#cachedPlacementRules.book;
@@ -590,7 +590,7 @@ export class PlacementDriver {
       troubles: this.#storeFaultLog,
       view: () => {
         this.#checkBootstrapped();
-        return this.#view();
+        return this.#buildClusterView();
       },
       driver: this,
       memberVersions: () => this.#memberVersions(),
@@ -601,7 +601,7 @@ export class PlacementDriver {
 
   /** Throws PdError unless `claimant` may take the address of `former`. */
   #checkAddressTakeover(former: StoreDescriptor, claimant: StoreDescriptor): void {
-    this.#addressClaims.check(this.#view(), former, claimant);
+    this.#addressClaims.check(this.#buildClusterView(), former, claimant);
     this.#logger?.warn(
       { storeId: former.storeId, newcomer: claimant.storeId, address: former.address },
       this.#state.stores.has(claimant.storeId)
@@ -612,11 +612,11 @@ export class PlacementDriver {
 
   /** The state of every store, including tombstones. */
   get conditions(): ReadonlyMap<StoreId, StoreCondition> {
-    const { stores } = this.#view();
+    const { stores } = this.#buildClusterView();
     return new Map(
       [...this.#state.stores.values()].map(({ storeId, state }) => {
         const seen = stores.get(storeId);
-        return [storeId, seen === undefined ? state : conditionOf(seen, this.#schedule)];
+        return [storeId, seen === undefined ? state : conditionOf(seen, this.#scheduleConfig)];
       }),
     );
   }
@@ -636,7 +636,7 @@ export class PlacementDriver {
   #tick(): void {
     if (!this.isBootstrapped) return;
     this.#logStoreChanges();
-    const view = this.#view();
+    const view = this.#buildClusterView();
     this.#storeFaultLog.update(view);
     this.recovery.tick();
     if (this.recovery.isRunning) return;
@@ -649,26 +649,26 @@ export class PlacementDriver {
     if (listener !== undefined) this.#env.timers.nextTurn(() => listener(instruction));
   }
 
-  #view(): ClusterView {
+  #buildClusterView(): ClusterView {
     const nowMs = this.#nowMs;
     const stores = new Map<StoreId, StoreView>();
-    const withoutPd = this.#reports.reportedWithoutPd(nowMs, this.#schedule.storeDisconnectedMs);
+    const withoutPd = this.#reports.storesUnableToReachPd(nowMs, this.#scheduleConfig.storeDisconnectedMs);
     for (const store of this.#state.stores.values()) {
       if (store.state === 'tombstone') continue;
       const { storeId } = store;
-      const { heartbeat, heardAtMs } = this.#reports.expect(storeId, nowMs);
+      const { heartbeat, heardAtMs } = this.#reports.getOrCreate(storeId, nowMs);
       const isCutOff = this.#reports.isCutOff(storeId, nowMs);
       const silentMs = Math.max(0, nowMs - heardAtMs);
       stores.set(storeId, { store, heartbeat, silentMs, isCutOff, isReportedWithoutPd: withoutPd.has(storeId) });
     }
-    return this.#coordinator.withMemory({
-      config: this.#schedule,
+    return this.#coordinator.withSchedulingState({
+      config: this.#scheduleConfig,
       nowMs,
       regions: this.#tree,
       rules: this.#rules,
       hot: this.#hotRegions,
       stores,
-      takePeerId: () => this.#ids.takeNow() as PeerId | undefined,
+      takePeerId: () => this.#ids.tryAllocate() as PeerId | undefined,
     });
   }
 
@@ -690,8 +690,8 @@ export class PlacementDriver {
 
   /** Returns whether a working store still reports regions. It learns last that its peers were removed. */
   #stillReportsRegions(storeId: StoreId): boolean {
-    const { heartbeat } = this.#reports.expect(storeId, this.#nowMs);
-    return !isMissing(this.#view(), storeId) && (heartbeat?.regionCount ?? 0) > 0;
+    const { heartbeat } = this.#reports.getOrCreate(storeId, this.#nowMs);
+    return !isStoreUnavailable(this.#buildClusterView(), storeId) && (heartbeat?.regionCount ?? 0) > 0;
   }
 
   #checkBootstrapped(): void {
@@ -700,7 +700,7 @@ export class PlacementDriver {
   }
 
   #withHeartbeat(store: StoreDescriptor): StoreDescriptor {
-    return { ...store, lastHeartbeatMs: this.#reports.expect(store.storeId, this.#nowMs).heardAtWallMs };
+    return { ...store, lastHeartbeatMs: this.#reports.getOrCreate(store.storeId, this.#nowMs).heardAtWallMs };
   }
 
   #putRegion(info: RegionInfo, known = this.#tree.get(info.region.regionId)): boolean {
@@ -712,7 +712,7 @@ export class PlacementDriver {
   async #changeGc(change: (gc: FullGcState) => FullGcState): Promise<FullGcState> {
     const { gc } = await this.#updateDurableState((state) => ({
       ...state,
-      gc: change(this.#barrierClock.corrected(state.gc)),
+      gc: change(this.#barrierClock.adjustForClockJumps(state.gc)),
     }));
     return gc;
   }

@@ -9,14 +9,14 @@ import { PdError } from '../protocol/messages.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { fitRegion, satisfiesRules } from '../schedule/rules/fit.ts';
 import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
-import { withDefault } from '../schedule/rules/rule-book.ts';
+import { groupsWithDefaultRule } from '../schedule/rules/rule-book.ts';
 import { groupJson } from '../schedule/rules/rule-json.ts';
 
 const HEX = /^([0-9a-f]{2})*$/i;
 
 /** Lists the rule groups, including the default rule even if it was never set explicitly. */
 export function listRuleGroups(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminResponse<'rules'> {
-  return withDefault(groups, defaultRule(config))
+  return groupsWithDefaultRule(groups, defaultRule(config))
     .filter(({ id }) => id.startsWith(prefix))
     .map(groupJson);
 }
@@ -32,7 +32,7 @@ export function placementStates(view: ClusterView, ranges: readonly HexKeyRange[
 const MAX_REGIONS = 100_000;
 
 function placementStateOf(view: ClusterView, info: RegionInfo): PlacementState {
-  const hasBorders = view.rules.bordersIn(info.region.range, 1).length > 0;
+  const hasBorders = view.rules.boundariesIn(info.region.range, 1).length > 0;
   if (!hasBorders && isHealthy(info) && satisfiesRules(fitRegion(view, info))) return 'scheduled';
   return view.operators.has(info.region.regionId) ? 'in-progress' : 'pending';
 }

@@ -4,11 +4,11 @@ import type { Logger, StoreId } from '../../base/index.ts';
 import type { StoreFaultResponse } from '../client/pd-admin.ts';
 import { findStoreFault, type StoreFaultKind } from '../protocol/store-trouble.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
-import { troublesOf } from '../schedule/store-troubles.ts';
+import { storeFaultsOf } from '../schedule/store-troubles.ts';
 
-export class TroubleLog {
+export class StoreFaultLog {
   readonly #logger: Logger | undefined;
-  #troubleStartMs: ReadonlyMap<StoreId, ReadonlyMap<StoreFaultKind, number>> = new Map();
+  #faultStartMs: ReadonlyMap<StoreId, ReadonlyMap<StoreFaultKind, number>> = new Map();
 
   constructor(logger: Logger | undefined) {
     this.#logger = logger;
@@ -16,8 +16,8 @@ export class TroubleLog {
 
   /** Returns the current troubles of a store with their durations. */
   of(view: ClusterView, store: StoreView): readonly StoreFaultResponse[] {
-    const sinceMs = this.#troubleStartMs.get(store.store.storeId);
-    return troublesOf(view, store).map((trouble) => ({
+    const sinceMs = this.#faultStartMs.get(store.store.storeId);
+    return storeFaultsOf(view, store).map((trouble) => ({
       ...trouble,
       forMs: Math.round(view.nowMs - (sinceMs?.get(trouble.kind) ?? view.nowMs)),
     }));
@@ -26,8 +26,8 @@ export class TroubleLog {
   update(view: ClusterView): void {
     const next = new Map<StoreId, ReadonlyMap<StoreFaultKind, number>>();
     for (const [storeId, store] of view.stores) {
-      const troubles = troublesOf(view, store);
-      const former = this.#troubleStartMs.get(storeId);
+      const troubles = storeFaultsOf(view, store);
+      const former = this.#faultStartMs.get(storeId);
       const details = { storeId, address: store.store.address };
       // An unreachable store is logged as a change of its state.
       for (const { kind, reason } of troubles) {
@@ -41,6 +41,6 @@ export class TroubleLog {
       if (troubles.length > 0)
         next.set(storeId, new Map(troubles.map(({ kind }) => [kind, former?.get(kind) ?? view.nowMs])));
     }
-    this.#troubleStartMs = next;
+    this.#faultStartMs = next;
   }
 }

@@ -85,7 +85,7 @@ interface StateStorage {
 }
 
 /** Holds the state in memory and serializes its changes. */
-export class StateKeeper {
+export class DurableStateStore {
   readonly #storage: StateStorage;
   #state: DurableState;
   #lastQueuedChange: Promise<unknown> = Promise.resolve();
@@ -252,10 +252,14 @@ function whyIncompatible({ format, featureVersion }: StateRecord & { readonly fo
 }
 
 /** Reads the file, or creates it for a new cluster. Rejects if it exists but cannot be read. */
-export async function openStateFile(disk: Disk, path: string, newState: () => DurableState): Promise<StateKeeper> {
+export async function openStateFile(
+  disk: Disk,
+  path: string,
+  newState: () => DurableState,
+): Promise<DurableStateStore> {
   const save = (state: DurableState): Promise<void> => disk.replaceFile(path, encodeState(state));
   const bytes = await disk.readFile(path);
   const state = bytes === undefined ? newState() : decodeState(bytes, path);
   if (bytes === undefined) await save(state);
-  return new StateKeeper(state, { save });
+  return new DurableStateStore(state, { save });
 }

@@ -80,7 +80,7 @@ export class ProgressTracker {
   }
 
   /** Excludes the permanently lost voters in `gone` from quorums. If no voter remains, `last` decides alone. */
-  giveUp(gone: VoterSet, last: number): void {
+  excludeVoters(gone: VoterSet, last: number): void {
     this.#excludedVoters = gone.size === 0 ? undefined : { gone, last };
     this.#updateEffectiveVoters();
   }
@@ -93,7 +93,7 @@ export class ProgressTracker {
   }
 
   /** The voters that count for a quorum. */
-  get deciding(): JointConfig {
+  get effectiveVoters(): JointConfig {
     return this.#effectiveVoters;
   }
 

@@ -15,14 +15,14 @@ import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { DdlJob } from '../schema/catalog/ddl-job.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
-import { JobLost, JobRecorder } from '../schema/catalog/job-recorder.ts';
+import { JobOwnershipLostError, JobRecorder } from '../schema/catalog/job-recorder.ts';
 import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { runningJobKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
-import { OWN_CONNECTION } from '../session/monitoring/process-list.ts';
+import { INTERNAL_CONNECTION_ID } from '../session/monitoring/process-list.ts';
 import { CapturingWriter } from '../session/state/capture.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
@@ -72,7 +72,7 @@ export class DdlJobRunner {
       if (this.#pollTask.isClosed) return;
       if (job.owner === this.#catalog.gatewayId && !this.#catalog.abandoned.has(job.id)) continue;
       const own = await this.#takeOver(job);
-      if (own !== undefined) await this.#finish(own);
+      if (own !== undefined) await this.#resumeOrRollBack(own);
     }
     if (!this.#pollTask.isClosed) await this.#spatialBackfill.poll();
   }
@@ -85,13 +85,13 @@ export class DdlJobRunner {
       if (job === undefined || !isSameLease(job, found)) return undefined;
       const lease = await leases.acquire(transaction, job);
       if (lease === undefined) return undefined;
-      const own = { ...job, ...lease, connectionId: OWN_CONNECTION };
+      const own = { ...job, ...lease, connectionId: INTERNAL_CONNECTION_ID };
       transaction.put(runningJobKey(job.id), encodeRecord(own));
       return own;
     });
   }
 
-  async #finish(job: DdlJob): Promise<void> {
+  async #resumeOrRollBack(job: DdlJob): Promise<void> {
     await this.#catalog.reload();
     let failure: unknown = sqlErrors.cancelledDdlJob();
     if (job.work !== undefined && job.state === 'running') {
@@ -106,9 +106,9 @@ export class DdlJobRunner {
       if (!this.#catalog.resumed.delete(job.id) || this.#catalog.isClosing) return;
     }
     const note = new JobRecorder(job);
-    note.adopt(job);
+    note.adoptOrphanedJob(job);
     await rollBackJob(this.#catalog, note, failure).catch((error: unknown) => {
-      if (!(error instanceof JobLost)) throw error;
+      if (!(error instanceof JobOwnershipLostError)) throw error;
     });
   }
 

@@ -51,7 +51,7 @@ export class EventScheduler {
     this.#pollTask = new PeriodicTask({
       timers: server.env.timers,
       intervalMs: POLL_MS,
-      round: () => this.#runDueEvents(this.#events()),
+      round: () => this.#runDueEvents(this.#enabledEvents()),
     });
   }
 
@@ -67,7 +67,7 @@ export class EventScheduler {
     await Promise.all(running.map(({ done }) => done));
   }
 
-  #events(): readonly ProgramInfo[] {
+  #enabledEvents(): readonly ProgramInfo[] {
     if (this.#server.globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON') return [];
     return [...this.#catalog.snapshot().databases.values()].flatMap(({ programs }) =>
       [...(programs?.values() ?? [])].filter(({ event }) => event?.status === 'ENABLED'),
@@ -118,7 +118,7 @@ export class EventScheduler {
   }
 
   /** If this fails, the event stays with this server, which tries again after the next occurrence. */
-  async #release(id: number, lease: JobLease): Promise<void> {
+  async #releaseLease(id: number, lease: JobLease): Promise<void> {
     await inTransaction(this.#catalog.storage, async (transaction) => {
       if (isSameLease(await readRecord<JobLease>(transaction, eventLeaseKey(id)), lease))
         transaction.delete(eventLeaseKey(id));
@@ -128,7 +128,7 @@ export class EventScheduler {
   #startEvent(info: ProgramInfo, lease: JobLease): void {
     const session = openInternalSession(this.#sessions);
     const end = async (): Promise<void> => {
-      await this.#release(info.id, lease);
+      await this.#releaseLease(info.id, lease);
       this.#runningEvents.delete(info.id);
       await session.close();
     };

@@ -72,11 +72,11 @@ export class TtlScheduler {
   readonly #sessions: SqlSessionFactory;
   readonly #logger: Logger | undefined;
   readonly #pollTask: PeriodicTask;
-  /** The schema that `#tracked` was built from. */
+  /** The schema that `#trackedTables` was built from. */
   #schema: CatalogSnapshot | undefined;
   /** The tables with an enabled TTL, by identity. */
-  #tracked = new Map<number, TrackedTable>();
-  /** True if a table has left `#tracked`, so that its status record may be obsolete. */
+  #trackedTables = new Map<number, TrackedTable>();
+  /** True if a table has left `#trackedTables`, so that its status record may be obsolete. */
   #hasUntrackedTables = false;
   #runningExpiryPass: Promise<void> | undefined;
   #session: ClientSession | undefined;
@@ -123,31 +123,31 @@ export class TtlScheduler {
 
   #dueTables(): readonly TrackedTable[] {
     this.#refreshTrackedTables();
-    if (this.#tracked.size === 0 || pauseReasonFromVariables(this.#server) !== undefined) return [];
+    if (this.#trackedTables.size === 0 || pauseReasonFromVariables(this.#server) !== undefined) return [];
     const nowMs = this.#nowMs;
-    return [...this.#tracked.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
+    return [...this.#trackedTables.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
   }
 
   #refreshTrackedTables(): void {
     const schema = this.#catalog.snapshot();
     if (schema === this.#schema) return;
-    const before = this.#tracked;
+    const before = this.#trackedTables;
     const earlier = this.#schema;
     this.#schema = schema;
-    this.#tracked = new Map();
+    this.#trackedTables = new Map();
     for (const { info: database, tables } of schema.databases.values()) {
       for (const info of tables.values()) {
         const table = expiringTable(database.name, info);
         if (earlier?.table(database.name, info.name) !== info) this.#warnOfFractionalInterval(database.name, info);
         if (table === undefined) continue;
         const known = before.get(stableTableId(info));
-        this.#tracked.set(
+        this.#trackedTables.set(
           stableTableId(info),
           known?.table.info === info ? known : { table, nextCheckMs: 0, failures: 0 },
         );
       }
     }
-    if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasUntrackedTables = true;
+    if ([...before.keys()].some((identity) => !this.#trackedTables.has(identity))) this.#hasUntrackedTables = true;
   }
 
   #warnOfFractionalInterval(database: string, info: TableInfo): void {
@@ -256,7 +256,7 @@ export class TtlScheduler {
       table: info.name,
       columnId: ttl.columnId,
       interval: ttl.interval,
-      ...(await worker.cutoffIn(zone)),
+      ...(await worker.computeCutoff(zone)),
       startMs: this.#nowMs,
       updateMs: this.#nowMs,
       status: 'running',

@@ -16,9 +16,9 @@ import {
   SqlError,
   type TableInfo,
   type TimeZone,
-  textFunction,
   timestampFromUtc,
   timestampToUtc,
+  valueFormatterOf,
 } from '../../engine/index.ts';
 import { quoteIdentifier, quoteQualified, quoteString } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
@@ -83,7 +83,7 @@ export class TtlWorker {
    * Computes the cutoff of a new job. DATE and DATETIME values are taken to be in `zone`. The cutoff is recorded with
    * the zone's current offset, so that it names one instant.
    */
-  async cutoffIn(zone: TimeZone): Promise<Pick<TtlJob, 'cutoff' | 'zone'>> {
+  async computeCutoff(zone: TimeZone): Promise<Pick<TtlJob, 'cutoff' | 'zone'>> {
     const { ttl, column } = this.#table;
     const offset = offsetText(zone.offsetSecondsAt(this.#catalog.clock.nowMicros()));
     await this.configure(offset);
@@ -133,7 +133,7 @@ export class TtlWorker {
       scannedRows++;
       if (time instanceof DateTime && !time.isZero && cutoff !== undefined && time.compare(cutoff) < 0) {
         const literals = keyColumns.map((each, i) => keyLiteral(parts[i] ?? null, each, job.zone));
-        expired.push(literals.length === 0 ? String(decodeIntHandle(handle)) : listText(literals));
+        expired.push(literals.length === 0 ? String(decodeIntHandle(handle)) : tupleText(literals));
       }
       if (expired.length < deleteRows && at < page.length - 1) continue;
       batches.push({ end: keyToBytes(nextKey(key)).toString('hex'), scannedRows, expired });
@@ -168,7 +168,7 @@ export class TtlWorker {
         : `${time} < '${job.cutoff}'`;
     const text =
       `DELETE FROM ${quoteQualified(database, info.name)} ` +
-      `WHERE ${names.length === 0 ? '_tidb_rowid' : listText(names)} IN (${expired.join(', ')}) ` +
+      `WHERE ${names.length === 0 ? '_tidb_rowid' : tupleText(names)} IN (${expired.join(', ')}) ` +
       // IF keeps the optimizer from reading an index on the time column instead of the primary key.
       `AND IF(${isExpired}, ${time} + 0 <> 0, FALSE)`;
     const writer = new CapturingWriter();
@@ -187,7 +187,7 @@ export class TtlWorker {
   }
 }
 
-function listText(parts: readonly string[]): string {
+function tupleText(parts: readonly string[]): string {
   return parts.length === 1 ? (parts[0] as string) : `(${parts.join(', ')})`;
 }
 
@@ -196,7 +196,7 @@ function keyLiteral(value: Datum, { type }: ColumnInfo, offset: string): string 
   if (value === null) return 'NULL';
   if (value instanceof Uint8Array) return `X'${Buffer.from(value).toString('hex')}'`;
   if (type.class === 'int' || type.class === 'enum' || type.class === 'set') return String(value);
-  const text = textFunction(type)(value);
+  const text = valueFormatterOf(type)(value);
   if (type.name === 'timestamp' && !(value as DateTime).isZero) return quoteString(text + offset);
   return type.class === 'decimal' ? text : quoteString(text);
 }

@@ -58,7 +58,7 @@ export class AutomaticReplicaPolicy {
   }
 
   /** Returns the reason why the table has a replica or not, or undefined if the table is not tracked. */
-  reasonOf(table: number): string | undefined {
+  decisionReasonOf(table: number): string | undefined {
     return this.#usageByTable.get(table)?.reason;
   }
 
@@ -116,7 +116,7 @@ export class AutomaticReplicaPolicy {
   }
 
   /** Forgets tables that were dropped. */
-  keepOnly(exists: (table: number) => boolean): void {
+  forgetDroppedTables(exists: (table: number) => boolean): void {
     for (const table of this.#usageByTable.keys()) if (!exists(table)) this.#usageByTable.delete(table);
   }
 

@@ -7,7 +7,7 @@
 import { chain, defined, memoized, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
-import { ColumnsUnavailable } from '../offload/failure.ts';
+import { ColumnarUnavailableError } from '../offload/failure.ts';
 import type { TableRowCountLookup } from '../offload/plan-weight.ts';
 import { offloadedQueryFactory, type SelectExecution } from '../offload/relay.ts';
 import type { NearestSearch } from '../planning/plan/physical-plan.ts';
@@ -153,7 +153,7 @@ class ColumnarQuery implements Operator {
 
   /** Falls back to the row store after ColumnsUnavailable. Rethrows any other error. */
   async #fallBackToRowStore(error: unknown): Promise<void> {
-    if (!(error instanceof ColumnsUnavailable)) throw error;
+    if (!(error instanceof ColumnarUnavailableError)) throw error;
     await this.#source?.close();
     this.#source = undefined;
     const outcome = await this.#engines.rows(error.message);

@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import {
+  awaitWithTimeout,
   type Env,
   PeriodicTask,
   type Processes,
@@ -13,12 +14,11 @@ import {
   type TemporaryFiles,
   type TimerHandle,
   type Ts,
-  within,
 } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
-import { ColumnsUnavailable } from '../offload/failure.ts';
-import { HelperHost } from '../offload/helper-host.ts';
+import { ColumnarUnavailableError } from '../offload/failure.ts';
+import { QueryWorkerHandle } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { allTables } from '../schema/catalog/catalog-snapshot.ts';
@@ -94,7 +94,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #automaticPolicy: AutomaticReplicaPolicy | undefined;
   readonly #evictionTask: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
-  #workerHost: HelperHost | undefined;
+  #workerHost: QueryWorkerHandle | undefined;
   /** The timer that stops the process once it has no replicas. */
   #idleExitTimer: TimerHandle | undefined;
   #lastReplicaNumber = 0;
@@ -116,7 +116,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       round: () => this.#evictAutomaticReplicas(),
     });
     if (this.#automaticPolicy !== undefined) this.#evictionTask.start();
-    this.#releaseHistory = storage.garbage?.holdAt(() => this.reachedTs);
+    this.#releaseHistory = storage.garbage?.pinMovingTs(() => this.reachedTs);
     catalog.onChange = () => this.#reconcileReplicas();
     this.#reconcileReplicas();
     void this.#removeOldFiles();
@@ -174,7 +174,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       timer.cancel();
       this.#failures.delete(id);
     }
-    this.#automaticPolicy?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
+    this.#automaticPolicy?.forgetDroppedTables((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
       if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#createReplica(table, 0);
     }
@@ -292,14 +292,14 @@ export class ColumnarReplicas implements ColumnarStatus {
     if (changed.length === 0) return;
     for (const id of changed) {
       const name = this.#catalog.snapshot().tableById(id)?.name;
-      if (name !== undefined) this.#settings.onAutomatic?.(name, after.has(id), automatic.reasonOf(id) ?? '');
+      if (name !== undefined) this.#settings.onAutomatic?.(name, after.has(id), automatic.decisionReasonOf(id) ?? '');
     }
     this.#reconcileReplicas();
   }
 
   // ---- the process ----------------------------------------------------------------------------------------------------
 
-  #ensureWorker(): HelperHost {
+  #ensureWorker(): QueryWorkerHandle {
     if (this.#workerHost !== undefined) return this.#workerHost;
     const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
     const moreArguments = [
@@ -313,9 +313,9 @@ export class ColumnarReplicas implements ColumnarStatus {
       directory: `${temporaryDirectory}/columnar-${++this.#startedProcessCount}`,
       moreArguments,
     };
-    const host = new HelperHost(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
+    const host = new QueryWorkerHandle(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
       void this.#removeOldFiles();
-      for (const query of queries) query.end(new ColumnsUnavailable(error.message));
+      for (const query of queries) query.end(new ColumnarUnavailableError(error.message));
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#workerHost !== host) return;
       this.#workerHost = undefined;
@@ -381,7 +381,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const replica = this.#replicas.get(table.id);
     const rows = this.#catalog.statistics.rows(table.id) ?? 0;
     const { memoryBytes = 0, diskBytes = 0 } = replica?.size ?? {};
-    const reason = needsColumnarReplica(table) ? undefined : this.#automaticPolicy?.reasonOf(table.id);
+    const reason = needsColumnarReplica(table) ? undefined : this.#automaticPolicy?.decisionReasonOf(table.id);
     return {
       isAvailable: replica?.isReady === true,
       progress: replica?.isReady === true ? 1 : Math.min(0.99, (replica?.loadedRows ?? 0) / Math.max(1, rows)),
@@ -397,11 +397,15 @@ export class ColumnarReplicas implements ColumnarStatus {
    * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
-  async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: CatchUpWaitLimit): Promise<HelperHost> {
+  async reach(
+    tables: readonly number[],
+    ts: Ts,
+    { limitMs, checkInterrupted }: CatchUpWaitLimit,
+  ): Promise<QueryWorkerHandle> {
     const replicas = tables.map((id) => this.#replicas.get(id));
     const host = this.#workerHost;
     if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {
-      throw new ColumnsUnavailable('a table has no available columnar replica');
+      throw new ColumnarUnavailableError('a table has no available columnar replica');
     }
     const reached = Promise.all(replicas.map(async (replica) => replica?.reach(ts))).then(
       () => true,
@@ -410,11 +414,11 @@ export class ColumnarReplicas implements ColumnarStatus {
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;
     for (;;) {
-      const hasReached = await within(timers, KILL_CHECK_INTERVAL_MS, reached);
+      const hasReached = await awaitWithTimeout(timers, KILL_CHECK_INTERVAL_MS, reached);
       if (hasReached === true) return host;
       checkInterrupted();
       const isLate = hasReached === undefined && clock.monotonicMs() > endMs;
-      if (isLate || hasReached === false) throw new ColumnsUnavailable('a columnar replica is lagging');
+      if (isLate || hasReached === false) throw new ColumnarUnavailableError('a columnar replica is lagging');
     }
   }
 

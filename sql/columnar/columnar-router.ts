@@ -5,8 +5,8 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import type { HelperHost } from '../offload/helper-host.ts';
-import type { PartSource } from '../offload/parts.ts';
+import type { QueryWorkerHandle } from '../offload/helper-host.ts';
+import type { FragmentStarter } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
@@ -21,7 +21,7 @@ export interface ColumnarRoute {
     tables: readonly number[],
     ts: Ts,
     waitLimit: CatchUpWaitLimit,
-  ): Promise<{ readonly host: HelperHost; readonly nodes?: PartSource | undefined }>;
+  ): Promise<{ readonly host: QueryWorkerHandle; readonly nodes?: FragmentStarter | undefined }>;
 }
 
 export class ColumnarRouter implements ColumnarStatus {

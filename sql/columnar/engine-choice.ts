@@ -8,8 +8,8 @@ import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-que
 import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
 import { outputRows, PhysicalCosts, PLAN_TIME_ESTIMATES, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import {
-  findsRecords,
   hasColumnarScan,
+  hasDynamicRanges,
   type PhysicalPlan,
   physicalChildren,
   usesVectorIndex,
@@ -114,7 +114,7 @@ function rowsRead(plan: PhysicalPlan, tableRows: (tableId: number) => number): n
     case 'scan': {
       const { points, low, high, condition } = plan.ranges;
       const isWhole = points.length === 0 && low === undefined && high === undefined && condition === undefined;
-      return isWhole && !findsRecords(plan)
+      return isWhole && !hasDynamicRanges(plan)
         ? Math.max(plan.estimatedRows, tableRows(plan.table.id))
         : plan.estimatedRows;
     }

@@ -47,7 +47,7 @@ export function encodeResolvedTsBroadcast(ts: Ts, numbers: readonly number[]): B
 }
 
 /** Passes a `resolve-all` command to `receive` as single commands. The acknowledgement has the first failure. */
-export function resolveAll(
+export function applyResolvedTsBroadcast(
   body: Buffer,
   receive: (replica: number, body: Buffer) => ValueOrPromise<Buffer>,
 ): ValueOrPromise<Buffer> {

@@ -7,7 +7,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
-import { type DdlContext, databaseFor, qualify } from '../execution/ddl/ddl-context.ts';
+import { type DdlContext, qualify, requireWritableDatabase } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
 import { executeDdl, outcomeWithRowCount } from '../execution/ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
@@ -129,7 +129,11 @@ function sessionViewForCopy(
   const storage = new RoutedStorage(catalog.storage, temporary.storage);
   if (!temporary.has(database, name)) return { storage, over: (schema) => temporary.over(schema) };
   const alias = `${name} `;
-  return { storage, targetName: alias, over: (schema) => temporary.overWithAlias(schema, { database, name, alias }) };
+  return {
+    storage,
+    targetName: alias,
+    over: (schema) => temporary.overlayWithPermanentAlias(schema, { database, name, alias }),
+  };
 }
 
 /** Returns the DDL context with the latest schema, as the session sees it. */
@@ -177,7 +181,7 @@ async function executeTemporaryTableDdl(
   });
   if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {
     const { database } = qualify(context(), statement.table);
-    await tables.enter(databaseFor({ snapshot: stored }, context(), database).info);
+    await tables.enter(requireWritableDatabase({ snapshot: stored }, context(), database).info);
   }
   const copied = copiedTemporaryRowCount(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {
@@ -185,7 +189,7 @@ async function executeTemporaryTableDdl(
     // The query reads the permanent table that the new one hides, so the rows are inserted under a name that no table can have.
     const { database, info } = table;
     const alias = `${info.name} `;
-    const catalog = tables.overWithNewAs(stored, { database, name: info.name, alias });
+    const catalog = tables.overlayWithTemporaryAlias(stored, { database, name: info.name, alias });
     const session = { environment: { ...environment, catalog }, context: own };
     return copyWithStatement(tables.catalog, session, table, columns, select, alias);
   };
@@ -194,7 +198,7 @@ async function executeTemporaryTableDdl(
     if (createsTemporaryTable(statement)) definition.statement.transaction.noteTemporaryTable?.('created');
     return copied === 0 ? outcome : outcomeWithRowCount(definition.statement, copied);
   } finally {
-    await tables.sweep();
+    await tables.freeDroppedTables();
   }
 }
 
@@ -228,7 +232,7 @@ async function dropTemporary(statement: DropTable, run: DdlDispatchOptions): Pro
   const own = names.filter(isOwn).map(({ table }) => table);
   if (temporary !== undefined && own.length > 0) {
     await executeDdl({ ...statement, tables: own }, { ...context, catalog: temporary.catalog }, noCopier);
-    await temporary.sweep();
+    await temporary.freeDroppedTables();
     context.statement.transaction.noteTemporaryTable?.('dropped');
   }
   if (statement.temporary || others.length === 0) return undefined;

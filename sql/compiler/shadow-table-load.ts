@@ -19,7 +19,7 @@ import {
 import type { LoadData } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { loadIndexes } from '../execution/ddl/index-load.ts';
-import { decidingVectorFormats } from '../execution/ddl/vector-formats.ts';
+import { writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { lockTimeoutMs } from '../execution/executor/table-guard.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
@@ -66,7 +66,7 @@ export async function loadThroughShadowTable(
   context.transaction.refuseWhenReadOnly();
   const timeoutMs = lockTimeoutMs(context);
   const checkInterrupted = (): void => context.evaluation.checkInterrupted();
-  return catalog.withTables([table.id], { timeoutMs, checkInterrupted }, async () => {
+  return catalog.withExclusiveTableLocks([table.id], { timeoutMs, checkInterrupted }, async () => {
     const isCurrent = catalog.snapshot().table(database, table.name) === table;
     if (!isCurrent || !(await isEmpty(catalog, table))) return false;
     const id = await catalog.change((schema) => schema.reserveId());
@@ -77,7 +77,7 @@ export async function loadThroughShadowTable(
       filledFrom: table.id,
     };
     try {
-      await decidingVectorFormats(
+      await writeAndStoreVectorFormats(
         context,
         [{ database, table }],
         () => catalog,
@@ -133,7 +133,7 @@ function canUseShadowTable(schema: CatalogSnapshot, table: TableInfo): boolean {
 
 /** Foreign keys refer to tables by name, so their checks and actions would not see the shadow table. */
 function hasForeignKeys(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
-  return table.foreignKeys.length > 0 || schema.referencing(database, table.name).length > 0;
+  return table.foreignKeys.length > 0 || schema.referencingForeignKeys(database, table.name).length > 0;
 }
 
 async function isEmpty({ storage }: Catalog, table: TableInfo): Promise<boolean> {
@@ -167,7 +167,7 @@ async function swapInShadowTable(
     schema.putTable(info, full);
     schema.transaction.delete(autoIncrementKey(empty.databaseId, empty.id));
     schema.transaction.delete(rowIdKey(empty.databaseId, empty.id));
-    schema.discard(tableRange(empty.id));
+    schema.discardRange(tableRange(empty.id));
     // This transaction makes the rows visible to others, including the binlog.
     const notes = context.changeNotes;
     const { transaction } = schema;
@@ -185,7 +185,7 @@ async function swapInShadowTable(
  */
 class ShadowTableWriter {
   readonly #load: ShadowTableLoad;
-  readonly #bound: BoundInsert;
+  readonly #boundInsert: BoundInsert;
   readonly #plan: LoadPlan;
   readonly #pendingCommits = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
@@ -194,15 +194,15 @@ class ShadowTableWriter {
     const { catalog, environment, statement, options } = load;
     const schema = environment.catalog.withTable(database, table);
     this.#load = load;
-    this.#bound = bindLoad(statement, { ...environment, catalog: schema }, options);
+    this.#boundInsert = bindLoad(statement, { ...environment, catalog: schema }, options);
     const rising = tableCodec(table).hasUniqueIndex ? undefined : new MaxKeyTracker();
-    this.#plan = new LoadPlan(this.#bound, catalog, rising);
+    this.#plan = new LoadPlan(this.#boundInsert, catalog, rising);
   }
 
   async insert(batch: LoadBatch): Promise<void> {
     const { catalog, context } = this.#load;
     context.evaluation.checkInterrupted();
-    const { replace } = this.#bound;
+    const { replace } = this.#boundInsert;
     await this.#limitPendingCommits(replace ? 0 : MAX_PENDING_COMMITS);
     // Collect the committing transactions before taking the timestamp, so that none is missed by both.
     const behind = [...this.#pendingCommits.keys()];

@@ -23,7 +23,7 @@ import {
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
 import { showCreateTable, showCreateView, showDatabaseWithPolicy } from '../execution/ddl/show-create.ts';
-import { decidingVectorFormats, hasUndecidedFormat } from '../execution/ddl/vector-formats.ts';
+import { hasUndecidedFormat, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
@@ -102,7 +102,7 @@ export class SqlPlanner implements StatementPlanner {
   /** Undefined if columnar replicas are disabled. */
   readonly #columnar: ColumnarRouter | undefined;
   /** The temporary tables of the one session that uses this planner. */
-  readonly #temporary: TemporaryTables | undefined;
+  readonly #temporaryTables: TemporaryTables | undefined;
   /** An earlier schema that stands for the latest one. */
   #pinnedSchema: CatalogSnapshot | undefined;
 
@@ -110,15 +110,15 @@ export class SqlPlanner implements StatementPlanner {
     this.catalog = catalog;
     this.statistics = statistics;
     this.#columnar = columnar;
-    this.#temporary = temporary;
+    this.#temporaryTables = temporary;
   }
 
-  withTemporary(tables: TemporaryTables): SqlPlanner {
+  withTemporaryTables(tables: TemporaryTables): SqlPlanner {
     return new SqlPlanner(this.catalog, this.statistics, this.#columnar, tables);
   }
 
   withSchema(schema: CatalogSnapshot): SqlPlanner {
-    const planner = new SqlPlanner(this.catalog, this.statistics, this.#columnar, this.#temporary);
+    const planner = new SqlPlanner(this.catalog, this.statistics, this.#columnar, this.#temporaryTables);
     planner.#pinnedSchema = schema;
     return planner;
   }
@@ -129,7 +129,7 @@ export class SqlPlanner implements StatementPlanner {
 
   schema(): CatalogSnapshot {
     const stored = this.#persistentSchema();
-    return this.#temporary?.over(stored) ?? stored;
+    return this.#temporaryTables?.over(stored) ?? stored;
   }
 
   followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined {
@@ -140,14 +140,14 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Returns the catalog that holds a table's ids and statistics. */
   #catalogOf(table: TableInfo): Catalog {
-    return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
+    return this.#temporaryTables !== undefined && isTemporaryTable(table) ? this.#temporaryTables.catalog : this.catalog;
   }
 
   #tableEstimates(table: TableInfo, values: StatementPlanValues): TableEstimates {
     const home = this.#catalogOf(table);
     if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
     const figures = this.statistics.figures(table, values);
-    values.uses(table);
+    values.trackTable(table);
     return figures;
   }
 
@@ -162,7 +162,7 @@ export class SqlPlanner implements StatementPlanner {
   #planEnvironment(
     request: PlanRequest,
     catalog: CatalogSnapshot,
-    values = this.statistics.valuesOf(request),
+    values = this.statistics.createPlanValues(request),
   ): PlanEnvironment {
     // The plan may be cached, so it must not retain the first execution's parameter values.
     const { parameterValues: _, ...kept } = request;
@@ -180,14 +180,14 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
-  #guardedWritePlan(
+  #metadataLockedWritePlan(
     context: BindContext,
     plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>,
     targets: readonly WrittenTable[],
     readsSnapshot = false,
   ): ExecutablePlan {
     const execute: ExecutablePlan['execute'] = (statement) =>
-      decidingVectorFormats(
+      writeAndStoreVectorFormats(
         statement,
         targets,
         (table) => this.#catalogOf(table),
@@ -208,7 +208,11 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  needsOf(statement: Statement, database: string | null, catalog = this.schema()): readonly PrivilegeRequirement[] {
+  requiredPrivilegesOf(
+    statement: Statement,
+    database: string | null,
+    catalog = this.schema(),
+  ): readonly PrivilegeRequirement[] {
     return requiredPrivileges(statement, database, catalog);
   }
 
@@ -263,7 +267,7 @@ export class SqlPlanner implements StatementPlanner {
     request: PlanRequest,
     catalog: CatalogSnapshot,
   ): Steps<ExecutablePlan | undefined> {
-    const values = this.statistics.valuesOf(request);
+    const values = this.statistics.createPlanValues(request);
     try {
       const checks = new Map<string, PlanCheck>();
       const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
@@ -290,7 +294,7 @@ export class SqlPlanner implements StatementPlanner {
   ): Steps<ExecutablePlan | undefined> {
     const { catalog } = environment;
     if (statement.kind !== 'explain') {
-      request.needs.push(...this.needsOf(statement, request.currentDatabase, catalog));
+      request.needs.push(...this.requiredPrivilegesOf(statement, request.currentDatabase, catalog));
     }
     switch (statement.kind) {
       case 'query': {
@@ -305,18 +309,18 @@ export class SqlPlanner implements StatementPlanner {
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
         const plan = yield* InsertPlan.of(bound, this.#catalogOf(bound.table));
-        return this.#guardedWritePlan(bound.context, plan, [bound], bound.source !== undefined);
+        return this.#metadataLockedWritePlan(bound.context, plan, [bound], bound.source !== undefined);
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
         const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
-        return withReplanCheck(this.#guardedWritePlan(bound.context, plan, bound.targets, isSingle), values);
+        return withReplanCheck(this.#metadataLockedWritePlan(bound.context, plan, bound.targets, isSingle), values);
       }
       case 'delete': {
         const bound = yield* bindDelete(statement, environment);
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
-        return withReplanCheck(this.#guardedWritePlan(bound.context, plan, bound.targets), values);
+        return withReplanCheck(this.#metadataLockedWritePlan(bound.context, plan, bound.targets), values);
       }
       case 'flashback-to-timestamp':
         return this.#planFlashback(statement, environment);
@@ -389,10 +393,12 @@ export class SqlPlanner implements StatementPlanner {
 
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan {
     const environment = this.environmentOf(request);
-    request.needs.push(...this.needsOf(statement, request.currentDatabase));
+    request.needs.push(...this.requiredPrivilegesOf(statement, request.currentDatabase));
     const bound = bindLoad(statement, environment, { fieldType: batch.fieldType, ignore });
     const plan = new LoadPlan(bound, this.#catalogOf(bound.table));
-    return this.#guardedWritePlan(bound.context, { execute: (context) => plan.execute(context, batch) }, [bound]);
+    return this.#metadataLockedWritePlan(bound.context, { execute: (context) => plan.execute(context, batch) }, [
+      bound,
+    ]);
   }
 
   loadThroughShadowTable(
@@ -432,7 +438,7 @@ export class SqlPlanner implements StatementPlanner {
   ): Promise<StatementOutcome> {
     return dispatchDdl(statement, {
       catalog: this.catalog,
-      temporary: this.#temporary,
+      temporary: this.#temporaryTables,
       openTemporary: () => request.temporaryTables(),
       definition: { ...context, statistics: this.statistics },
     });
@@ -451,7 +457,7 @@ export class SqlPlanner implements StatementPlanner {
       return [event, { database, table }];
     });
     const written = targets.map(([, target]) => target);
-    return this.#guardedRowWritePlan(environment, new ReplayPlan(targets, changers, catalog, settings), written);
+    return this.#metadataLockedRowWritePlan(environment, new ReplayPlan(targets, changers, catalog, settings), written);
   }
 
   #planFlashback({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
@@ -459,15 +465,15 @@ export class SqlPlanner implements StatementPlanner {
     const { catalog } = this;
     const targets = flashbackTargets(tables, environment, past);
     const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
-    return this.#guardedRowWritePlan(
+    return this.#metadataLockedRowWritePlan(
       environment,
       new FlashbackToTimestampPlan(targets, past.reader, changers, catalog),
       targets,
     );
   }
 
-  /** Like `#guardedWritePlan`, for a plan that writes given rows and has no bound statement. */
-  #guardedRowWritePlan(
+  /** Like `#metadataLockedWritePlan`, for a plan that writes given rows and has no bound statement. */
+  #metadataLockedRowWritePlan(
     environment: PlanEnvironment,
     plan: Pick<ExecutablePlan, 'execute'>,
     targets: readonly WrittenTable[],
@@ -508,7 +514,7 @@ export class SqlPlanner implements StatementPlanner {
     { pinned, hasRead, owner }: OlderSnapshotTransaction,
   ): ExecutablePlan {
     const newest = this.catalog.snapshot();
-    const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporary?.over(schema) ?? schema;
+    const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporaryTables?.over(schema) ?? schema;
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
     return runToCompletion(this.planInSteps(statement, source, request, over(schema)));

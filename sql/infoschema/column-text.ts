@@ -7,8 +7,8 @@ import {
   type FieldType,
   type INTEGER_BYTES,
   type TableInfo,
-  textFunction,
   timeText,
+  valueFormatterOf,
 } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import { BLOB_BYTES } from '../protocol/mysql/messages/column-definition.ts';
@@ -83,7 +83,7 @@ function valueText(value: Datum, type: FieldType): string | null {
       return realText(value as number, type);
     case 'enum':
     case 'set':
-      return textFunction(type)(value);
+      return valueFormatterOf(type)(value);
     default:
       if (type.name === 'bit') return `b'${BigInt.asUintN(64, BigInt(value as number | bigint)).toString(2)}'`;
       return type.zerofill && type.name !== 'year' ? String(value).padStart(type.length, '0') : String(value);

@@ -54,7 +54,9 @@ function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): G
 /** A trigger also requires the TRIGGER privilege on its table, which `triggers` checks. */
 function canSeeProgram(access: StatementAccess, program: ProgramInfo): boolean {
   if (program.kind === 'trigger') return access.seesDatabase(program.database);
-  return program.kind === 'event' ? access.holdsInDatabase(program.database, 'EVENT') : seesRoutine(access, program);
+  return program.kind === 'event'
+    ? access.hasDatabasePrivilege(program.database, 'EVENT')
+    : seesRoutine(access, program);
 }
 
 function compare(left: string, right: string): number {

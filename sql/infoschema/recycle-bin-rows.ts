@@ -13,7 +13,7 @@ async function recycleBin({ server, statement: { access, evaluation } }: Virtual
   const { storage, clockHistory } = server;
   const mayRead = ({ database, table }: RecycledObject): boolean =>
     table === undefined
-      ? access.holdsInDatabase(database, 'SELECT')
+      ? access.hasDatabasePrivilege(database, 'SELECT')
       : access.tablePrivileges(database, table).has('SELECT');
   const { lifeMs } = await readRetention(storage);
   const reader = storage.snapshot(await storage.currentTs());

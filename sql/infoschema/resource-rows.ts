@@ -64,7 +64,7 @@ function runawayQueryRows(context: VirtualContext): VirtualRow[] {
 
 /** Returns each group's resource usage on this server since it started. */
 function* resourceUsageRows({ server }: VirtualContext): Generator<VirtualRow> {
-  for (const { name, units, cpuMs, waiting } of server.resources.shares()) {
+  for (const { name, units, cpuMs, waiting } of server.resources.runtimes()) {
     yield { RESOURCE_GROUP_NAME: name, REQUEST_UNITS: units, CPU_SECONDS: cpuMs / 1000, WAITING: waiting.length };
   }
 }

@@ -2,7 +2,7 @@
 
 import { type ForeignKeyInfo, isClusteredKey, isGlobalIndex, type TableInfo } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
-import { tablesOf } from '../execution/ddl/view-references.ts';
+import { tablesReadByView } from '../execution/ddl/view-references.ts';
 import { isUpdatable } from '../planning/binder/updatable-view.ts';
 import { virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
 import { columns } from './column-rows.ts';
@@ -263,7 +263,7 @@ function* views(context: VirtualContext): Generator<VirtualRow> {
 function* viewTableUsage(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table: view } of matchingTables(context, { schema: ['VIEW_SCHEMA'], table: 'VIEW_NAME' })) {
     if (view.view === undefined) continue;
-    for (const { database, name } of tablesOf(view, schema)) {
+    for (const { database, name } of tablesReadByView(view, schema)) {
       if (!context.statement.access.seesTable(database, name)) continue;
       yield {
         VIEW_CATALOG: CATALOG,

@@ -20,7 +20,7 @@ function digestOf({ text }: StatementSummary): string | null {
 
 /** Converts the monotonic times of summaries to the session's time zone. It reads the clocks once, so the order is kept. */
 function timeConverter({ server, statement }: VirtualContext): (monotonicMs: number) => DateTime | null {
-  const originMs = server.summaries.dateOf(0);
+  const originMs = server.summaries.toEpochMs(0);
   return (monotonicMs) => zonedTime(Math.round((originMs + monotonicMs) * 1000), statement.evaluation.timeZone);
 }
 

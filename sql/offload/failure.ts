@@ -11,7 +11,7 @@ import { pack, unpack } from './packing.ts';
 /**
  * A columnar replica is unavailable or cannot serve the requested timestamp. The query can fall back to the row store.
  */
-export class ColumnsUnavailable extends ExpectedError {
+export class ColumnarUnavailableError extends ExpectedError {
   override readonly name: string = 'ColumnsUnavailable';
 }
 
@@ -33,7 +33,7 @@ function toSerializedError(error: unknown): SerializedError {
   if (error instanceof TransactionError) {
     return { kind: 'transaction', of: error.kind, message: error.message, key: error.key };
   }
-  if (error instanceof ColumnsUnavailable) {
+  if (error instanceof ColumnarUnavailableError) {
     return { kind: 'columns', message: error.message };
   }
   return error instanceof Error
@@ -53,7 +53,7 @@ export function deserializeError(bytes: Uint8Array): Error {
     case 'transaction':
       return new TransactionError(failure.of, failure.message, failure.key);
     case 'columns':
-      return new ColumnsUnavailable(failure.message);
+      return new ColumnarUnavailableError(failure.message);
     case 'other': {
       const error = new Error(failure.message);
       if (failure.stack !== undefined) error.stack = failure.stack;

@@ -36,11 +36,11 @@ export interface QueryInWorker {
   receive(frame: Frame): void;
   /** Ends the query. No more frames will arrive. */
   end(error: unknown): void;
-  startAgain?(host: HelperHost): void;
+  restart?(host: QueryWorkerHandle): void;
 }
 
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
-export type WorkerExitHandler = (host: HelperHost, queries: readonly QueryInWorker[], error: SqlError) => void;
+export type WorkerExitHandler = (host: QueryWorkerHandle, queries: readonly QueryInWorker[], error: SqlError) => void;
 
 export interface WorkerSpawnOptions {
   readonly processes: Processes;
@@ -51,7 +51,7 @@ export interface WorkerSpawnOptions {
   readonly moreArguments?: readonly string[];
 }
 
-export class HelperHost {
+export class QueryWorkerHandle {
   readonly #env: Env;
   readonly #process: ChildProcess;
   readonly #readProxy: ReadProxy;

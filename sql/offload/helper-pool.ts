@@ -5,7 +5,7 @@
 
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
-import { HelperHost, type QueryInWorker } from './helper-host.ts';
+import { type QueryInWorker, QueryWorkerHandle } from './helper-host.ts';
 import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
 import { ReadProxy } from './read-proxy.ts';
 
@@ -31,9 +31,9 @@ export class QueryWorkerPool {
   readonly #env: Env;
   readonly #settings: QueryWorkerSettings;
   readonly #readProxy: ReadProxy;
-  readonly #workers = new Set<HelperHost>();
+  readonly #workers = new Set<QueryWorkerHandle>();
   /** The helper with the large heap. It may have exited. */
-  #sharedWorker: HelperHost | undefined;
+  #sharedWorker: QueryWorkerHandle | undefined;
   /** Stops idle helpers. It runs only while there are helpers. */
   #idleCheckTask: PeriodicTask | undefined;
   #startedWorkerCount = 0;
@@ -49,22 +49,24 @@ export class QueryWorkerPool {
   }
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
-  host(isAlone: boolean): HelperHost {
+  host(isAlone: boolean): QueryWorkerHandle {
     const host = this.#chooseWorker(isAlone);
     if (isAlone) host.isTaken = true;
     return host;
   }
 
   /** Prefers the shared helper, in which a query has the most memory. */
-  #chooseWorker(isAlone: boolean): HelperHost {
+  #chooseWorker(isAlone: boolean): QueryWorkerHandle {
     const { count, heapMegabytes } = this.#settings.extra;
-    const free = [this.#sharedHost(), ...this.#workers].find((host) => !host.isTaken && (!isAlone || host.load === 0));
+    const free = [this.#ensureSharedWorker(), ...this.#workers].find(
+      (host) => !host.isTaken && (!isAlone || host.load === 0),
+    );
     if (free !== undefined) return free;
     if (this.#workers.size <= count) return this.#startWorker(heapMegabytes);
     return [...this.#workers].reduce((one, other) => (other.load < one.load ? other : one));
   }
 
-  #sharedHost(): HelperHost {
+  #ensureSharedWorker(): QueryWorkerHandle {
     if (this.#sharedWorker === undefined || !this.#workers.has(this.#sharedWorker))
       this.#sharedWorker = this.#startWorker(this.#settings.heapMegabytes);
     return this.#sharedWorker;
@@ -77,14 +79,16 @@ export class QueryWorkerPool {
 
   /** Starts the shared helper if it is not running, and returns whether it is ready. */
   warmUp(): boolean {
-    return this.#sharedHost().isReady;
+    return this.#ensureSharedWorker().isReady;
   }
 
-  #startWorker(heapMegabytes: number): HelperHost {
+  #startWorker(heapMegabytes: number): QueryWorkerHandle {
     const { processes, script, temporaryDirectory } = this.#settings;
     const directory = `${temporaryDirectory}/helper-${++this.#startedWorkerCount}`;
     const start = { processes, script, heapMegabytes, directory };
-    const host = new HelperHost(this.#env, start, this.#readProxy, (...ending) => this.#handleWorkerExit(...ending));
+    const host = new QueryWorkerHandle(this.#env, start, this.#readProxy, (...ending) =>
+      this.#handleWorkerExit(...ending),
+    );
     this.#workers.add(host);
     if (this.#idleCheckTask === undefined) {
       const { timers } = this.#env;
@@ -102,13 +106,13 @@ export class QueryWorkerPool {
    * Handles a helper's death. A query that ran alone gets the error. With several queries the cause is unknown, so each
    * one that has returned no rows is retried with exclusive use of a helper.
    */
-  #handleWorkerExit(host: HelperHost, queries: readonly QueryInWorker[], error: SqlError): void {
+  #handleWorkerExit(host: QueryWorkerHandle, queries: readonly QueryInWorker[], error: SqlError): void {
     if (!this.#workers.delete(host)) return;
     this.deaths++;
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;
     this.#settings.onDeath?.(error.message);
     for (const query of queries) {
-      if (queries.length > 1 && query.mayStartAgain && query.startAgain) query.startAgain(this.host(true));
+      if (queries.length > 1 && query.mayStartAgain && query.restart) query.restart(this.host(true));
       else query.end(error);
     }
   }

@@ -19,7 +19,7 @@ import {
 import { setNamesBinaryCollation } from '../statement/literal-collation.ts';
 
 /** The value contains something that cannot be sent to another process. */
-export class NotPortable extends Error {
+export class NotSerializableError extends Error {
   override readonly name = 'NotPortable';
 }
 
@@ -75,7 +75,7 @@ class Serializer {
   }
 
   pack(value: unknown): unknown {
-    if (typeof value === 'function' || typeof value === 'symbol') throw new NotPortable('a function');
+    if (typeof value === 'function' || typeof value === 'symbol') throw new NotSerializableError('a function');
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
     return this.#serializedObjects.get(value) ?? this.#packObject(value);
   }
@@ -105,9 +105,10 @@ class Serializer {
       return set;
     }
     const prototype: unknown = Object.getPrototypeOf(object);
-    if (prototype !== Object.prototype && prototype !== null) throw new NotPortable(object.constructor.name);
+    if (prototype !== Object.prototype && prototype !== null) throw new NotSerializableError(object.constructor.name);
     const { kind, name: called } = object as { readonly kind?: unknown; readonly name?: unknown };
-    if (kind === 'call' && this.#rejectsObject?.(String(called)) === true) throw new NotPortable(String(called));
+    if (kind === 'call' && this.#rejectsObject?.(String(called)) === true)
+      throw new NotSerializableError(String(called));
     const plain: Record<string, unknown> = {};
     this.#serializedObjects.set(object, plain);
     for (const [name, value] of Object.entries(object)) if (value !== undefined) plain[name] = this.pack(value);

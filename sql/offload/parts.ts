@@ -20,7 +20,7 @@ export const FRAGMENT_ROWS_TAG = 0;
 /** The last message, which carries the packed `TaskResult`. */
 export const FRAGMENT_END_TAG = 1;
 
-export interface PartStream {
+export interface FragmentStream {
   /**
    * Returns the next message. Rejects with the fragment's error, or with ColumnsUnavailable if its node is unreachable.
    */
@@ -30,7 +30,7 @@ export interface PartStream {
 }
 
 /** Starts one query's fragments on the columnar nodes. */
-export type PartSource = (part: StartFragmentRequest) => PartStream;
+export type FragmentStarter = (part: StartFragmentRequest) => FragmentStream;
 
 export type QueryFragmentCall =
   /** Requests a fragment's next message. The first call also starts the fragment. */
@@ -40,10 +40,10 @@ export type QueryFragmentCall =
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 export class OpenFragmentStreams {
-  readonly #fragmentLauncher: PartSource;
-  readonly #streams = new Map<number, PartStream>();
+  readonly #fragmentLauncher: FragmentStarter;
+  readonly #streams = new Map<number, FragmentStream>();
 
-  constructor(source: PartSource) {
+  constructor(source: FragmentStarter) {
     this.#fragmentLauncher = source;
   }
 

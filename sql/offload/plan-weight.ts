@@ -5,7 +5,7 @@ import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import { MICROS_PER_UNIT, PROXIED_READ_COST, ROW_TRANSFER_COST } from '../planning/optimizer/cost-units.ts';
 import { PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../planning/plan/key-ranges.ts';
-import { findsRecords } from '../planning/plan/physical-plan.ts';
+import { hasDynamicRanges } from '../planning/plan/physical-plan.ts';
 import { MAX_SCAN_PAGE_ENTRIES } from './limits.ts';
 
 /** Returns the current row count of a table. Cached plans outlive the counts that they were made with. */
@@ -34,7 +34,7 @@ export function offloadableCpuMicros(
   };
   const costs = new PhysicalCosts({
     scannedRows: (scan) => {
-      if (isRestricted(scan.ranges) || findsRecords(scan)) return scan.estimatedRows;
+      if (isRestricted(scan.ranges) || hasDynamicRanges(scan)) return scan.estimatedRows;
       isFixed = false;
       return Math.max(tableRows(scan.table.id), scan.estimatedRows);
     },

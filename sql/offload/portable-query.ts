@@ -8,7 +8,7 @@ import { functionTraits } from '../../engine/index.ts';
 import { callsStoredPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
 import type { CteDefinition } from '../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
-import { NotPortable, pack } from './packing.ts';
+import { NotSerializableError, pack } from './packing.ts';
 import type { SerializableQuery } from './task.ts';
 
 const serializedQueryCache = new WeakMap<SelectPlan, Buffer | 'stays'>();
@@ -34,7 +34,7 @@ function serializeQuery({ physical, columns, readTables, isAnalyzed }: SelectPla
   try {
     return pack(query, { instead: definitions, refuses: (call) => functionTraits(call).runsOn === 'gateway' });
   } catch (error) {
-    if (error instanceof NotPortable) return undefined;
+    if (error instanceof NotSerializableError) return undefined;
     throw error;
   }
 }

@@ -21,7 +21,7 @@ import type { StatementContext } from '../statement/statement-context.ts';
 import { READ_PROXY_SLICE_MS } from './limits.ts';
 import { pack } from './packing.ts';
 import { encodeBatchTooLarge, encodePairs, encodeRows } from './pairs.ts';
-import { OpenFragmentStreams, type PartSource } from './parts.ts';
+import { type FragmentStarter, OpenFragmentStreams } from './parts.ts';
 import type { ProxiedReadRequest } from './task.ts';
 
 export class ReadProxy {
@@ -66,7 +66,7 @@ export class QueryReadHandler {
   readonly #fragmentStreams: OpenFragmentStreams | undefined;
 
   /** `reader` is undefined for a query without tables. `nodes` is given for a query that uses columnar nodes. */
-  constructor(reader: Reader | undefined, statement: StatementReadCounters, nodes?: PartSource) {
+  constructor(reader: Reader | undefined, statement: StatementReadCounters, nodes?: FragmentStarter) {
     this.#reader = reader;
     this.#statement = statement;
     this.#fragmentStreams = nodes && new OpenFragmentStreams(nodes);

@@ -5,10 +5,10 @@ import type { Reader } from '../../tikv-lite/index.ts';
 import type { SelectPlan } from '../execution/executor/select-plan.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import type { HelperHost } from './helper-host.ts';
+import type { QueryWorkerHandle } from './helper-host.ts';
 import { encodeUint32 } from './link.ts';
 import { pack } from './packing.ts';
-import type { PartSource } from './parts.ts';
+import type { FragmentStarter } from './parts.ts';
 import { cachedSerializedQuery } from './portable-query.ts';
 import { QueryReadHandler } from './read-proxy.ts';
 import { OffloadedQuery, type OffloadedStatement } from './relayed-query.ts';
@@ -24,9 +24,9 @@ export interface SelectExecution {
 
 /** Creates the offloaded query, once its reader is available. */
 export type OffloadedQueryFactory = (
-  host: HelperHost,
+  host: QueryWorkerHandle,
   reader: Reader | undefined,
-  nodes?: PartSource,
+  nodes?: FragmentStarter,
 ) => OffloadedQuery;
 
 /** Returns undefined if the plan can run only in the server. For `columns`, see `WorkerQueryTask`. */
@@ -42,11 +42,11 @@ export function offloadedQueryFactory(
   const statement = { run, session, deadlineMs: singleRowQueryDeadlineMs(plan, session) };
   const output = plan.columns.map((column) => column.type);
   const isStrict = run.statementKind === 'update';
-  return relayPacked(query, output, statement, { parameters: run.parameters, rowFormat, isStrict, ...columns });
+  return packedQueryFactory(query, output, statement, { parameters: run.parameters, rowFormat, isStrict, ...columns });
 }
 
 /** Returns the relay for a packed SerializableQuery whose columns have the types `output`. */
-export function relayPacked(
+export function packedQueryFactory(
   query: Buffer,
   output: readonly FieldType[],
   statement: OffloadedStatement,

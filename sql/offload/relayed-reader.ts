@@ -13,7 +13,7 @@ import type { ProxiedReadRequest, StartPushdownRequest, StartScanRequest } from 
 
 export type SendReadRequest = (call: ProxiedReadRequest) => Promise<Buffer>;
 
-export class RelayedReader implements Reader {
+export class ProxiedReader implements Reader {
   readonly #sendReadRequest: SendReadRequest;
   #scanIdCounter = 0;
 
@@ -36,7 +36,7 @@ export class RelayedReader implements Reader {
   }
 
   scan({ start, end }: KeyRange, { reverse = false, limit }: ScanOptions): Scanner {
-    return new RelayedScanner(this.#sendReadRequest, ++this.#scanIdCounter, { start, end, reverse, limit });
+    return new ProxiedScanner(this.#sendReadRequest, ++this.#scanIdCounter, { start, end, reverse, limit });
   }
 
   select({ dag, ranges, parameters }: DagSelect): DagStream {
@@ -74,7 +74,7 @@ class ProxiedPushdownStream implements DagStream {
 }
 
 /** A scanner that prefetches the next page while the current one is consumed, up to the caller's limit. */
-class RelayedScanner implements Scanner {
+class ProxiedScanner implements Scanner {
   readonly #sendReadRequest: SendReadRequest;
   readonly #scanId: number;
   #initialRequest: StartScanRequest | undefined;

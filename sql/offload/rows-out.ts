@@ -34,7 +34,7 @@ export class ResultRowSender implements RowsSink<Batch> {
   async take(batch: Batch): Promise<void> {
     if (this.#format === undefined) {
       this.#flowControlWindow.send('values', batch.length, pack(batch));
-      return this.#flowControlWindow.untilRoom();
+      return this.#flowControlWindow.waitForCapacity();
     }
     const write = this.#format === 'text' ? writeTextRow : writeBinaryRow;
     const vectors = batch.columns.map((column) => column.values);
@@ -43,13 +43,13 @@ export class ResultRowSender implements RowsSink<Batch> {
       this.#bufferedRowCount++;
       if (this.#packetBuffer.position < ROWS_FRAME_BYTES) continue;
       this.flush();
-      await this.#flowControlWindow.untilRoom();
+      await this.#flowControlWindow.waitForCapacity();
     }
   }
 
   flush(): void {
     if (this.#bufferedRowCount === 0) return;
-    this.#flowControlWindow.send('packets', this.#bufferedRowCount, this.#packetBuffer.built());
+    this.#flowControlWindow.send('packets', this.#bufferedRowCount, this.#packetBuffer.contents());
     this.#packetBuffer.release();
     this.#bufferedRowCount = 0;
   }

@@ -35,7 +35,7 @@ export class FlowControlWindow {
     this.#onAcknowledged?.();
   }
 
-  async untilRoom(): Promise<void> {
+  async waitForCapacity(): Promise<void> {
     while (this.#inFlightBytes > MAX_UNACKNOWLEDGED_ROW_BYTES) {
       await new Promise<void>((resolve) => {
         this.#onAcknowledged = resolve;

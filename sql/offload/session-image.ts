@@ -147,15 +147,15 @@ export class SnapshotSessionFunctions implements SessionFunctions {
 
   readonly statementDigestText = statementDigestText;
 
-  readonly sleep = refuseWaitingCall;
-  readonly getLock = refuseWaitingCall;
-  readonly releaseLock = refuseWaitingCall;
-  readonly releaseAllLocks = refuseWaitingCall;
-  readonly lockHolder = refuseWaitingCall;
-  readonly waitForGtids = refuseWaitingCall;
-  readonly waitForSourcePosition = refuseWaitingCall;
+  readonly sleep = rejectBlockingFunction;
+  readonly getLock = rejectBlockingFunction;
+  readonly releaseLock = rejectBlockingFunction;
+  readonly releaseAllLocks = rejectBlockingFunction;
+  readonly lockHolder = rejectBlockingFunction;
+  readonly waitForGtids = rejectBlockingFunction;
+  readonly waitForSourcePosition = rejectBlockingFunction;
 }
 
-function refuseWaitingCall(): never {
+function rejectBlockingFunction(): never {
   throw new Error('SLEEP, user-level locks and waiting for GTIDs are not available in a helper process');
 }

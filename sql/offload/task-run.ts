@@ -6,7 +6,7 @@ import { fullAccess } from '../schema/privilege/account-access.ts';
 import { type RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { MemoryAccount } from '../statement/memory-account.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
-import { RelayedReader } from './relayed-reader.ts';
+import { ProxiedReader } from './relayed-reader.ts';
 import { restoreGlobalVariables, restoreSessionState, SnapshotSessionFunctions } from './session-image.ts';
 import type { ProxiedReadRequest, TaskResult, WorkerQueryTask } from './task.ts';
 
@@ -55,7 +55,7 @@ export class WorkerTaskExecution {
       functions: this.#functions,
       access: fullAccess,
       described: undefined,
-      transaction: readOnlyTransaction(new RelayedReader(call)),
+      transaction: readOnlyTransaction(new ProxiedReader(call)),
       checkKilled: () => {
         if (isInterrupted()) throw sqlErrors.queryInterrupted();
       },
@@ -80,7 +80,7 @@ export class WorkerTaskExecution {
 }
 
 /** Returns a read-only transaction. Writes and locks are never offloaded. */
-function readOnlyTransaction(reader: RelayedReader): StatementTransaction {
+function readOnlyTransaction(reader: ProxiedReader): StatementTransaction {
   const refuse = (): never => {
     throw new Error('a helper process cannot write or lock');
   };

@@ -71,7 +71,7 @@ export interface DumpClient {
   /** The client has disconnected or was killed. */
   readonly isGone: boolean;
   /** Calls `wake` once when the client disconnects. */
-  onGone(wake: () => void): void;
+  onDisconnect(wake: () => void): void;
 }
 
 export interface BinaryLog {

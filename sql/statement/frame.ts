@@ -31,9 +31,9 @@ export function statementDeadline(atMs: number): Deadline | undefined {
   return atMs === 0 ? undefined : { atMs, error: () => sqlErrors.queryTimeout() };
 }
 
-export class Frame implements MemoryTracker {
+export class StatementFrame implements MemoryTracker {
   readonly parameters: readonly Datum[];
-  readonly parent: Frame | undefined;
+  readonly parent: StatementFrame | undefined;
   /** 0 for a statement that the client sent. */
   readonly depth: number;
   stage: string | undefined;
@@ -48,7 +48,7 @@ export class Frame implements MemoryTracker {
   #timeSlicesAtLastHeapCheck = 0;
 
   /** Throws 1436. */
-  constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
+  constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: StatementFrame) {
     this.#host = host;
     this.parameters = parameters;
     this.#task = new Task(host.env, host, statementDeadline(deadlineMs));
@@ -66,7 +66,7 @@ export class Frame implements MemoryTracker {
 
   checkInterrupted(): void {
     this.#host.checkKilled();
-    for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
+    for (let frame: StatementFrame | undefined = this; frame !== undefined; frame = frame.parent) {
       frame.#task.checkDeadline();
       if (frame.#task.slices - frame.#timeSlicesAtLastHeapCheck >= TIME_SLICES_PER_HEAP_CHECK) frame.#checkHeap();
     }

@@ -42,8 +42,8 @@ export function inTransaction(
     },
     takeIdSettings: () => context.takeIdSettings(),
     noteFoundRows: () => undefined,
-    whenRedone: () => undefined,
-    refuseNamedOutside: (table) => context.refuseNamedOutside(table),
+    setRetryUndo: () => undefined,
+    rejectIfUsedByOuterStatement: (table) => context.rejectIfUsedByOuterStatement(table),
     callFunction: (program, args) => context.callFunction(program, args),
     loadFile: (name) => context.loadFile(name),
     fireTriggers: () => {

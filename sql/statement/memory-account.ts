@@ -36,7 +36,7 @@ export class MemoryAccount implements MemoryTracker {
   }
 
   /** The context for rows that outlive their statement. All but a small amount is spilled to disk. */
-  get lasting(): BufferContext {
+  get cursorBufferContext(): BufferContext {
     const { files } = this;
     const isDue = (_use: SpillPurpose, heldBytes: number, moreBytes: number): boolean =>
       heldBytes + moreBytes > CURSOR_MEMORY_BYTES;
@@ -59,7 +59,7 @@ export class MemoryAccount implements MemoryTracker {
   }
 
   /** Returns whether an operator that can spill should do so instead of allocating `bytes` more. */
-  isTight(bytes: number): boolean {
+  isUnderPressure(bytes: number): boolean {
     if (this.#usedBytes + bytes > this.limitBytes * HEAP_PRESSURE_RATIO) return true;
     if (this.#host !== undefined && this.#bytesSinceHeapCheck + bytes > HEAP_CHECK_INTERVAL_BYTES) {
       this.#bytesSinceHeapCheck = 0;

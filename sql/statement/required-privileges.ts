@@ -19,7 +19,7 @@ export interface GlobalRequirement {
 }
 
 /** Requires all these privileges on *.*, as for granting them (error 1045, or 1227 for dynamic privileges). */
-export interface AllGlobalNeed {
+export interface AllGlobalRequirement {
   readonly kind: 'everywhere';
   readonly privileges: readonly string[];
   /** Each privilege needs its own grant option. */
@@ -33,7 +33,7 @@ export interface DatabaseRequirement {
   readonly privileges: readonly string[];
   /** `database` is a pattern of GRANT, and the privileges must be held on every database that it matches. */
   readonly isPattern?: true;
-  /** See `TableNeed`. */
+  /** See `TableRequirement`. */
   readonly waivedByTemporary?: string;
 }
 
@@ -46,7 +46,7 @@ export interface AnyPrivilegeRequirement {
 }
 
 /** Requires each of these privileges on the table or on one of its columns (error 1142). */
-export interface TableNeed {
+export interface TableRequirement {
   readonly kind: 'table';
   readonly database: string;
   readonly table: string;
@@ -107,7 +107,7 @@ export interface OwnAccountRequirement {
 }
 
 /** Changing an account requires one of these privileges on *.*, and SYSTEM_USER if the account has it (error 1227). */
-export interface AccountNeed {
+export interface AccountRequirement {
   readonly kind: 'account';
   /** user@host, or undefined for the user's own account. */
   readonly account: string | undefined;
@@ -159,14 +159,14 @@ export interface ViewRequirement {
 
 export type PrivilegeRequirement =
   | GlobalRequirement
-  | AllGlobalNeed
+  | AllGlobalRequirement
   | DatabaseRequirement
   | AnyPrivilegeRequirement
-  | TableNeed
+  | TableRequirement
   | ColumnRequirement
   | RoutineRequirement
   | OwnAccountRequirement
-  | AccountNeed
+  | AccountRequirement
   | SystemUserRequirement
   | DefinerRequirement
   | RoleAdminRequirement
@@ -174,10 +174,10 @@ export type PrivilegeRequirement =
   | ViewRequirement;
 
 /** The needs of a statement that any account may run. */
-export const NO_NEEDS: readonly PrivilegeRequirement[] = [];
+export const NO_REQUIREMENTS: readonly PrivilegeRequirement[] = [];
 
 /** A table or view that column privileges refer to. */
-export interface GuardedTable {
+export interface PrivilegeTargetTable {
   readonly database: string;
   readonly table: string;
 }
@@ -186,7 +186,7 @@ export interface GuardedTable {
 export function requireColumnPrivilege(
   needs: PrivilegeRequirement[],
   privilege: string,
-  { database, table }: GuardedTable,
+  { database, table }: PrivilegeTargetTable,
   column: string,
   isWildcard = false,
 ): void {

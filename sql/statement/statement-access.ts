@@ -8,7 +8,7 @@ export interface StatementAccess {
   /** Returns whether one of these privileges is held on *.*. */
   holdsGlobally(...anyOf: readonly string[]): boolean;
   /** The privilege is held on the database or on *.*. */
-  holdsInDatabase(database: string, privilege: string): boolean;
+  hasDatabasePrivilege(database: string, privilege: string): boolean;
   /** The privilege is held on the routine, on its database or on *.*. */
   holdsOnRoutine(routine: RoutineName, privilege: string): boolean;
   /** Returns whether any privilege is held on the database or on an object in it. */

@@ -46,7 +46,7 @@ export interface StatementTransaction {
    * Divides what that reader sees into the committed data at a timestamp and the keys in `ranges` that the transaction has
    * written. Returns undefined if the reader locks, or if there are more than `maxKeys`.
    */
-  splitView?(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined;
+  snapshotWithWrittenKeys?(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined;
   /** Returns the transaction, and begins it if necessary. The session handles statement rollback and autocommit. */
   lockable(): ValueOrPromise<Transaction>;
   /** Like `lockable`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
@@ -161,9 +161,9 @@ export interface StatementContext {
    * Registers a function that undoes side effects other than row changes, if the statement is retried after it has
    * finished executing.
    */
-  whenRedone(undo: () => void): void;
+  setRetryUndo(undo: () => void): void;
   /** Call it before changing a table. Throws error 1442 if an enclosing statement uses the table. */
-  refuseNamedOutside(table: TableInfo): void;
+  rejectIfUsedByOuterStatement(table: TableInfo): void;
   /** Calls a stored function, and rethrows its errors. */
   callFunction(program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum>;
   /** LOAD_FILE(). Returns null if the file cannot be read. */

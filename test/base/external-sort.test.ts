@@ -55,7 +55,7 @@ test('an external sort that needs several merge passes is stable and uses only o
     await expectNext(merge, Number.POSITIVE_INFINITY);
     assert.equal(merge.first, undefined);
     await sort.close();
-    assert.deepEqual([files.madeCount, files.fileCount], [1, 0]);
+    assert.deepEqual([files.createdCount, files.fileCount], [1, 0]);
   }
 });
 

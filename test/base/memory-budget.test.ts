@@ -58,9 +58,9 @@ test('the memory reported per component adds up to that of the process and its c
     privateBytes: (processId) => (processId === undefined ? 250 * MB : 30 * MB),
   };
   const budget = new MemoryBudget(host, planMemory(limits(1024), SERVER), { isWholeProcess: true });
-  budget.measureStatements({ usedBytes: 40 * MB, limitBytes: 90 * MB });
+  budget.trackStatementUsage({ usedBytes: 40 * MB, limitBytes: 90 * MB });
   budget.measure('range_cache', () => 70 * MB);
-  budget.measureProcesses('helpers', () => [7, undefined, 8]);
+  budget.trackProcessUsage('helpers', () => [7, undefined, 8]);
   assert.deepEqual(Object.fromEntries(budget.usage().map(({ part, usedBytes }) => [part, usedBytes / MB])), {
     heap: 60,
     statements: 40,

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { createLogger, Opened, realEnv } from '../../base/index.ts';
+import { createLogger, ResourceStack, realEnv } from '../../base/index.ts';
 import { type IssueOptions, issueCertificate } from '../../cli/certificates/certificate-directory.ts';
 import { openSecurity, readSecurity } from '../../cli/certificates/cluster-security.ts';
 import { checkExposure } from '../../cli/certificates/exposure.ts';
@@ -68,7 +68,7 @@ test('a process does not start with a missing, mismatched or expired certificate
 
 test('a renewed certificate is reloaded, and a damaged one is not', async (context) => {
   const directory = await directoryWithNode(context);
-  const [timers, opened] = [new HandTimers(), new Opened()];
+  const [timers, opened] = [new HandTimers(), new ResourceStack()];
   let written = (_line: string): void => undefined;
   const log = createLogger({ level: 'info', destination: { write: (line) => written(line) } });
   const security = await openSecurity({ ...realEnv, timers }, configOf(directory), log, opened);

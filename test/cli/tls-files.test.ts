@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ConfigError, realEnv } from '../../base/index.ts';
-import { certificateIn, passwordKeyIn } from '../../cli/tls-files.ts';
+import { loadPasswordKey, loadServerCertificate } from '../../cli/tls-files.ts';
 
 test('the TLS certificate is generated only once, and a damaged file is reported by name', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-tls-'));
-  const load = async () => (await certificateIn(realEnv.disk, realEnv.clock, directory))();
+  const load = async () => (await loadServerCertificate(realEnv.disk, realEnv.clock, directory))();
   try {
     const made = await load();
     assert.deepEqual(await load(), made);
@@ -26,7 +26,7 @@ test('the TLS certificate is generated only once, and a damaged file is reported
 
 test('the RSA key pair for password exchange is generated only once', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-tls-'));
-  const load = () => passwordKeyIn(realEnv.disk, directory);
+  const load = () => loadPasswordKey(realEnv.disk, directory);
   try {
     const made = await load();
     assert.equal(await load(), made);

@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', 'program', 'index.mjs');
@@ -13,7 +14,7 @@ const TESTS = 500;
 
 const SUITE = `
 import assert from 'node:assert/strict';
-import { test, test } from 'node:test';
+import { test } from 'node:test';
 import { prepared } from ${JSON.stringify(LIBRARY)};
 
 const tables = Array.from({ length: 20 }, (_, i) => \`CREATE TABLE t\${i} (id INT PRIMARY KEY, name VARCHAR(40), KEY (name));\`);

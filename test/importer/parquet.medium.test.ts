@@ -43,7 +43,7 @@ test('a large row group is read page by page, and no page twice', async () => {
     return bytes.subarray(offset, offset + length);
   };
   const source = await ParquetSource.open('', { sizeBytes: bytes.length, read, close: async () => {} });
-  await source.convertFor([undefined, undefined], UTC);
+  await source.setTargetTypes([undefined, undefined], UTC);
   let row = 0;
   let readsAtFirstRow = 0;
   await source.eachRow(({ fields }) => {

@@ -3,7 +3,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Opened } from '../../base/index.ts';
+import { ResourceStack } from '../../base/index.ts';
 import { type ClusterProcesses, type NodeProcess, startCluster } from '../support/cluster-process.ts';
 import { untilReplicated } from '../support/cluster-view.ts';
 import { pauseSchedulers, pdTerm, placeLeaders, placePdLeader, withPd } from '../support/leader-placement.ts';
@@ -25,10 +25,10 @@ export class LeadingNode {
   readonly node: NodeProcess;
   readonly #cluster: ClusterProcesses;
   readonly #probeFile: string;
-  readonly #opened: Opened;
+  readonly #opened: ResourceStack;
   #elections = 0;
 
-  private constructor(cluster: ClusterProcesses, probeFile: string, opened: Opened) {
+  private constructor(cluster: ClusterProcesses, probeFile: string, opened: ResourceStack) {
     this.node = cluster.nodes[0]!;
     this.#cluster = cluster;
     this.#probeFile = probeFile;
@@ -36,7 +36,7 @@ export class LeadingNode {
   }
 
   static async start(): Promise<LeadingNode> {
-    const opened = new Opened();
+    const opened = new ResourceStack();
     try {
       const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-nodes-')), (it) => rm(it, { recursive: true }));
       const file = join(directory, 'iterations');

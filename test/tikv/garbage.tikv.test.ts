@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { Client, credentials } from '@grpc/grpc-js';
-import { Opened, pause, realEnv } from '../../base/index.ts';
+import { pause, ResourceStack, realEnv } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
@@ -54,7 +54,7 @@ function compactedSizes({ stores, directory }: ClusterProcesses): Promise<readon
 }
 
 test('the space of old versions, deleted rows and dropped tables is reclaimed', async (context) => {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   context.after(() => opened.close());
   const cluster = opened.add(await startCluster({ stores: TIKV_STORES, gateways: 0 }), (it) => it.stop());
   const endpoints = [`${cluster.pd.host}:${cluster.pd.port}`];

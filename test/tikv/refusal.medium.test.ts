@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { createLogger, type Key, keyOf, Opened, realEnv } from '../../base/index.ts';
+import { createLogger, type Key, keyOf, ResourceStack, realEnv } from '../../base/index.ts';
 import { debugpb, GrpcServer, kvrpcpb } from '../../base/rpc/index.ts';
 import { detectTikv } from '../../cli/roles/detect-tikv.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -19,7 +19,7 @@ const BOOTSTRAP_KEY = 'mBootstra\xffpKey\0\0\0\0\xfb\0\0\0\0\0\0\0s' as Key;
 const { clock, timers, random } = realEnv;
 const logger = createLogger({ level: 'silent' });
 
-const opened = new Opened();
+const opened = new ResourceStack();
 let cluster: ClusterProcesses;
 let pd: GrpcPdClient;
 let storage: Storage;

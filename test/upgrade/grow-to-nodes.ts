@@ -14,7 +14,7 @@ import { realEnv } from '../../base/index.ts';
 import { callOnce, debugpb } from '../../base/rpc/index.ts';
 import { readSecurity } from '../../cli/certificates/cluster-security.ts';
 import { configSchema } from '../../cli/config.ts';
-import { flagsFor, prepareCertificates } from '../../cli/playground/certificates.ts';
+import { playgroundTlsFlags, prepareCertificates } from '../../cli/playground/certificates.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openSites, type Site, untilReplicated } from '../cli/node/node-sites.ts';
 import { startMySql } from '../support/mysql-server.ts';
@@ -112,7 +112,7 @@ test('an old server grows to three nodes, loses the first, and keeps every ackno
 
   await a.end('SIGTERM');
   await prepareCertificates(spare.directory);
-  const tls = flagsFor(spare.directory, 'node');
+  const tls = playgroundTlsFlags(spare.directory, 'node');
   await a.node(...tls).ready();
   await followers.addStep(a.url);
   await followers.checkReplica(a.url);

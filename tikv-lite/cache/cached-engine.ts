@@ -163,8 +163,10 @@ export class CachedEngine implements KvEngine, KvCache {
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
     if (limit <= 0 || (range.end !== undefined && range.end <= range.start)) return [];
     if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
-    const cached = this.#cache.nothingGathered();
-    if (reverse ? this.#cache.gatherReverse(range, cached, limit) : this.#cache.gather('', range, cached, limit)) {
+    const cached = this.#cache.newCollector();
+    if (
+      reverse ? this.#cache.collectRangeReverse(range, cached, limit) : this.#cache.gather('', range, cached, limit)
+    ) {
       this.#hits++;
       return cached.toPairs();
     }
@@ -206,7 +208,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #collectCachedRanges(prefix: string, ranges: readonly KeyRange[], limit: number): CollectedPairs | undefined {
     if (!this.#isCachedColumnFamily(prefix)) return undefined;
-    const known = this.#cache.nothingGathered();
+    const known = this.#cache.newCollector();
     for (const range of ranges) {
       if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
     }
@@ -232,7 +234,7 @@ export class CachedEngine implements KvEngine, KvCache {
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
     if (range.end !== undefined && range.end <= range.start) return undefined;
     const isLarge = limit > MAX_FILL_PAIRS;
-    const cached = this.#cache.nothingGathered();
+    const cached = this.#cache.newCollector();
     if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge)) {
       if (isLarge) return this.#inner.scanPacked?.(range, limit);
       if (this.#inner.scanPacked === undefined || !this.#shouldSkipCacheFill()) return undefined;
@@ -322,19 +324,20 @@ export class CachedEngine implements KvEngine, KvCache {
       if (operation.kind === 'delete') cache.delete(operation.key);
       else if (operation.kind === 'run') this.#applySortedBatch(operation);
       else if (cache.sizeBytes < roomBytes) cache.put(operation.key, operation.value);
-      else at += cache.putSparingly(operations, at) - 1;
+      else at += cache.putWithoutEvicting(operations, at) - 1;
     }
   }
 
   #applySortedBatch(run: SortedBatch): void {
     const cache = this.#cache;
-    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * MAX_CACHE_FILL_FOR_BULK)) this.#applyWrites(run.puts());
+    if (!cache.putSortedBatch(run, cache.sizeBytes < cache.quotaBytes * MAX_CACHE_FILL_FOR_BULK))
+      this.#applyWrites(run.puts());
   }
 
   #invalidateOldVersions(operations: readonly WriteOperation[]): void {
     for (let i = 0; i < operations.length; i++) {
       const key = this.#rewrittenBy?.(operations[i] as WriteOperation, operations[i + 1]);
-      if (key !== undefined) this.#cache.forgetPast(key);
+      if (key !== undefined) this.#cache.dropOldVersions(key);
     }
   }
 
@@ -342,7 +345,7 @@ export class CachedEngine implements KvEngine, KvCache {
     for (const fill of this.#pendingFills) {
       if (fill.isCancelled) continue;
       for (const operation of operations) {
-        if (operation.kind === 'run') fill.isCancelled ||= operation.meets(fill.range);
+        if (operation.kind === 'run') fill.isCancelled ||= operation.overlaps(fill.range);
         else if (rangeContains(fill.range, operation.key)) fill.dirtyKeys.add(operation.key);
       }
       if (fill.dirtyKeys.size > MAX_DIRTY_KEYS) fill.isCancelled = true;

@@ -172,7 +172,7 @@ export class PageTree {
     above.remove(above.page, above.slot, above.slot + 1);
     this.#watcher?.removed(page);
     this.#pageLookupCache?.forget();
-    this.#pool.giveBack(page);
+    this.#pool.returnUnusedId(page);
   }
 }
 

@@ -190,7 +190,7 @@ export class Page {
    * Returns the first slot in `from` … `to` whose flags under `mask` differ from `wanted`. Adds `hit` to the read
    * counters of the slots before it, which saturate at three.
    */
-  passAlike(from: number, to: number, mask: number, wanted: number, hit: number): number {
+  skipEntriesWithFlags(from: number, to: number, mask: number, wanted: number, hit: number): number {
     const words = this.#words;
     const most = (3 * hit) << 16;
     let slot = from;

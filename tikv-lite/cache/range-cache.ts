@@ -97,7 +97,7 @@ export class RangeCache {
   }
 
   /** Returns an empty collector for `gather`. */
-  nothingGathered(): CollectedPairs {
+  newCollector(): CollectedPairs {
     return new CollectedPairs(this.#overflowValues);
   }
 
@@ -123,7 +123,13 @@ export class RangeCache {
         if ((flags & STATE_AND_GAP_MASK) !== DEFAULT_ENTRY_FLAGS) continue;
         const most = Math.min(behind, slot + limit - into.count);
         const more =
-          page.passAlike(slot + 1, most, STATE_AND_GAP_MASK, DEFAULT_ENTRY_FLAGS, isPassing ? 0 : HIT_COUNT_UNIT) -
+          page.skipEntriesWithFlags(
+            slot + 1,
+            most,
+            STATE_AND_GAP_MASK,
+            DEFAULT_ENTRY_FLAGS,
+            isPassing ? 0 : HIT_COUNT_UNIT,
+          ) -
           slot -
           1;
         into.extend(more);
@@ -135,7 +141,7 @@ export class RangeCache {
   }
 
   /** Like `gather`, in descending order. */
-  gatherReverse(range: KeyRange, into: CollectedPairs, limit: number): boolean {
+  collectRangeReverse(range: KeyRange, into: CollectedPairs, limit: number): boolean {
     this.#seek(endOf(range));
     let { slot } = this.#tree;
     const start = this.#probe.set(range.start);
@@ -202,7 +208,7 @@ export class RangeCache {
    * key is cached only if its predecessor has been read. Of a long sequence only the last key is kept, to remember that
    * the gap after it is empty. Returns the number of operations consumed.
    */
-  putSparingly(operations: readonly WriteOperation[], from: number): number {
+  putWithoutEvicting(operations: readonly WriteOperation[], from: number): number {
     const { key, value } = operations[from] as Put;
     let count = 1;
     if (!this.#update(key, value)) {
@@ -225,7 +231,7 @@ export class RangeCache {
    * Applies a sorted batch that falls into one gap; otherwise returns false and changes nothing. With `isWanted` all
    * pairs are cached. Without it only the last one is, to remember that the gap after it is empty.
    */
-  putRun(run: SortedBatch, isWanted: boolean): boolean {
+  putSortedBatch(run: SortedBatch, isWanted: boolean): boolean {
     // A uniqueness check of the batch may have left an entry at its first key.
     const from = run.count > 1 && this.#seek(run.key) ? 1 : 0;
     if (this.#seek(run.keyAt(from)) || run.lastKey >= this.#gapEnd()) return false;
@@ -250,7 +256,7 @@ export class RangeCache {
    */
   #append(run: SortedBatch, from: number, flags: number): number {
     const tree = this.#tree;
-    const past = flags === NO_KEYS_UNTIL_NEXT_FLAG ? this.#oldVersions.addNothing() : UNCACHED_POSITION;
+    const past = flags === NO_KEYS_UNTIL_NEXT_FLAG ? this.#oldVersions.addAbsent() : UNCACHED_POSITION;
     for (let pair = from; pair < run.count; pair++) {
       const probe = this.#probe.setFrom(run, pair);
       const value = run.valueAt(pair);
@@ -274,7 +280,7 @@ export class RangeCache {
   }
 
   /** Drops the cached earlier versions of a key, because another write has changed them. */
-  forgetPast(key: Key): void {
+  dropOldVersions(key: Key): void {
     if (this.#seek(key)) this.#tree.page.setTag(this.#tree.slot, UNCACHED_POSITION);
   }
 
@@ -308,7 +314,7 @@ export class RangeCache {
   #add(key: Key, value: Uint8Array): void {
     if (!this.#isInKnownGap()) this.#insert(key, value, 0);
     else if (this.#insert(key, value, NO_KEYS_UNTIL_NEXT_FLAG))
-      this.#tree.page.setTag(this.#tree.slot, this.#oldVersions.addNothing());
+      this.#tree.page.setTag(this.#tree.slot, this.#oldVersions.addAbsent());
   }
 
   /** Returns the end of the gap in which the last, failed search ended. */
@@ -332,7 +338,7 @@ export class RangeCache {
   #saveOldVersion(page: Page, slot: number): number {
     const state = page.flags(slot) & ENTRY_STATE_MASK;
     if (state === STATE_INLINE_VALUE) return this.#oldVersions.add(page, slot);
-    return state === STATE_KEY_ABSENT ? this.#oldVersions.addNothing() : UNCACHED_POSITION;
+    return state === STATE_KEY_ABSENT ? this.#oldVersions.addAbsent() : UNCACHED_POSITION;
   }
 
   /** Requires that the last search was for this key and failed. Returns false if the key is too long to cache. */

@@ -28,7 +28,7 @@ export class VersionCache {
   }
 
   /** Records that a key was absent, and returns the position of the record. */
-  addNothing(): number {
+  addAbsent(): number {
     return this.#add(NO_VALUE_LENGTH, 0, UNCACHED_POSITION);
   }
 

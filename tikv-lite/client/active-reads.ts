@@ -25,13 +25,13 @@ export class ActiveReads {
   }
 
   /** Like `hold`, for a reader whose timestamp moves. */
-  holdAt(position: () => Ts | undefined): () => void {
+  pinMovingTs(position: () => Ts | undefined): () => void {
     this.#readTsProviders.add(position);
     return () => void this.#readTsProviders.delete(position);
   }
 
   /** Returns the smallest timestamp that is not below `least`. */
-  oldestFrom(least: Ts): Ts | undefined {
+  oldestTsAtOrAfter(least: Ts): Ts | undefined {
     let oldest: Ts | undefined;
     const consider = (ts: Ts | undefined): void => {
       if (ts !== undefined && ts >= least && (oldest === undefined || ts < oldest)) oldest = ts;

@@ -72,7 +72,7 @@ export class BackOff {
   }
 
   /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
-  afterSettledLocks(): Promise<void> | undefined {
+  afterResolvedLocks(): Promise<void> | undefined {
     return ++this.#resolvedLocks > MAX_IMMEDIATE_RETRIES ? this.wait('lock', 'locks that keep reappearing') : undefined;
   }
 

@@ -65,7 +65,7 @@ export interface ClientContext {
 export function contextForReads(context: ClientContext, reads: ReadOptions | undefined): ClientContext {
   if (reads?.isWaitedFor === true) return { ...context, garbage: new SafePointLease() };
   if (reads === undefined || (reads.isStale !== true && (reads.replicaRead ?? 'leader') === 'leader')) return context;
-  const router = context.router.forReads?.(reads);
+  const router = context.router.replicaReadRouter?.(reads);
   return router === undefined ? context : { ...context, router };
 }
 

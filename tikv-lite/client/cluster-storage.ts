@@ -91,7 +91,11 @@ export class ClusterStorage extends ClientStorage {
       gc,
       authority: { pd, graceMs: safePointTimes.graceMs },
       garbage: new SafePointLease(clock),
-      heartBeats: new HeartBeats(timers, () => options.stores.tellAlive?.() === true, node && COLOCATED_LOCK_TTL_MS),
+      heartBeats: new HeartBeats(
+        timers,
+        () => options.stores.sendKeepAlive?.() === true,
+        node && COLOCATED_LOCK_TTL_MS,
+      ),
       hasRangeLocks: () => features.has('range-locks'),
       scansRanges: () => features.has('multi-range-scans'),
       hasLargeValues: () => !isTikv && features.isActive('large-values'),
@@ -113,7 +117,7 @@ export class ClusterStorage extends ClientStorage {
     this.#safePointPollTask.start();
     if (gc === undefined) return;
     const name = `shoal-readers ${Buffer.from(random.bytes(8)).toString('hex')}`;
-    const needed = (): Promise<Ts> => this.garbage.neededTs();
+    const needed = (): Promise<Ts> => this.garbage.oldestRequiredTs();
     this.#gcBarrier = new ReaderGcBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
   }
 

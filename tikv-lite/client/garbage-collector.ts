@@ -87,8 +87,8 @@ export class GarbageCollector implements GarbageCollection {
     this.#periodicTask.start();
   }
 
-  holdAt(position: () => Ts | undefined): () => void {
-    return this.#context.active.holdAt(position);
+  pinMovingTs(position: () => Ts | undefined): () => void {
+    return this.#context.active.pinMovingTs(position);
   }
 
   afterRound(listener: (safePoint: Ts) => Promise<void>): () => void {
@@ -101,13 +101,13 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   /** Returns the oldest timestamp that this process needs to stay readable. */
-  async neededTs(): Promise<Ts> {
+  async oldestRequiredTs(): Promise<Ts> {
     const { lifeMs, maxWaitMs } = await this.#retention();
     const now = await this.#context.oracle.getTs();
     const oldestAllowed = earlierTs(now, maxWaitMs);
     const { safePoint } = this.#context.garbage;
     // Readers that are too old or already rejected do not hold back the safe point.
-    const reader = this.#context.active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
+    const reader = this.#context.active.oldestTsAtOrAfter(oldestAllowed > safePoint ? oldestAllowed : safePoint);
     let needed = earlierTs(now, lifeMs);
     for (const ts of [reader, this.#options?.neededAfter?.()]) if (ts !== undefined && ts < needed) needed = ts;
     return needed;
@@ -204,7 +204,7 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   async #runRound(): Promise<void> {
-    const wanted = await this.neededTs();
+    const wanted = await this.oldestRequiredTs();
     if (wanted > this.#context.garbage.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }

@@ -4,7 +4,7 @@
  */
 
 import { bytesOfPairs, chain, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
-import { type Batch, bytesOfPacked, type Operator } from '../../engine/index.ts';
+import { type Batch, type Operator, packedRowsBytes } from '../../engine/index.ts';
 import { compileDag, type PairSource, type SourcePage } from '../coprocessor/compile-dag.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import { PackedPairs } from '../kv/packed-pairs.ts';
@@ -22,7 +22,7 @@ export class LocalDagStream implements DagStream {
     const { reverse } = dag.scan;
     const source: PairSource = known === undefined ? scannerOf(reader, ranges, reverse) : pageSource(known, reverse);
     const counted = (page: SourcePage): SourcePage => {
-      if (page instanceof PackedPairs) request.examined?.(page.count, bytesOfPacked(page));
+      if (page instanceof PackedPairs) request.examined?.(page.count, packedRowsBytes(page));
       else request.examined?.(page.length, bytesOfPairs(page));
       return page;
     };

@@ -109,7 +109,7 @@ export class NodeStores implements StoreClient {
     return this.#withDeadline(reply, context, nowMs + (limits?.timeoutMs ?? Number.POSITIVE_INFINITY));
   }
 
-  shortcutsOf(context: RequestContext): RegionFastPaths | undefined {
+  fastPathsOf(context: RequestContext): RegionFastPaths | undefined {
     const shortcuts = this.#localStore.serving(context)?.shortcuts;
     if (shortcuts === undefined) return undefined;
     this.calls.local++;

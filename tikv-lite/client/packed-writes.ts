@@ -227,7 +227,7 @@ export class PackedWrites {
   }
 
   /** Returns whether the key was inserted and then deleted, which leaves only the check that it does not exist. */
-  isInsertTakenBack(entry: number): boolean {
+  isInsertedThenDeleted(entry: number): boolean {
     return (this.#flagsOf(entry) & (IS_DELETION | MUST_NOT_EXIST)) === (IS_DELETION | MUST_NOT_EXIST);
   }
 

@@ -11,9 +11,9 @@ import {
   type Key,
   type KeyRange,
   LruCache,
-  optional,
   type Random,
   type StoreId,
+  suppressUnhandled,
   type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -80,10 +80,10 @@ export class RegionCache implements KnownRegions {
   }
 
   get hasShortcuts(): boolean {
-    return this.#options.stores.shortcutsOf !== undefined;
+    return this.#options.stores.fastPathsOf !== undefined;
   }
 
-  forReads(reads: ReadOptions): RegionRouter {
+  replicaReadRouter(reads: ReadOptions): RegionRouter {
     const { stores, random } = this.#options;
     return new ReplicaRouter({ known: this, stores, random, reads });
   }
@@ -103,7 +103,7 @@ export class RegionCache implements KnownRegions {
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return this.#cached(key) ?? optional(this.#locateViaPd(key));
+    return this.#cached(key) ?? suppressUnhandled(this.#locateViaPd(key));
   }
 
   failed(region: RegionService, error: unknown): void {
@@ -170,7 +170,7 @@ export class RegionCache implements KnownRegions {
   #avoidSuspectStores(service: RemoteRegion): void {
     this.#forgetSuspectStores();
     if (this.#suspectStores.has(service.leader.storeId))
-      service.prefer(({ storeId }) => !this.#suspectStores.has(storeId));
+      service.switchToMatchingPeer(({ storeId }) => !this.#suspectStores.has(storeId));
   }
 
   #forgetSuspectStores(): void {

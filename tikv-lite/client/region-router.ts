@@ -1,6 +1,6 @@
 /** Maps keys to regions. A single process knows its own regions, while the router of a cluster asks PD. */
 
-import { type Key, optional, type Timers, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, suppressUnhandled, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
@@ -23,7 +23,7 @@ export interface RegionRouter {
   /** Reports a failed call. The error may contain the new location of the region. */
   failed(region: RegionService, error: unknown): void;
   /** Returns a router for the replica reads of one snapshot. Absent if all leaders are in this process. */
-  forReads?(reads: ReadOptions): RegionRouter;
+  replicaReadRouter?(reads: ReadOptions): RegionRouter;
 }
 
 /** Routes to the regions that this process leads. They cover the whole key space, except for brief moments. */
@@ -47,7 +47,7 @@ export class LocalRouter implements RegionRouter {
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return this.#host.floor(key) ?? optional(this.#locateLater(key));
+    return this.#host.floor(key) ?? suppressUnhandled(this.#locateLater(key));
   }
 
   failed(): void {}

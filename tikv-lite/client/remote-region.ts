@@ -67,14 +67,14 @@ export class RemoteRegion implements RegionService {
   }
 
   /** Switches to the next replica in turn that satisfies `suits`, if there is one, so that retries reach them all. */
-  prefer(suits: (peer: PeerDescriptor) => boolean): void {
+  switchToMatchingPeer(suits: (peer: PeerDescriptor) => boolean): void {
     const later = this.#candidates.slice(this.#candidates.indexOf(this.#leader));
     this.#leader = later.find(suits) ?? this.#candidates.find(suits) ?? this.#leader;
   }
 
   get shortcuts(): RegionFastPaths | undefined {
     const { regionId, epoch } = this.region;
-    return this.#stores.shortcutsOf?.({ regionId, epoch, peer: this.#leader });
+    return this.#stores.fastPathsOf?.({ regionId, epoch, peer: this.#leader });
   }
 
   #call<M extends RegionMethod>(

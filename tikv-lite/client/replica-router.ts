@@ -7,10 +7,10 @@
 import {
   chain,
   type Key,
-  optional,
   type Random,
   type RegionId,
   type StoreId,
+  suppressUnhandled,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { PeerDescriptor } from '../../pd/index.ts';
@@ -54,7 +54,7 @@ export class ReplicaRouter implements RegionRouter {
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return optional(chain(this.#options.known.locate(key), (region) => this.#replicaServiceFor(region)));
+    return suppressUnhandled(chain(this.#options.known.locate(key), (region) => this.#replicaServiceFor(region)));
   }
 
   failed(view: RegionService, error: unknown): void {

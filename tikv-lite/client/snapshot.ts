@@ -10,8 +10,8 @@ import {
   type KeyRange,
   type KvPair,
   MAX_TS,
-  optional,
   reportIfBug,
+  suppressUnhandled,
   type TableId,
   Task,
   type Ts,
@@ -77,7 +77,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** Makes this reader ignore the locks of a transaction, which is the caller's own. */
-  bypassing(startTs: Ts): this {
+  bypassLocksOf(startTs: Ts): this {
     this.#bypassedTransactions ??= new Set();
     this.#bypassedTransactions.add(startTs);
     return this;
@@ -129,7 +129,7 @@ export class SnapshotReader implements Snapshot {
       const value = this.get(key);
       if (isPromise(value)) {
         pending ??= [];
-        pending.push(optional(value.then((late) => late !== undefined && found.set(key, late))));
+        pending.push(suppressUnhandled(value.then((late) => late !== undefined && found.set(key, late))));
       } else if (value !== undefined) found.set(key, value);
     }
     return pending === undefined ? found : Promise.all(pending).then(() => found);
@@ -195,7 +195,7 @@ export class SnapshotReader implements Snapshot {
       });
       for (const lock of locks) await this.#interruptible(this.#resolveLock(new LockedRead(lock), backOff));
       if (failure !== undefined) await this.#interruptible(backOffAfterError(failure, backOff));
-      else if (locks.length > 0) await this.#interruptible(backOff.afterSettledLocks());
+      else if (locks.length > 0) await this.#interruptible(backOff.afterResolvedLocks());
       left = again;
     }
     return found;
@@ -279,7 +279,7 @@ export class SnapshotReader implements Snapshot {
   #locateFirstScanRegion(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService> {
     const { router } = this.#context;
     if (!reverse) return router.locate(range.start);
-    return optional(chain(router.locate(keyNearEnd(range)), (region) => upTo(region)));
+    return suppressUnhandled(chain(router.locate(keyNearEnd(range)), (region) => upTo(region)));
 
     function upTo(region: RegionService): ValueOrPromise<RegionService> {
       const regionEnd = region.range.end;
@@ -475,7 +475,7 @@ async function readWithRetries<T>(
       if (made !== undefined && 'error' in made) throw made.error;
       const value = await until(made === undefined ? attempt(region) : made.value!);
       if (!(value instanceof LockedRead)) return value;
-      if (!(await until(settleLock(value, backOff)))) await until(backOff.afterSettledLocks());
+      if (!(await until(settleLock(value, backOff)))) await until(backOff.afterResolvedLocks());
     } catch (error) {
       await until(backOffOrThrow(context.router, region, error, backOff));
     }

@@ -90,7 +90,7 @@ export interface Storage {
 /** How other layers take part in garbage collection. Each registration returns the function that ends it. */
 export interface GarbageCollection {
   /** Treats the timestamp that `position` returns as that of a running reader, for a subscriber of the change feed. */
-  holdAt(position: () => Ts | undefined): () => void;
+  pinMovingTs(position: () => Ts | undefined): () => void;
   /**
    * Calls `listener` after each round with the GC safe point: no reader in the cluster can read below it any more, so what only
    * such readers could see may be destroyed.
@@ -202,7 +202,7 @@ export interface TransactionOptions {
    * the commit. The default is the baseline version.
    */
   readonly features?: ActiveFeatures | undefined;
-  /** How long `announceWrites` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
+  /** How long `flushWriteIntents` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
   readonly lockWaitTimeoutMs?: (() => number) | undefined;
   /** Without a bound, the transaction may commit at any time. */
   readonly commitBound?: CommitTsUpperBound | undefined;
@@ -407,7 +407,7 @@ export interface TransactionRangeLocks {
    * call, and makes later range locks on them wait. Without this call, the commit of a small transaction fails with
    * 'write-conflict' if it meets a range lock. A large transaction announces only its first writes, and its commit waits.
    */
-  announceWrites(): ValueOrPromise<void>;
+  flushWriteIntents(): ValueOrPromise<void>;
   /** A statement that read at `ts` or later is retried, so the commit does not depend on what it has read. */
   forgetSince(ts: Ts): void;
 }
@@ -460,11 +460,11 @@ export interface Transaction extends Reader {
   /**
    * Starts a new statement and returns its first order number, which is reserved for metadata about the statement
    * itself. A statement that is rolled back and retried gets the same number. `sessionKind` is encoded in the numbers
-   * (`sessionKindOf`).
+   * (`sessionSettingsIdOf`).
    */
   beginStatement(sessionKind?: number): StatementOrder;
   /** Returns the next order number within the statement. Changes that are rolled back leave gaps. */
-  nextOrder(): StatementOrder;
+  nextWriteSequence(): StatementOrder;
   /** Returns the transaction's previous write of the key, as `delete` does. */
   put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined;
   /** Like put, and the commit fails with 'key-exists' if a committed value exists (unchecked until commit). */
@@ -483,7 +483,7 @@ export interface Transaction extends Reader {
    * locks. Its commit_ts is then above those of all earlier writers, at the cost of a second commit phase. Absent if
    * there are no other writers.
    */
-  shareKeys?(): void;
+  shareLockKeys?(): void;
   /** The buffered write of `key`: its value, null for a buffered delete, undefined when there is none. */
   buffered(key: Key): Uint8Array | null | undefined;
   /** Returns a snapshot of the buffered writes of a range, in key order. Optional. */

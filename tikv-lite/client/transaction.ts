@@ -14,7 +14,12 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
+import {
+  MAX_STATEMENT_ORDER,
+  nextStatement,
+  type StatementOrder,
+  sessionSettingsIdOf,
+} from '../mvcc/statement-order.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
 import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';
@@ -115,7 +120,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     if (
       this.#firstOrder > 0 &&
       this.#lastWriteSequence === this.#firstOrder &&
-      sessionKindOf(this.#firstOrder) === sessionKind
+      sessionSettingsIdOf(this.#firstOrder) === sessionKind
     )
       return this.#firstOrder;
     this.#lastWriteSequence = nextStatement(this.#lastWriteSequence, sessionKind);
@@ -124,7 +129,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     return this.#firstOrder;
   }
 
-  nextOrder(): StatementOrder {
+  nextWriteSequence(): StatementOrder {
     if (this.#lastWriteSequence < MAX_STATEMENT_ORDER) this.#lastWriteSequence++;
     return this.#lastWriteSequence;
   }
@@ -149,7 +154,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     return this.buffer.write(key, value, order, true);
   }
 
-  shareKeys(): void {
+  shareLockKeys(): void {
     this.#locks.sharesKeys = true;
   }
 
@@ -191,7 +196,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     const { size } = this.buffer;
     this.buffer.rollbackTo(checkpoint);
     this.#foreignKeyChecks?.rolledBackTo(checkpoint);
-    if (this.buffer.size < size) this.#locks.rangeLocks?.writesUndone();
+    if (this.buffer.size < size) this.#locks.rangeLocks?.onWritesRolledBack();
     if (checkpoint > this.#statementStartBufferPosition) return;
     this.#statementStartBufferPosition = checkpoint;
     this.#lastWriteSequence = this.#firstOrder;

@@ -16,7 +16,7 @@ import {
   type KvPair,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type Batch, batchBytes, bytesOfPacked, drainBatches, SqlError } from '../../engine/index.ts';
+import { type Batch, batchBytes, drainBatches, packedRowsBytes, SqlError } from '../../engine/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import {
@@ -123,7 +123,7 @@ class RegionSource implements PairSource {
       if (late === undefined) return this.#nextPairs(maxPairs);
       const { rows, rest } = late;
       this.#advanceRange(rest, Math.max(1, rows.count));
-      this.#recordScannedRows(rows.count, bytesOfPacked(rows));
+      this.#recordScannedRows(rows.count, packedRowsBytes(rows));
       return rows.count > 0 ? rows : chain(this.pauseIfDue(), () => this.next(maxPairs));
     });
   }

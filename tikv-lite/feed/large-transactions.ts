@@ -55,7 +55,7 @@ export class LargeTransactions {
   }
 
   /** The transactions whose first commit is among the changes. */
-  decidedBy(changes: readonly CommittedChange[]): readonly DecidedTransaction[] {
+  transactionsCommittedIn(changes: readonly CommittedChange[]): readonly DecidedTransaction[] {
     const decided: DecidedTransaction[] = [];
     for (const { startTs, commitTs } of changes) {
       const streamed = this.#streamedTransactions.get(startTs);
@@ -70,7 +70,7 @@ export class LargeTransactions {
    * Returns the events to send before the resolved ts advances. `locked` are the transactions that still have locks in
    * the region.
    */
-  dueEvents(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
+  eventsBeforeResolvedTs(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
     const events: FeedEvent[] = [];
     for (const [startTs, streamed] of this.#streamedTransactions) {
       const commitTs = decided.commitTsOf(startTs);

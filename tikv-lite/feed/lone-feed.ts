@@ -20,7 +20,7 @@ export interface StandaloneFeedDependencies {
   readonly timers: Timers;
 }
 
-export function feedOfLoneStore({ store, host, feeds, pd, timers }: StandaloneFeedDependencies): ChangeFeed {
+export function feedOfStandaloneStore({ store, host, feeds, pd, timers }: StandaloneFeedDependencies): ChangeFeed {
   const { storeId } = store;
   const regionsIn = (wanted: KeyRange): readonly RegionWithLeaderStore[] =>
     store.regions

@@ -108,7 +108,7 @@ export class PendingRows {
     for (const [startTs, transaction] of this.#transactions) {
       if (transaction.commitTs === undefined || transaction.commitTs > ts) continue;
       this.#transactions.delete(startTs);
-      transaction.seal();
+      transaction.excludeFromSpilling();
       yield transaction;
     }
   }
@@ -208,13 +208,13 @@ export class PendingTransaction {
     const spilled = this.#spilled;
     const run = this.#sortedPrewrites();
     this.#prewrites.clear();
-    this.seal();
+    this.excludeFromSpilling();
     this.#spillWrite = this.#spillWrite.then(() => spilled.write(run));
     return this.#spillWrite;
   }
 
   /** Stops counting the prewrites in memory, so that they are not spilled. */
-  seal(): void {
+  excludeFromSpilling(): void {
     this.#addMemoryUsage(-this.memoryBytes);
   }
 
@@ -241,7 +241,7 @@ export class PendingTransaction {
 
   close(): void {
     this.#prewrites.clear();
-    this.seal();
+    this.excludeFromSpilling();
     const spilled = this.#spilled;
     if (spilled === undefined) return;
     // A failed write has been reported by `spill`, and a file that cannot be removed is deleted at the next start.

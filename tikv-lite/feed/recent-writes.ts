@@ -94,7 +94,7 @@ export class RecentWrites {
   }
 
   /** Must be called before PD is asked for the timestamp that is passed to `note`. */
-  asking(): void {
+  beforeTsRequest(): void {
     this.#hasSnapshotSinceTsRequest = false;
   }
 
@@ -109,7 +109,7 @@ export class RecentWrites {
       if (ts === MAX_TS) this.#replacedAt.set(regionId, freshTs);
       else if (ts <= this.#maxEvictedCommitTs) {
         this.#replacedAt.delete(regionId);
-        this.#writtenKeyRanges.missed(ts);
+        this.#writtenKeyRanges.markUntrackedUpTo(ts);
       }
     }
   }
@@ -162,9 +162,9 @@ export class RecentWrites {
   }
 
   /** Returns the ranges to scan for a subscriber that the buffer cannot serve. */
-  rangesFor({ regionId, range, after, withoutIndexes }: ScanRequest): readonly KeyRange[] {
+  rangesToScan({ regionId, range, after, withoutIndexes }: ScanRequest): readonly KeyRange[] {
     if (!withoutIndexes || after < (this.#replacedAt.get(regionId) ?? NO_TS)) return [range];
-    return this.#writtenKeyRanges.partsOf(range, after);
+    return this.#writtenKeyRanges.rangesWrittenAfter(range, after);
   }
 
   /** All entries that may hold something of the region committed above `after`; undefined when some are missing. */

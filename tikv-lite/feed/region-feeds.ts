@@ -264,7 +264,7 @@ export class RegionFeeds implements RegionObserver {
     }
     this.#isFetchingTs = true;
     this.#needsAnotherTs = false;
-    this.#recentWrites.asking();
+    this.#recentWrites.beforeTsRequest();
     const fresh = this.#options.oracle.getTs();
     // A local timestamp costs nothing, so the other streams need not share it, and keep their schedule.
     if (!isPromise(fresh)) this.#advanceResolvedTsTo(fresh, this.#pending.length === 0 ? asking : undefined);
@@ -333,7 +333,7 @@ export class RegionFeeds implements RegionObserver {
     const { large, regionId } = registration;
     if (large === undefined) return undefined;
     const locked = this.#options.host.region(regionId)?.pending.largeTransactions ?? [];
-    for (const event of large.dueEvents(registration.request.requestId, locked, this.#transactionOutcomes))
+    for (const event of large.eventsBeforeResolvedTs(registration.request.requestId, locked, this.#transactionOutcomes))
       registration.stream.enqueue(event);
     const whole = locked.filter((startTs) => {
       const commitTs = this.#transactionOutcomes.commitTsOf(startTs);
@@ -409,7 +409,7 @@ export class RegionFeeds implements RegionObserver {
     stream.begin(
       registration,
       recent === undefined
-        ? scanChangesAfter(engine.snapshot(), this.#recentWrites.rangesFor(request), after)
+        ? scanChangesAfter(engine.snapshot(), this.#recentWrites.rangesToScan(request), after)
         : changesOf(recent),
     );
   }

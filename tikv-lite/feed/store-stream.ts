@@ -261,7 +261,7 @@ export class StoreStream {
         continue;
       }
       if (registration.large?.isEmpty === false) {
-        for (const transaction of registration.large.decidedBy(write.changes)) {
+        for (const transaction of registration.large.transactionsCommittedIn(write.changes)) {
           events.push({ kind: 'decided', requestId, transaction });
           this.#host.decided(transaction);
           current = undefined;

@@ -81,7 +81,7 @@ export class SubscribedRange {
   }
 
   /** Returns a test for the changes of this range that have not been delivered so far. It outlasts the next `resolve`. */
-  undelivered(): (change: CommittedChange) => boolean {
+  undeliveredFilter(): (change: CommittedChange) => boolean {
     const { range, resolvedTs } = this;
     const known = this.#alreadyDeliveredVersions;
     return (change) =>
@@ -119,7 +119,7 @@ export class RegionSubscription {
   readonly #prewritten = new Map<Ts, PrewrittenChanges>();
   /** The rows that wait for their commit, if the store is TiKV. */
   readonly pending: PendingRows | undefined;
-  /** The resolved ts and the newest pending transaction at the last call of `stalledUpTo`. */
+  /** The resolved ts and the newest pending transaction at the last call of `stallingLocksMaxTs`. */
   #lastStallCheck: { readonly resolvedTs: Ts; readonly newestStartTs: Ts } | undefined;
 
   constructor(
@@ -150,7 +150,7 @@ export class RegionSubscription {
    * Returns undefined if the resolved ts has advanced since the last call. Otherwise it returns a start_ts that covers
    * the locks that have held it back since then.
    */
-  stalledUpTo(): Ts | undefined {
+  stallingLocksMaxTs(): Ts | undefined {
     if (!this.isInitialized) return undefined;
     const last = this.#lastStallCheck;
     const resolvedTs = leastResolvedTs(this.parts);
@@ -198,7 +198,7 @@ export class RegionSubscription {
       yield own;
     }
     for (const own of this.pending?.takeCommitted(ts) ?? []) {
-      const tests = this.parts.map((part) => part.undelivered());
+      const tests = this.parts.map((part) => part.undeliveredFilter());
       const isNew = (change: CommittedChange): boolean => tests.some((test) => test(change));
       yield {
         handOver: (take, timers) => own.handOver((changes) => take(changes.filter(isNew)), timers),

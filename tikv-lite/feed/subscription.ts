@@ -480,7 +480,7 @@ export class Subscription implements FeedSubscription {
     // While the listener applies backpressure, resolved timestamps wait in the streams.
     if (this.#eventProcessing !== undefined) return;
     for (const registered of this.#subscriptionsByRequestId.values()) {
-      const upTo = registered.stalledUpTo();
+      const upTo = registered.stallingLocksMaxTs();
       registered.isStalled = upTo !== undefined;
       if (upTo === undefined || registered.isSettling) continue;
       registered.isSettling = true;

@@ -51,7 +51,7 @@ async function* versionsInRange(
     for (const { key: dataKey, value: newest } of page) {
       if (!isVersion(newest) || !isCommittedAfter(newest, high, low)) continue;
       const key = plainUserKey(dataKey);
-      history.turnTo(key);
+      history.seek(key);
       for (let version: Uint8Array | undefined = newest; version !== undefined; ) {
         const next = history.next();
         const older: Uint8Array | undefined = isPromise(next) ? await next : next;
@@ -95,7 +95,7 @@ class VersionHistoryCursor {
     this.#end = whole.end;
   }
 
-  turnTo(key: Key): void {
+  seek(key: Key): void {
     this.#range = historyRange(key, MAX_TS);
     while (this.#pageOffset < this.#page.length && (this.#page[this.#pageOffset] as KvPair).key < this.#range.start)
       this.#pageOffset++;

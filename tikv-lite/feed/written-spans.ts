@@ -50,7 +50,7 @@ export class WrittenSpans {
   }
 
   /** Records that commits up to `ts` may be anywhere. */
-  missed(ts: Ts): void {
+  markUntrackedUpTo(ts: Ts): void {
     if (ts > this.#maxUntrackedTs) this.#maxUntrackedTs = ts;
   }
 
@@ -82,7 +82,7 @@ export class WrittenSpans {
   }
 
   /** Returns the sorted, disjoint parts of a range that may have row commits above `after`. */
-  partsOf(range: KeyRange, after: Ts): readonly KeyRange[] {
+  rangesWrittenAfter(range: KeyRange, after: Ts): readonly KeyRange[] {
     const { wholeAbove, spans } = this.summary;
     if (after < wholeAbove) return [range];
     const newer = spans.filter(({ newestTs }) => newestTs > after).sort((a, b) => (a.first < b.first ? -1 : 1));
@@ -101,7 +101,8 @@ export class WrittenSpans {
     for (const span of this.#openSpans.values()) this.#closedSpans.push(toClosedSpan(span));
     this.#openSpans = new Map();
     this.#bytesSinceRotation = 0;
-    for (const { newestTs } of this.#closedSpans.splice(0, this.#closedSpans.length - MAX_SPANS)) this.missed(newestTs);
+    for (const { newestTs } of this.#closedSpans.splice(0, this.#closedSpans.length - MAX_SPANS))
+      this.markUntrackedUpTo(newestTs);
   }
 }
 

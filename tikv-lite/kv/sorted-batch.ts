@@ -197,7 +197,7 @@ export class SortedBatch {
   }
 
   /** Returns whether the range overlaps the span from its first to its last key. */
-  meets(range: KeyRange): boolean {
+  overlaps(range: KeyRange): boolean {
     return range.start <= this.lastKey && this.key < endOf(range);
   }
 

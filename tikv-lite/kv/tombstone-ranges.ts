@@ -88,7 +88,7 @@ export class TombstoneRanges {
       if (operation.kind === 'put') this.#invalidateKey(operation.key);
       else if (
         operation.kind === 'run' &&
-        [...this.#ranges, ...this.#activeScans].some((span) => operation.meets(span))
+        [...this.#ranges, ...this.#activeScans].some((span) => operation.overlaps(span))
       )
         this.written(operation.puts());
     }

@@ -50,7 +50,7 @@ export class DeletionTracker {
   }
 
   /** Whether keys were deleted since the last `take`. */
-  get areNew(): boolean {
+  get hasNewDeletions(): boolean {
     return this.#samples.size > 0;
   }
 

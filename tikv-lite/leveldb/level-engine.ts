@@ -179,7 +179,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     try {
       const before = await this.#writeAheadLogs();
       if (before.length === 0) throw new DiskError('EIO', `${this.#options.directory} has lost LevelDB's WAL`);
-      this.dropAfter(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
+      this.dropMemtablesWhenFlushed(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
       await this.#database.compactRange(BELOW_ALL_KEYS, BELOW_ALL_KEYS);
       const kept = (await this.#writeAheadLogs()).filter((name) => before.includes(name));
       if (kept.length > 0)
@@ -341,7 +341,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   #compactSoon(): void {
-    if (this.#compactionTimer !== undefined || !this.#deletions.areNew || this.#state !== 'open') return;
+    if (this.#compactionTimer !== undefined || !this.#deletions.hasNewDeletions || this.#state !== 'open') return;
     this.#compactionTimer = this.#options.timers.after(COMPACT_DELETIONS_AFTER_MS, () => {
       const done = (): void => {
         this.#compactionTimer = undefined;

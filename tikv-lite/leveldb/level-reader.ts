@@ -120,7 +120,7 @@ export abstract class LevelReader {
   }
 
   /** The memtables are dropped once the SSTables have the contents of this WAL file and of all older ones. */
-  protected dropAfter(memtables: readonly Memtable[], walNumber: number): void {
+  protected dropMemtablesWhenFlushed(memtables: readonly Memtable[], walNumber: number): void {
     for (const memtable of memtables)
       if (!this.#lastWalNumbers.has(memtable)) this.#lastWalNumbers.set(memtable, walNumber);
   }

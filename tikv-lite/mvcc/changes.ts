@@ -152,7 +152,7 @@ export class Changes {
   }
 
   /** Writes index entries that are older than all transactions and have no `d` record. */
-  putOldEntries(entries: FixedWidthPairs): void {
+  putIngestedEntries(entries: FixedWidthPairs): void {
     assert(
       entries.count <= PAIRS_PER_BATCH && !isRecordKey(entries.first),
       'the entries are index entries that fit into one batch',
@@ -205,7 +205,7 @@ export class Changes {
    * not the others follow, because `h` is only read for versions older than `d`. A marker replaces each, so that the
    * remaining operations still show that an older version exists.
    */
-  takeCopies(): readonly WriteOperation[] {
+  takeHistoryCopies(): readonly WriteOperation[] {
     const taken = new Set(this.#historyCopyWrites);
     const others = this.operations.map(
       (operation): WriteOperation =>

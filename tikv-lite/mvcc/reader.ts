@@ -15,7 +15,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
-  optional,
+  suppressUnhandled,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -90,7 +90,7 @@ export class MvccReader {
   }
 
   /** The lock with its value, from the `l` record where the lock table left it out. */
-  wholeLock(key: Key, lock: Lock): Lock {
+  lockWithValue(key: Key, lock: Lock): Lock {
     if (lock.kind !== 'put' || lock.value !== undefined) return lock;
     const record = this.#kv.get(lockKey(key));
     if (record === undefined) throw new Error('a prewrite lock is missing from the storage engine');
@@ -196,7 +196,7 @@ export class MvccReader {
         work(item);
       } catch (pending) {
         if (!(pending instanceof PendingPage)) throw pending;
-        pages.push(optional(pending.page));
+        pages.push(suppressUnhandled(pending.page));
       }
     }
     if (pages.length > 0) throw new PendingPage(Promise.all(pages));

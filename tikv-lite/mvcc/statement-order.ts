@@ -10,7 +10,7 @@ const ROWS_PER_STATEMENT = 2 ** 28;
 const MAX_STATEMENT_NUMBER = 2 ** 20 - 1;
 const SESSION_SETTINGS_ID_STRIDE = 2 ** 20;
 /** The largest session kind. Half of a statement's numbers remain for its rows. */
-export const MAX_SESSION_KIND = 127;
+export const MAX_SESSION_SETTINGS_ID = 127;
 /** The largest order that the storage and wire formats can hold. */
 export const MAX_STATEMENT_ORDER = 2 ** 48 - 1;
 
@@ -23,8 +23,8 @@ export function statementNumberOf(order: StatementOrder): number {
 }
 
 /** Returns the session kind encoded in a statement's first change, or 0 if none was given. */
-export function sessionKindOf(order: StatementOrder): number {
-  return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / SESSION_SETTINGS_ID_STRIDE), MAX_SESSION_KIND);
+export function sessionSettingsIdOf(order: StatementOrder): number {
+  return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / SESSION_SETTINGS_ID_STRIDE), MAX_SESSION_SETTINGS_ID);
 }
 
 /** Returns the first order number of the next statement. */

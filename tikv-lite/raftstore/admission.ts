@@ -59,7 +59,7 @@ export class ProposalAdmission {
     if (tooLarge !== undefined) return tooLarge;
     const full = this.#dependencies.loop.spaceProblem ?? this.#dependencies.health.fullFollowersProblem(region);
     const isHelp =
-      freesSpace(command, this.#dependencies.engine.state) && entryBytes <= this.#dependencies.log.roomBytes / 8;
+      freesSpace(command, this.#dependencies.engine.state) && entryBytes <= this.#dependencies.log.availableBytes / 8;
     if (full === undefined || isHelp) return this.#dependencies.flow.refusal(entryBytes, load);
     if (!this.#dependencies.health.hasMajorityWithSpace(region)) return { kind: 'disk-full', message: full };
     // The client retries while another replica takes over.

@@ -66,14 +66,14 @@ export function completeCheckpoint(
 ): CompletedCheckpoint {
   const items: LogItem[] = log.stateItems();
   const replicas: RegionCheckpoint[] = [];
-  const tooOld = log.regionsBehind(MAX_RETAINED_SEGMENTS);
+  const tooOld = log.regionsInOldSegments(MAX_RETAINED_SEGMENTS);
   for (const replica of captured) {
     const { state, region, index } = replica;
     const { regionId } = region;
     const peer = peers.get(regionId);
     replicas.push(state === 'tombstone' ? replica : (afterSnapshot(replica, peer, tombstones, log) ?? replica));
     if (state === 'tombstone' && peer === undefined) {
-      if (log.isFounded(regionId)) items.push({ kind: 'purge', regionId });
+      if (log.isInitialized(regionId)) items.push({ kind: 'purge', regionId });
     } else if (state !== 'tombstone' && peer !== undefined && !peer.isInstalling) {
       if (tooOld.has(regionId)) peer.log.release('applied');
       items.push(...logTruncationItems(peer, peer.log.truncatableTo(index), log));

@@ -104,7 +104,7 @@ export class Checkpointer {
         const complete = this.completeCheckpoint(captured);
         return [...checkpointItems(complete.replicas), ...complete.items];
       };
-      this.#dependencies.loop.writePart({ items, written, failed });
+      this.#dependencies.loop.writeAtomically({ items, written, failed });
     });
     await this.#dependencies.log.dropDeadSegments();
   }
@@ -128,7 +128,7 @@ export class Checkpointer {
 
   /** Resolves when everything applied before the call survives a power cut. */
   async #flushEngine(): Promise<void> {
-    await this.#dependencies.loop.rangesDestroyed();
+    await this.#dependencies.loop.waitForRangeDeletions();
     await this.#dependencies.engine.flush();
   }
 }

@@ -34,7 +34,7 @@ export class DiskSpace {
     if (state === 'refusing' || state === 'reopening') return 'the disk is full or failing: the engine refuses writes';
     if (this.#lowSpaceMessage !== undefined) return this.#lowSpaceMessage;
     const { spareFailure } = log;
-    return spareFailure !== undefined && log.roomBytes - this.#host.unwrittenBytes() < MAX_ENTRY_BYTES / 8
+    return spareFailure !== undefined && log.availableBytes - this.#host.unwrittenBytes() < MAX_ENTRY_BYTES / 8
       ? spareFailure.message
       : undefined;
   }

@@ -172,11 +172,11 @@ export class FlowControl {
   }
 
   /** Called repeatedly while the loop waits for the engine to accept writes. */
-  engineWaits(): void {
+  onEngineStalled(): void {
     this.#engineWaitBeganMs ??= this.#host.monotonicMs();
   }
 
-  engineTakesWrites(): void {
+  onEngineResumed(): void {
     this.#engineWaitBeganMs = undefined;
   }
 
@@ -186,12 +186,12 @@ export class FlowControl {
   }
 
   /** Called when the received entries were all in the log already. */
-  nothingToWrite(): void {
+  onLogIdle(): void {
     this.#receivedBytesSinceLogWrite = 0;
   }
 
   /** Returns whether the entries of a message from another store fit. If not, Raft sends them again. */
-  takesEntries({ type, entries }: Pick<Message, 'type' | 'entries'>): boolean {
+  tryAdmitEntries({ type, entries }: Pick<Message, 'type' | 'entries'>): boolean {
     if (type !== 'MsgApp' || entries.length === 0) return true;
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;

@@ -38,11 +38,11 @@ export class Hibernation<P> {
   }
 
   /** Hibernates a leader that has followers on these stores. */
-  lullLeader(peer: P, followers: readonly StoreId[]): void {
+  hibernateLeader(peer: P, followers: readonly StoreId[]): void {
     this.#hibernate(peer, followers, this.#leadersByFollowerStore);
   }
 
-  lullFollower(peer: P, leader: StoreId): void {
+  hibernateFollower(peer: P, leader: StoreId): void {
     this.#hibernate(peer, [leader], this.#followersByLeaderStore);
   }
 
@@ -61,7 +61,7 @@ export class Hibernation<P> {
   }
 
   /** Returns one hibernated leader for each store that has been sent nothing after `sinceMs`. */
-  speakers(sinceMs: number): ReadonlySet<P> {
+  leadersDueForHeartbeat(sinceMs: number): ReadonlySet<P> {
     const speakers = new Set<P>();
     for (const [storeId, [speaker]] of this.#leadersByFollowerStore) {
       if (speaker !== undefined && (this.#sentAtMs.get(storeId) ?? sinceMs) <= sinceMs) speakers.add(speaker);
@@ -70,7 +70,7 @@ export class Hibernation<P> {
   }
 
   /** Returns the time since the last message from a store, or undefined if it is not tracked. */
-  silenceOf(storeId: StoreId, nowMs: number): number | undefined {
+  msSinceLastMessage(storeId: StoreId, nowMs: number): number | undefined {
     const heardAtMs = this.#heardAtMs.get(storeId);
     return heardAtMs === undefined ? undefined : nowMs - heardAtMs;
   }
@@ -91,7 +91,7 @@ export class Hibernation<P> {
    * can still send, their heartbeats prevent an election, so they must check their quorum and step down.
    */
   unansweredLeaders(nowMs: number, silenceMs: number): ReadonlySet<P> {
-    const isSilent = (storeId: StoreId): boolean => (this.silenceOf(storeId, nowMs) ?? 0) >= silenceMs;
+    const isSilent = (storeId: StoreId): boolean => (this.msSinceLastMessage(storeId, nowMs) ?? 0) >= silenceMs;
     const silent = [...this.#leadersByFollowerStore].filter(([storeId]) => isSilent(storeId));
     if (silent.length < 2) return new Set();
     const leaders = silent.flatMap(([, group]) => [...group]);

@@ -36,14 +36,14 @@ export class Inbox {
       resident,
       tombstone,
       isLeaving: this.#dependencies.destruction.isLeaving(regionId),
-      hasLog: this.#dependencies.log.isFounded(regionId),
+      hasLog: this.#dependencies.log.isInitialized(regionId),
       isCovered: () =>
         this.#dependencies.peers
           .overlapping(message.range)
-          .some((peer) => !this.#dependencies.stale.isPartOf(peer, regionId, message.epoch)),
+          .some((peer) => !this.#dependencies.stale.isMergedInto(peer, regionId, message.epoch)),
     });
     if (verdict === 'deliver' && resident !== undefined) this.#deliver(resident, message);
-    else if (verdict === 'create') this.#deliver(this.#dependencies.registry.createBlank(message), message);
+    else if (verdict === 'create') this.#deliver(this.#dependencies.registry.createUninitialized(message), message);
     else if (verdict === 'hold') this.#defer(message);
     else if (verdict === 'remove-own' && resident !== undefined) this.#removeOutdatedPeer(resident, message);
     else if (verdict === 'note-members' && resident !== undefined) {
@@ -56,7 +56,7 @@ export class Inbox {
       if (answer !== undefined) responses.push(answer);
     }
     if (resident === undefined && verdict !== 'create') {
-      this.#dependencies.stale.noteAbsent(message);
+      this.#dependencies.stale.onMessageForMissingPeer(message);
       this.#dependencies.stale.checkOverlapping(message.range, regionId, message.epoch);
     }
   }
@@ -75,11 +75,12 @@ export class Inbox {
   #deliver(peer: Peer, arrived: RegionMessage): void {
     const { from, message } = arrived;
     peer.published.cacheSender(from);
-    this.#dependencies.clock.heed(peer, arrived);
+    this.#dependencies.clock.handleHibernationSignal(peer, arrived);
     if (arrived.signal === 'replica-hash') this.#dependencies.consistency.receive(arrived);
-    if (message === undefined || this.#lacksSpaceFor(message) || !this.#dependencies.flow.takesEntries(message)) return;
+    if (message === undefined || this.#lacksSpaceFor(message) || !this.#dependencies.flow.tryAdmitEntries(message))
+      return;
     peer.raft.step(message);
-    this.#dependencies.loop.attend(peer);
+    this.#dependencies.loop.enqueueIfReady(peer);
   }
 
   /** A follower with a full disk drops the entries that do not fit into its log, because a failed write would stop it. */
@@ -87,7 +88,7 @@ export class Inbox {
     if (type !== 'MsgApp' || this.#dependencies.log.spareFailure === undefined) return false;
     return (
       entries.some(({ data }) => data.length > 0) &&
-      entriesSize(entries) + this.#dependencies.flow.arrivedBytes > this.#dependencies.log.roomBytes
+      entriesSize(entries) + this.#dependencies.flow.arrivedBytes > this.#dependencies.log.availableBytes
     );
   }
 

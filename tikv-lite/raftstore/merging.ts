@@ -126,7 +126,7 @@ export function minMatchIndex({ id, lastIndex, progress }: Status): number {
 }
 
 /** Returns the `minIndex` of an unapplied PrepareMerge in the log. CommitMerge may need the entries after it. */
-export function preparedFrom(log: RegionLog, applied: number): number | undefined {
+export function pendingMergeMinIndex(log: RegionLog, applied: number): number | undefined {
   const entry = entriesBetween(log, applied, log.lastIndex)?.find(isPrepareMerge);
   const command = entry && decodeCommand(entry.data);
   return command?.kind === 'prepare-merge' ? command.minIndex : undefined;

@@ -54,7 +54,7 @@ export class PeerDestruction {
   }
 
   /** For a store that was just opened: removes what replicas that went before it stopped have left. */
-  clearUnclaimed(): void {
+  clearOrphanedRanges(): void {
     const everything: KeyRange = { start: MIN_KEY };
     for (const gap of rangesOutsideRegions(everything, this.#host.regionsIn(everything))) this.#orphanedRanges.add(gap);
     this.#clearRanges([...this.#orphanedRanges]).catch((error: unknown) => {

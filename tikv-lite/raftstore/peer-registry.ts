@@ -53,7 +53,7 @@ export class PeerRegistry {
   }
 
   /** Creates an uninitialized replica, to which its leader will send a snapshot. */
-  createBlank({ regionId, to }: Pick<RegionMessage, 'regionId' | 'to'>): Peer {
+  createUninitialized({ regionId, to }: Pick<RegionMessage, 'regionId' | 'to'>): Peer {
     const log = this.#dependencies.log.region(regionId);
     const region: Region = { regionId, range: { start: MIN_KEY }, epoch: { confVer: 0, version: 0 }, peers: [] };
     const applied = { index: 0, term: 0 };
@@ -89,7 +89,7 @@ export class PeerRegistry {
         commit: INITIAL_INDEX,
       };
       const { hardState } = log;
-      this.#dependencies.loop.writeFirst([
+      this.#dependencies.loop.queuePriorityLogItems([
         { kind: 'truncated', regionId, index: INITIAL_INDEX, term: INITIAL_TERM },
         { kind: 'hard-state', regionId, hardState },
       ]);

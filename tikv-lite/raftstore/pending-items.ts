@@ -36,7 +36,7 @@ export class PendingLogItems {
     this.#hardStateOwners.add(owner);
   }
 
-  takeFoundations(): readonly LogItem[] {
+  takeInitialItems(): readonly LogItem[] {
     return this.#initialItems.splice(0);
   }
 

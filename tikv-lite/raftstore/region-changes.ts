@@ -48,7 +48,7 @@ export class RegionChanges {
     this.#broadcastCommit(parent);
     for (const peer of children) {
       // No other peer will compete yet.
-      if (parent.isLeader) peer.raft.node.stand();
+      if (parent.isLeader) peer.raft.node.campaignWithoutPreVote();
       this.#dependencies.inbox.deliverHeld(peer);
     }
   }

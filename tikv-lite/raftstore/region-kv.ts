@@ -74,7 +74,7 @@ export interface RegionKv {
   proposeGradually?(entry: EntryParts, onApplied: () => void): Promise<void>;
 
   /** Backpressure for commands with many keys: returns a promise to await while the engine lags. It never rejects. */
-  untilRoomForMany?(): Promise<void> | undefined;
+  waitForBulkCapacity?(): Promise<void> | undefined;
 
   /**
    * Records a read of `keys` pairs and `bytes` bytes, starting at the user key or raw key `from`, for statistics and

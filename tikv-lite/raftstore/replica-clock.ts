@@ -49,7 +49,7 @@ export class ReplicaClock {
     return this.#ticks;
   }
 
-  get sleepers(): number {
+  get hibernatedCount(): number {
     return this.#hibernation.size;
   }
 
@@ -86,7 +86,7 @@ export class ReplicaClock {
   /** Resumes ticks for a replica that was hibernated. */
   rouse(peer: Peer): void {
     if (!this.#hibernation.rouse(peer)) return;
-    this.#host.loop.attend(peer);
+    this.#host.loop.enqueueIfReady(peer);
     this.note(peer);
   }
 
@@ -99,8 +99,8 @@ export class ReplicaClock {
   }
 
   /** Returns the time since the last message from another store, or 0 if it is unknown. */
-  silenceOf(storeId: StoreId): number {
-    return this.#hibernation.silenceOf(storeId, this.attentiveMs) ?? 0;
+  msSinceLastMessage(storeId: StoreId): number {
+    return this.#hibernation.msSinceLastMessage(storeId, this.attentiveMs) ?? 0;
   }
 
   /** Returns false when no replica needs ticks any more. The clock is restarted on demand. */
@@ -127,25 +127,25 @@ export class ReplicaClock {
 
   #tickPeer(peer: Peer, signals: RegionMessage[]): void {
     peer.raft.tick();
-    this.#host.loop.attend(peer);
+    this.#host.loop.enqueueIfReady(peer);
     if (peer.merging.state !== undefined) this.#host.changes.driveMerge(peer);
-    if (peer.sleep.isUnled) this.#host.stale.ask(peer);
-    if (peer.sleep.asks) signalOtherPeers(peer, 'hibernate-request', signals);
+    if (peer.sleep.needsStalePeerCheck) this.#host.stale.ask(peer);
+    if (peer.sleep.shouldRequestHibernation) signalOtherPeers(peer, 'hibernate-request', signals);
     const { leader, region } = peer;
-    if (peer.sleep.isForgotten && leader !== undefined)
+    if (peer.sleep.shouldWakeLeader && leader !== undefined)
       signals.push(newSignalMessage(region, peer.peer, leader, 'wake-up'));
   }
 
   #checkHibernated(): void {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
-    for (const peer of orphans) peer.raft.noteSilence();
+    for (const peer of orphans) peer.raft.advanceElectionTimeout();
     if (this.#ticks % ELECTION_TICKS === 0) {
       for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS)) peer.stir();
     }
-    for (const peer of this.#hibernation.speakers(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
+    for (const peer of this.#hibernation.leadersDueForHeartbeat(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.node.ping();
-      this.#host.loop.attend(peer);
+      this.#host.loop.enqueueIfReady(peer);
     }
   }
 
@@ -166,19 +166,19 @@ export class ReplicaClock {
   }
 
   /** Handles the hibernation signals of other replicas. */
-  heed(peer: Peer, { from, signal }: RegionMessage): void {
+  handleHibernationSignal(peer: Peer, { from, signal }: RegionMessage): void {
     if (signal === 'wake-up') peer.stir();
-    else if (signal === 'hibernate-request' && peer.sleep.isPossibleUnder(from.peerId)) {
+    else if (signal === 'hibernate-request' && peer.sleep.canHibernateUnder(from.peerId)) {
       this.#host.transport.send([newSignalMessage(peer.region, peer.peer, from, 'hibernate-response')]);
       this.#tickingPeers.delete(peer);
       peer.sleep.begin();
-      this.#hibernation.lullFollower(peer, from.storeId);
-    } else if (signal === 'hibernate-response' && peer.sleep.consent(from.peerId)) {
+      this.#hibernation.hibernateFollower(peer, from.storeId);
+    } else if (signal === 'hibernate-response' && peer.sleep.recordHibernateVote(from.peerId)) {
       const followers = peer.region.peers.filter(({ peerId }) => peerId !== peer.peerId);
       const stores = followers.map(({ storeId }) => storeId);
       this.#tickingPeers.delete(peer);
       peer.sleep.begin();
-      this.#hibernation.lullLeader(peer, stores);
+      this.#hibernation.hibernateLeader(peer, stores);
     }
   }
 }

@@ -87,7 +87,7 @@ export class StaleReplicas {
   }
 
   /** Handles a message for an absent replica, which shows that it was removed or that it supersedes earlier ones. */
-  noteAbsent({ regionId, to, signal }: RegionMessage): void {
+  onMessageForMissingPeer({ regionId, to, signal }: RegionMessage): void {
     if (this.#mergedInto.size === 0) return;
     const isAwaited = [...this.#mergedInto.values()].some((target) => target.regionId === regionId);
     const peerId = (signal === 'tombstone' ? to.peerId : to.peerId - 1) as PeerId;
@@ -107,7 +107,7 @@ export class StaleReplicas {
    * Returns whether the replica's region is known to be merged into `regionId` as of this epoch. If so, it does not
    * block creating a replica of that region: no local split will create it, and its snapshot takes over the range.
    */
-  isPartOf({ regionId: merged }: Peer, regionId: RegionId, { version }: RegionEpoch): boolean {
+  isMergedInto({ regionId: merged }: Peer, regionId: RegionId, { version }: RegionEpoch): boolean {
     let target = this.#mergedInto.get(merged);
     for (let depth = 0; target !== undefined && depth < MAX_MERGE_CHAIN_LENGTH; depth++) {
       if (target.regionId === regionId) return version >= target.epoch.version;
@@ -133,7 +133,7 @@ export class StaleReplicas {
   }
 
   /** Returns the replicas that a snapshot of `region` removes, each with its merge target. */
-  replacedBy(region: Region): ReadonlyMap<Peer, Region> {
+  replicasReplacedBySnapshot(region: Region): ReadonlyMap<Peer, Region> {
     const replaced = new Map<Peer, Region>();
     for (const [regionId, mergedInto] of this.#mergedInto) {
       const peer = this.#host.peers.get(regionId);

@@ -21,7 +21,7 @@ import {
 } from '../../base/index.ts';
 import type { Region, ReplicaId, StoreFault } from '../../pd/index.ts';
 import { MAX_HEALTH_MESSAGE_LENGTH, PD_UNREACHABLE_AFTER_MS } from './limits.ts';
-import { type HealthReport, LEADER_TROUBLES, type LeaderHealthProblem } from './transport.ts';
+import { type HealthReport, LEADER_HEALTH_PROBLEMS, type LeaderHealthProblem } from './transport.ts';
 
 export interface HealthHost {
   readonly storeId: StoreId;
@@ -61,7 +61,7 @@ export class StoreHealth {
 
   constructor(host: HealthHost) {
     this.#host = host;
-    this.#peerStoreReports = new HealthReports(host.clock, LEADER_TROUBLES);
+    this.#peerStoreReports = new HealthReports(host.clock, LEADER_HEALTH_PROBLEMS);
     this.latency = new SyncLatency(host.clock);
   }
 
@@ -81,7 +81,7 @@ export class StoreHealth {
   }
 
   /** The worst trouble that makes this store unfit to lead, as of the last `update`. */
-  get leaderTrouble(): LeaderHealthProblem | undefined {
+  get leaderHealthProblem(): LeaderHealthProblem | undefined {
     return this.#report?.trouble;
   }
 
@@ -125,7 +125,7 @@ export class StoreHealth {
     this.#isDiskSlow.observe(isSlow, nowMs);
     const { troubles } = this;
     const lasting = troubles.filter(({ kind }) => kind !== 'disk-full' || this.#isDiskFull.isOn);
-    const trouble = LEADER_TROUBLES.findLast((kind) => lasting.some((one) => one.kind === kind));
+    const trouble = LEADER_HEALTH_PROBLEMS.findLast((kind) => lasting.some((one) => one.kind === kind));
     this.#report = { trouble, hasPd, isFull: full !== undefined, syncMs };
     this.#notifiedStores.clear();
     this.#logProblemChanges(troubles);
@@ -144,16 +144,16 @@ export class StoreHealth {
   }
 
   /** Returns the trouble of a neighbour if it is worse than this store's, so that it must not be given a leader. */
-  worseTroubleOf(storeId: StoreId): LeaderHealthProblem | undefined {
-    return this.#peerStoreReports.troubleWorseThan(this.leaderTrouble, storeId);
+  worseHealthProblemOf(storeId: StoreId): LeaderHealthProblem | undefined {
+    return this.#peerStoreReports.faultWorseThan(this.leaderHealthProblem, storeId);
   }
 
   /**
    * Returns those of `stores` that are fitter to lead than this one, and among themselves equally fit. A store of an
    * earlier version sends no reports. It is preferred only to a store that cannot write at all.
    */
-  fitterStores(stores: readonly StoreId[]): readonly StoreId[] {
-    const own = this.leaderTrouble;
+  healthierStores(stores: readonly StoreId[]): readonly StoreId[] {
+    const own = this.leaderHealthProblem;
     const fitter = stores.filter((storeId) => {
       const neighbour = this.#peerStoreReports.get(storeId);
       if (

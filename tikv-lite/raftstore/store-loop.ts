@@ -184,7 +184,7 @@ export class StoreLoop {
   }
 
   /** Items that have to be in the log before anything else that happens. */
-  writeFirst(items: readonly LogItem[]): void {
+  queuePriorityLogItems(items: readonly LogItem[]): void {
     this.#pending.add(items);
     this.schedule();
   }
@@ -195,7 +195,7 @@ export class StoreLoop {
     this.schedule();
   }
 
-  writePart(part: AtomicLogWrite): void {
+  writeAtomically(part: AtomicLogWrite): void {
     if (this.#failure !== undefined) {
       part.failed(new Error(this.#failure));
       return;
@@ -205,14 +205,14 @@ export class StoreLoop {
   }
 
   /** Includes the peer in the next round if it has work. */
-  attend(peer: Peer): void {
+  enqueueIfReady(peer: Peer): void {
     if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#peersToProcess.add(peer);
   }
 
   /** Schedules a round only if there is work, which most messages and ticks do not cause. */
   scheduleIfNeeded(): void {
     const hasItems = !this.#pending.isEmpty || this.#atomicLogWrites.length > 0;
-    if (this.#peersToProcess.size > 0 || hasItems || this.#host.sender.wantsTurn) this.schedule();
+    if (this.#peersToProcess.size > 0 || hasItems || this.#host.sender.hasPendingRequests) this.schedule();
   }
 
   /**
@@ -278,14 +278,14 @@ export class StoreLoop {
     if (this.#peersBlockedInReplay.size > 0) this.#applyBlockedPeers(batch);
     for (const peer of this.#peersToProcess) {
       if (options.admitsProposals) this.#admitProposals(peer);
-      if (this.#host.receiver.hasArrivals && !this.#host.receiver.mayApply(peer)) continue;
+      if (this.#host.receiver.hasReceivedSnapshots && !this.#host.receiver.mayApply(peer)) continue;
       if (!peer.raft.hasReady) {
         if (!peer.proposals.areWaiting) this.#peersToProcess.delete(peer);
         continue;
       }
       const ready = peer.raft.ready();
       if (ready.snapshot !== undefined) this.#host.changes.beginInstalling(peer, ready.snapshot, items);
-      else if (this.#host.receiver.hasArrivals) this.#host.receiver.forget(peer);
+      else if (this.#host.receiver.hasReceivedSnapshots) this.#host.receiver.forget(peer);
       mustSync ||= ready.mustSync || ready.snapshot !== undefined;
       this.#addressMessages(peer, ready.messages, messages);
       rounds.push({ peer, ready, unapplied: this.#applyDurableEntries(peer, ready, batch) });
@@ -294,11 +294,11 @@ export class StoreLoop {
     const parts = this.#atomicLogWrites;
     if (rounds.length === 0 && parts.length === 0 && this.#pending.isEmpty && batch.isEmpty) {
       this.#unwrittenBytes = 0;
-      this.#host.flow.nothingToWrite();
+      this.#host.flow.onLogIdle();
       return false;
     }
     this.#commit(batch);
-    items.push(...this.#pending.takeFoundations());
+    items.push(...this.#pending.takeInitialItems());
     for (const { peer, ready } of rounds) {
       if (ready.entries.length > 0) items.push({ kind: 'entries', regionId: peer.regionId, entries: ready.entries });
       if (hasLargeEntry(ready.entries))
@@ -317,18 +317,22 @@ export class StoreLoop {
   #admitProposals(peer: Peer): void {
     if (!peer.proposals.areWaiting) return;
     peer.proposals.admit((entryBytes) => {
-      if (this.#unwrittenBytes + maxLogBytesForEntry(entryBytes) > this.#host.log.roomBytes) return false;
+      if (this.#unwrittenBytes + maxLogBytesForEntry(entryBytes) > this.#host.log.availableBytes) return false;
       this.#unwrittenBytes += maxLogBytesForEntry(entryBytes);
       return true;
     });
     const full = peer.proposals.areWaiting ? (this.#space.problem ?? this.#host.log.spareFailure?.message) : undefined;
     if (full !== undefined) peer.proposals.refuseWaiting('disk-full', full);
     else if (peer.proposals.areWaiting && this.#unwrittenBytes === 0 && this.#host.log.hasSpare) {
-      if (this.#host.log.enlargeSpare(maxLogBytesForEntry(peer.proposals.nextBytes))) {
+      if (this.#host.log.enlargeSpare(maxLogBytesForEntry(peer.proposals.nextProposalBytes))) {
         this.#waitForLogSpace();
         return;
       }
-      peer.proposals.refuseWaiting('raft-entry-too-large', `the log has room for ${this.#host.log.roomBytes} bytes`, 1);
+      peer.proposals.refuseWaiting(
+        'raft-entry-too-large',
+        `the log has room for ${this.#host.log.availableBytes} bytes`,
+        1,
+      );
       this.schedule();
     } else if (peer.proposals.areWaiting) this.#waitForLogSpace();
   }
@@ -444,7 +448,7 @@ export class StoreLoop {
       this.appliedEntries += unapplied.length;
       peer.raft.finish();
       this.#commitBroadcast.note(peer, ready.entries.length > 0);
-      this.attend(peer);
+      this.enqueueIfReady(peer);
     }
     if (messages.length > 0) this.#host.transport.send(messages);
     this.#commit(batch);
@@ -467,16 +471,16 @@ export class StoreLoop {
 
   #engineTakesWrites(): boolean {
     if (this.#host.engine.pendingBytes <= MAX_ENGINE_PENDING_BYTES) return true;
-    this.#host.flow.engineWaits();
+    this.#host.flow.onEngineStalled();
     this.#waitsForEngine = true;
     return false;
   }
 
   #onEngineProgress(): void {
-    this.room.progressed();
+    this.room.onEngineProgress();
     if (!this.#waitsForEngine || this.#host.engine.pendingBytes > MAX_ENGINE_PENDING_BYTES / 2) return;
     this.#waitsForEngine = false;
-    this.#host.flow.engineTakesWrites();
+    this.#host.flow.onEngineResumed();
     this.#resume();
   }
 
@@ -512,7 +516,7 @@ export class StoreLoop {
   }
 
   /** Resolves once the ranges are gone whose destruction was applied before the call. */
-  async rangesDestroyed(): Promise<void> {
+  async waitForRangeDeletions(): Promise<void> {
     await Promise.all(this.#runningRangeDeletions);
   }
 

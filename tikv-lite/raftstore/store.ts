@@ -157,7 +157,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     const checkpoint = hasNothingApplied(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
     for (const observer of parts.observers) observer.opening?.(parts.engine, checkpoint);
     for (const replica of parts.replicas) this.registry.restore(replica);
-    this.destruction.clearUnclaimed();
+    this.destruction.clearOrphanedRanges();
     this.loop.schedule();
   }
 
@@ -191,7 +191,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
   get statistics(): StoreStatistics {
     return {
       regions: this.peers.size,
-      hibernatedRegions: this.clock.sleepers,
+      hibernatedRegions: this.clock.hibernatedCount,
       logBytes: this.log.usedBytes,
       enginePendingBytes: this.engine.pendingBytes,
       proposals: { count: this.flow.underWay.count, bytes: this.flow.underWay.bytes },
@@ -208,7 +208,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     if (this.isStopped()) return;
     this.loop.checkSpace();
     if (observation.judgesDisk && this.health.needsProbe) this.#probeDisk();
-    if (this.health.leaderTrouble === undefined) return;
+    if (this.health.leaderHealthProblem === undefined) return;
     let evacuated = 0;
     for (const peer of this.peers.inKeyOrder) {
       if (peer.leadership.evacuate() && ++evacuated >= MAX_EVACUATED_LEADERS) return;
@@ -222,7 +222,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
       this.peers.inKeyOrder
         .slice(0, 1)
         .map(({ regionId }) => ({ kind: 'hard-state', regionId, hardState: this.log.region(regionId).hardState }));
-    this.loop.writePart({ items, written: () => undefined, failed: () => undefined });
+    this.loop.writeAtomically({ items, written: () => undefined, failed: () => undefined });
   }
 
   /** Messages from other stores. */

@@ -34,7 +34,7 @@ export class StoreRecovery {
     this.#store = store;
   }
 
-  async carryOut(orders: RecoveryOrders): Promise<StoreReplicaInventory> {
+  async execute(orders: RecoveryOrders): Promise<StoreReplicaInventory> {
     const untilMs = this.#store.monotonicMs() + TIMEOUT_MS;
     const lost = new Set(orders.lost);
     const leading = this.#forEachPeer(orders.lead, (peer) => this.#forceLeader(peer, lost, untilMs));
@@ -62,7 +62,7 @@ export class StoreRecovery {
   async #forceLeader(peer: Peer, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
     this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'unsafe recovery: forcing a leader');
     peer.stir();
-    peer.forceLeader.leadWithout(lost);
+    peer.forceLeader.campaignWithoutStores(lost);
     this.#store.wake(peer);
     await this.#pollUntil(() => peer.isServing || peer.isRemoved, untilMs);
   }
@@ -78,7 +78,7 @@ export class StoreRecovery {
     const { regionId } = region;
     const own = region.peers.find(({ storeId }) => storeId === this.#store.storeId);
     if (own === undefined || this.#store.peers.get(regionId) !== undefined) return;
-    const peer = this.#store.registry.createBlank({ regionId, to: own });
+    const peer = this.#store.registry.createUninitialized({ regionId, to: own });
     for (;;) {
       try {
         await this.#store.receiveSnapshot(emptySnapshotMessage(region, own), emptySnapshotContents());

@@ -4,7 +4,7 @@
  * remaining capacity for small commands.
  */
 
-import { type Timers, within, yieldNow } from '../../base/index.ts';
+import { awaitWithTimeout, type Timers, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { MAX_BULK_PENDING_BYTES, WRITE_STALL_THRESHOLD_MS } from './limits.ts';
 
@@ -27,7 +27,7 @@ export class WriteBackpressure {
   /**
    * Returns undefined while the queue has space. The wait is bounded, because flow control handles a stalled engine.
    */
-  untilFree(): Promise<void> | undefined {
+  waitForCapacity(): Promise<void> | undefined {
     if (this.#hasCapacity()) return undefined;
     this.#capacityWait = this.#capacityWait?.then(() => yieldNow(this.#timers)) ?? this.#waitForCapacity();
     return this.#capacityWait;
@@ -37,13 +37,13 @@ export class WriteBackpressure {
     const freed = new Promise<void>((resolve) => {
       this.#onCapacityFreed = resolve;
     });
-    await within(this.#timers, WRITE_STALL_THRESHOLD_MS, freed);
+    await awaitWithTimeout(this.#timers, WRITE_STALL_THRESHOLD_MS, freed);
     this.#capacityWait = undefined;
     this.#onCapacityFreed = undefined;
   }
 
   /** The engine has written something. */
-  progressed(): void {
+  onEngineProgress(): void {
     if (this.#onCapacityFreed !== undefined && this.#hasCapacity()) this.#onCapacityFreed();
   }
 

@@ -77,7 +77,7 @@ export class RawRegion {
   }
 
   /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */
-  swap({ key, expected, value }: RawCompareAndSwap): Promise<{
+  compareAndSwap({ key, expected, value }: RawCompareAndSwap): Promise<{
     readonly succeeded: boolean;
     readonly previous: Uint8Array | undefined;
   }> {

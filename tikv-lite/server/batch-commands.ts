@@ -98,7 +98,7 @@ class BatchConnection {
   #recordTxnOwner({ $case, value }: Command): void {
     if (this.#owners === undefined) return;
     if ($case === 'pessimisticLock' || $case === 'lockRanges' || $case === 'txnHeartBeat') {
-      this.#owners.belongs(value.startVersion as Ts, this.#owner);
+      this.#owners.assignOwner(value.startVersion as Ts, this.#owner);
     } else if ($case === 'commit' || $case === 'batchRollback') {
       this.#owners.ended(value.startVersion as Ts);
     } else if ($case === 'empty' && value.keepsTransactions) this.#owner.promises(value.endsStreams, value.saysGoodbye);

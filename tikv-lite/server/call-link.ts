@@ -129,7 +129,7 @@ export class StoreRpcConnection {
   }
 
   /** Sends a keep-alive. Returns whether the connection broke since the last call. */
-  tellAlive(): boolean {
+  sendKeepAlive(): boolean {
     if (this.#state === 'connected') this.#stream?.send(this.#ping());
     const broke = this.#hasConnectionBroken;
     this.#hasConnectionBroken = false;
@@ -151,7 +151,7 @@ export class StoreRpcConnection {
   }
 
   /** How long the store has not responded, counted from when the connection broke. It is 0 while the circuit breaker pauses. */
-  get cutOffMs(): number {
+  get unreachableMs(): number {
     const isPaused = this.#circuitBreakerTrips > 0 && this.#state === 'waiting';
     return this.#cutOffAtMs === undefined || isPaused ? 0 : this.#options.clock.monotonicMs() - this.#cutOffAtMs;
   }

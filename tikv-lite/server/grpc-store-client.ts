@@ -79,9 +79,9 @@ export class GrpcStoreClient implements StoreClient {
     return new Map([...this.#routes].map(([storeId, { direct }]) => [storeId, direct]));
   }
 
-  tellAlive(): boolean {
+  sendKeepAlive(): boolean {
     let broke = false;
-    for (const route of this.#routes.values()) broke = route.tellAlive() || broke;
+    for (const route of this.#routes.values()) broke = route.sendKeepAlive() || broke;
     return broke;
   }
 

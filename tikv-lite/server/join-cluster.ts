@@ -64,7 +64,7 @@ export async function joinCluster(options: JoinOptions): Promise<Bootstrap> {
 }
 
 /** Deletes the `JOIN` file once the store holds its identity. */
-export async function joined(disk: Disk, directory: string): Promise<void> {
+export async function finishJoin(disk: Disk, directory: string): Promise<void> {
   if (await isJoining(disk, directory)) await disk.remove(`${directory}/JOIN`);
 }
 

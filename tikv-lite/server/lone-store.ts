@@ -16,7 +16,7 @@ import {
   verifyStandaloneDirectory,
 } from '../../pd/index.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
-import { feedOfLoneStore } from '../feed/lone-feed.ts';
+import { feedOfStandaloneStore } from '../feed/lone-feed.ts';
 import { type LockedDirectory, lockStoreDirectory, singleReplicaRegion } from '../raftstore/open-store.ts';
 import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
 import { damagedStore } from '../raftstore/store-error.ts';
@@ -26,7 +26,7 @@ import { isJoining } from './join-cluster.ts';
 import { installReplacementStore } from './replacement.ts';
 import { openStoreNode, type StoreNode, type StoreNodeOptions, storeDescriptorOf } from './store-node.ts';
 
-export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks' | 'claimed'> {
+export interface StandaloneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks' | 'claimed'> {
   /** PD's directory, which is created if it does not exist. */
   readonly pdDirectory: string;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
@@ -68,7 +68,7 @@ async function finishUpgrade({ features }: StoreNode, pd: PdClient, logger: Logg
 }
 
 /** Rejects as `openStoreNode`; then nothing stays open. */
-export async function openStandaloneStore(env: Env, options: LoneStoreOptions): Promise<StandaloneStore> {
+export async function openStandaloneStore(env: Env, options: StandaloneStoreOptions): Promise<StandaloneStore> {
   const { directory, pdDirectory } = options;
   await refuseForeignDirectory(env.disk, directory);
   await refuseNodeDirectory(env.disk, directory);
@@ -86,7 +86,7 @@ export async function openStandaloneStore(env: Env, options: LoneStoreOptions): 
 /** Verifies PD's files, and that they belong to the store, before either is changed. */
 async function requireSameCluster(
   { disk }: Env,
-  { directory, pdDirectory }: LoneStoreOptions,
+  { directory, pdDirectory }: StandaloneStoreOptions,
   { identity }: LockedDirectory,
 ): Promise<void> {
   const state = await verifyStandaloneDirectory(disk, pdDirectory);
@@ -103,7 +103,7 @@ async function requireSameCluster(
 
 async function openLockedDirectory(
   env: Env,
-  options: LoneStoreOptions,
+  options: StandaloneStoreOptions,
   claimed: LockedDirectory,
 ): Promise<StandaloneStore> {
   const { pdDirectory, schedule, logger, holdsUpgrade } = options;
@@ -136,7 +136,13 @@ async function openLockedDirectory(
     node = await openStoreNode(env, { ...options, claimed, pd, transport: noTransport, splitLimits });
     await node.registered;
     if (holdsUpgrade !== true) await finishUpgrade(node, pd, logger);
-    const feed = feedOfLoneStore({ store: node.store, host: node.host, feeds: node.feeds, pd, timers: env.timers });
+    const feed = feedOfStandaloneStore({
+      store: node.store,
+      host: node.host,
+      feeds: node.feeds,
+      pd,
+      timers: env.timers,
+    });
     return { node, pd, featureVersion: node.features.version, feed, close };
   } catch (error) {
     await close();

@@ -7,7 +7,7 @@ import { type Clock, defined, type KeyRange, NO_TS, type StoreId, type Timers, t
 import { PdError, type TimestampOracle, TimestampState } from '../../pd/index.ts';
 import { type ClusterView, NO_STATISTICS, type RegionStatus } from '../client/cluster-view.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
-import { feedOfLoneStore } from '../feed/lone-feed.ts';
+import { feedOfStandaloneStore } from '../feed/lone-feed.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { MemoryEngine } from '../kv/memory-engine.ts';
@@ -104,14 +104,14 @@ export class MemoryStore {
     if (shortcuts === false) engine.disableShortcuts();
     this.#options = options;
     const state = new TimestampState(readTimestampFloorMs(engine), clock.nowMs());
-    state.boundSaved(Number.MAX_SAFE_INTEGER);
+    state.markBoundPersisted(Number.MAX_SAFE_INTEGER);
     const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'in-memory timestamps are always available');
     this.oracle = { getTs };
     this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
     this.#region = new MemoryRegion(options);
     this.host.adopt([this.#region]);
     this.cluster = singleStoreClusterView(clock);
-    this.feed = feedOfLoneStore({
+    this.feed = feedOfStandaloneStore({
       store: { storeId: STORE_ID, regions: [this.#region] },
       host: this.host,
       feeds: { connect: (subscriber) => this.#feeds().connect(subscriber) },

@@ -43,7 +43,7 @@ export interface ReportedStore {
   region(regionId: RegionId): RegionAdmin | undefined;
   readonly health?: Pick<StoreHealth, 'troubles' | 'syncMs' | 'neighboursWithoutPd'>;
   /** Executes unsafe recovery orders. */
-  readonly recovery: { carryOut(orders: RecoveryOrders): Promise<StoreReplicaInventory> };
+  readonly recovery: { execute(orders: RecoveryOrders): Promise<StoreReplicaInventory> };
 }
 
 export type StoreUsage = Omit<StoreHeartbeat, 'storeId' | 'regionCount' | 'leaderCount' | 'flow'>;
@@ -273,7 +273,7 @@ export class PdWorker implements RegionObserver {
     this.#frequentHeartbeatsUntil = this.#ticks + FREQUENT_HEARTBEAT_TICKS;
     this.#isRecovering = true;
     try {
-      this.#replicaInventory = await store.recovery.carryOut(orders);
+      this.#replicaInventory = await store.recovery.execute(orders);
     } finally {
       this.#isRecovering = false;
       void this.#reportStore();

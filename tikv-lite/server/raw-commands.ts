@@ -125,7 +125,7 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
     rawCompareAndSwap: refusable(kvrpcpb.RawCASResponse, async (request: kvrpcpb.RawCASRequest) => {
       const region = await regionOf(request);
       refuseTtl(request.ttl);
-      const { succeeded, previous } = await region.swap({
+      const { succeeded, previous } = await region.compareAndSwap({
         key: keyFromBytes(request.key),
         expected: request.previousNotExist ? undefined : request.previousValue,
         value: request.delete ? undefined : request.value,

@@ -48,7 +48,7 @@ import { StoreKvService } from '../txn/store-kv-service.ts';
 import { TikvOnlyService } from '../txn/tikv-only-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
 import { HealthMonitor } from './health-monitor.ts';
-import { joinCluster, joined } from './join-cluster.ts';
+import { finishJoin, joinCluster } from './join-cluster.ts';
 import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
 import { StoreFeatures } from './store-features.ts';
@@ -182,7 +182,7 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const checkIntervalMs = 1000 * (options.consistencyCheckSeconds ?? 0);
   const periodicChecks =
     checkIntervalMs > 0 ? new PeriodicChecks({ env, store, intervalMs: checkIntervalMs }) : undefined;
-  const registered = joined(env.disk, options.directory).then(async () => {
+  const registered = finishJoin(env.disk, options.directory).then(async () => {
     await worker.start(store);
     checker.start(store, worker);
     await features.start();

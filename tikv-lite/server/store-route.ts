@@ -24,7 +24,7 @@ export class StoreRoute {
   #sizeLimitedReads: SizeLimitedReads | undefined;
   #proxyAttempts = 0;
   #isForwarding = false;
-  /** Whether a forwarded connection was closed since the last `tellAlive`. */
+  /** Whether a forwarded connection was closed since the last `sendKeepAlive`. */
   #hasSwitched = false;
 
   /** `proxies` returns the stores to which the client has a direct connection. */
@@ -42,7 +42,7 @@ export class StoreRoute {
       if (this.#proxiedConnection !== undefined) this.#stopForwarding(this.#proxiedConnection);
       return direct;
     }
-    if (direct.cutOffMs < USE_PROXY_AFTER_MS) return direct;
+    if (direct.unreachableMs < USE_PROXY_AFTER_MS) return direct;
     this.#proxiedConnection ??= new StoreRpcConnection(this.#storeId, this.#options, () => {
       const proxies = this.#proxies();
       return proxies[this.#proxyAttempts++ % proxies.length];
@@ -73,8 +73,10 @@ export class StoreRoute {
   }
 
   /** See StoreRpcConnection. */
-  tellAlive(): boolean {
-    const broke = [this.direct.tellAlive(), this.#proxiedConnection?.tellAlive(), this.#hasSwitched].includes(true);
+  sendKeepAlive(): boolean {
+    const broke = [this.direct.sendKeepAlive(), this.#proxiedConnection?.sendKeepAlive(), this.#hasSwitched].includes(
+      true,
+    );
     this.#hasSwitched = false;
     return broke;
   }

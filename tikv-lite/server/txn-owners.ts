@@ -90,7 +90,7 @@ export class TxnOwners {
   }
 
   /** Records that an open transaction used a connection. */
-  belongs(startTs: Ts, owner: TxnOwner): void {
+  assignOwner(startTs: Ts, owner: TxnOwner): void {
     if (!owner.isPromising) return;
     this.ended(startTs);
     this.#transactions.set(startTs, { owner, atCheck: this.#livenessTicks });

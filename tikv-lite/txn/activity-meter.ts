@@ -4,7 +4,7 @@
  */
 
 import { type Clock, type Host, type Key, LruCache, type RegionId } from '../../base/index.ts';
-import { ACTIVITY_LIMITS, type CommitLink, type StoreActivity, type StoreCpu } from '../../pd/index.ts';
+import { ACTIVITY_LIMITS, type CrossRegionCommitSample, type StoreActivity, type StoreCpu } from '../../pd/index.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 
 /** Background tasks and health checks make fewer requests than this in a second. */
@@ -47,7 +47,7 @@ export class ActivityMeter {
   }
 
   /** Counts a request from another process. */
-  noteServed(): void {
+  countServedRequest(): void {
     this.#counts.servedRequests++;
   }
 
@@ -61,7 +61,7 @@ export class ActivityMeter {
   }
 
   /** Counts a prewrite whose primary, a user key, is in another region. */
-  noteSharedCommit(regionId: RegionId, primary: Key): void {
+  countCrossRegionCommit(regionId: RegionId, primary: Key): void {
     const known = this.#crossRegionCommits.get(regionId);
     if (known !== undefined) known.primaries[known.count++ % AFFINITY_LINKS_PER_REGION] = primary;
     else if (this.#crossRegionCommits.size < MAX_COUNTED_REGIONS)
@@ -117,7 +117,7 @@ export class ActivityMeter {
     return [...this.#usedAtMs.entries.keys()];
   }
 
-  #drainCrossRegionCommits(intervalMs: number): readonly CommitLink[] {
+  #drainCrossRegionCommits(intervalMs: number): readonly CrossRegionCommitSample[] {
     const frequent = [...this.#crossRegionCommits].filter(([, { count }]) => count * LINKED_COMMIT_MS >= intervalMs);
     this.#crossRegionCommits.clear();
     return frequent

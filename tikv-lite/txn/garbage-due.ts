@@ -29,7 +29,7 @@ export class GcSchedule {
   /** The most recently started scan. */
   #latestGcScan: GcScan | undefined;
 
-  isReached(safePoint: Ts): boolean {
+  isGcDue(safePoint: Ts): boolean {
     return safePoint >= this.#nextGcDueTs;
   }
 

@@ -77,7 +77,7 @@ export interface StoreClient {
     options?: CallLimits,
   ): ValueOrPromise<RegionReply<M>>;
   /** Returns the shortcuts of a region that this process serves. Absent if the process has no store. */
-  shortcutsOf?(context: RequestContext): RegionFastPaths | undefined;
+  fastPathsOf?(context: RequestContext): RegionFastPaths | undefined;
   /** Whether nearly all recent calls went to the store of this process. */
   readonly areCallsLocal?: boolean;
   /**
@@ -89,7 +89,7 @@ export interface StoreClient {
    * Sends a keep-alive. It is called once a second while transactions hold locks, so that stores keep those locks.
    * Returns whether a connection broke since the last call, in which case each transaction must send a heartbeat.
    */
-  tellAlive?(): boolean;
+  sendKeepAlive?(): boolean;
   close(): Promise<void>;
 }
 

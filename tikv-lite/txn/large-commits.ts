@@ -67,7 +67,7 @@ export class LargeCommits {
     const keys = ([] as Key[]).concat(...request.batches.map((batch) => batch.keys));
     if (keys.length === 0) return undefined;
     return concurrency.oneLargeCommitAtATime(() =>
-      writes.latched(keys, (ticket) => this.#commitLatched(request, maxBytes, ticket)),
+      writes.runWithLatches(keys, (ticket) => this.#commitLatched(request, maxBytes, ticket)),
     );
   }
 
@@ -137,7 +137,7 @@ export class LargeCommits {
     const commitTs = guard.minCommitTs;
     for (const batch of batches) setCommitTs(batch, commitTs);
     locks.guard(keys, guard);
-    const unguard = (): void => locks.unguard(keys, request.startTs);
+    const unguard = (): void => locks.removeOnePhaseLock(keys, request.startTs);
     const keysOfParts = batches.map((batch) => batch.keys);
     const onPartApplied = (index: number): void => {
       if (index === 0) locks.guard(keys, { ...guard, isPartlyApplied: true });

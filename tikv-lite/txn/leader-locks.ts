@@ -58,7 +58,7 @@ export class LeaderLocks {
 
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     checkKey(this.#context.kv, request.key);
-    if (this.#context.waits.keepsPlaceOf(request.startTs)) return this.#resumeLockWait(request, waitMs);
+    if (this.#context.waits.hasReservedPosition(request.startTs)) return this.#resumeLockWait(request, waitMs);
     const result = this.#tryUnlatched(request);
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockWithWait(request, waitMs, result);
@@ -213,7 +213,7 @@ export class LeaderLocks {
     const changes = pessimisticRollback(this.#context.locks, request);
     if (changes.operations.length > 0) return this.#rollbackThroughRaft(request);
     this.#context.writes.applyLocks(changes);
-    for (const { key } of changes.locks) this.#context.waits.released(key);
+    for (const { key } of changes.locks) this.#context.waits.onLockReleased(key);
   }
 
   #rollbackThroughRaft(request: PessimisticRollbackRequest): ValueOrPromise<void> {

@@ -54,7 +54,7 @@ export class LeaderPrewrites {
     };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
       keysLookedAt(reader, this.#context.maxTs, this.#withRetryChecks(request));
-    return this.#context.writes.latched(keys, (ticket) =>
+    return this.#context.writes.runWithLatches(keys, (ticket) =>
       chain(
         isLong
           ? this.#context.writes.runReadingAhead(ticket, keysToRead, step)
@@ -90,8 +90,8 @@ export class LeaderPrewrites {
     if (result.kind === 'prewritten') {
       for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#context.locks.publish(key, lock);
       const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;
-      if (lock !== undefined && this.#context.locks.stored.takes(lock))
-        this.#largePrewriteCleanups.set(result.changes, this.#context.locks.arrive({ keys, lock }));
+      if (lock !== undefined && this.#context.locks.stored.isLargeTransactionLock(lock))
+        this.#largePrewriteCleanups.set(result.changes, this.#context.locks.trackLargePrewrite({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
       this.#context.locks.guard(keys, result.guard);
     } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
@@ -118,7 +118,7 @@ export class LeaderPrewrites {
       this.unguarded.delete(request.startTs);
       this.#largePrewriteCleanups.get(result.changes)?.();
       const { kv, locks } = this.#context;
-      if (isGuarded) locks.unguard(keysOf(request), request.startTs);
+      if (isGuarded) locks.removeOnePhaseLock(keysOf(request), request.startTs);
       else if (!isUndetermined) {
         for (const { key, replaced } of result.changes.locks)
           locks.withdraw(key, rangeContains(kv.regionRange, key) ? replaced : undefined);
@@ -126,7 +126,7 @@ export class LeaderPrewrites {
     };
     const onApplied = (): void => {
       this.unguarded.delete(request.startTs);
-      if (isGuarded) this.#context.locks.unguard(keysOf(request), request.startTs);
+      if (isGuarded) this.#context.locks.removeOnePhaseLock(keysOf(request), request.startTs);
       if (result.kind === 'one-pc') this.committedInOnePhase(request, result.commitTs);
       else this.#largePrewriteCleanups.get(result.changes)?.();
     };

@@ -57,7 +57,7 @@ export class LeaderRangeLocks {
     this.#checkRegionServesRequest(request);
     if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD_LOCKS)
       return failedReply({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
-    if (waits.keepsPlaceOf(request.startTs))
+    if (waits.hasReservedPosition(request.startTs))
       return waits.resume(request.startTs, (awaited) => this.#lockWithWait(request, waitMs, awaited));
     if (this.#mayHitStoredLock(request) || this.#blockerOf(request, true) !== undefined)
       return this.#lockWithWait(request, waitMs);
@@ -172,7 +172,7 @@ export class LeaderRangeLocks {
     try {
       let obstacle: Blocker | undefined;
       for (const { range } of request.locks) {
-        const found = await locks.stored.firstOfOthers(read, range, request.startTs);
+        const found = await locks.stored.firstLockOfOtherTxn(read, range, request.startTs);
         obstacle = found && { ...found, holderTs: found.lock.startTs };
         if (obstacle !== undefined) break;
       }

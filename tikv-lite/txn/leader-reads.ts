@@ -14,7 +14,7 @@ import {
   type KeyRange,
   type KvPair,
   MAX_TS,
-  optional,
+  suppressUnhandled,
   type Timers,
   type Ts,
   type ValueOrPromise,
@@ -82,7 +82,7 @@ export class LeaderReads implements CoprocessorRegion {
     const values: ReturnType<LeaderReads['get']>[] = [];
     for (let i = 0, bytes = 0; i < keys.length && bytes < MAX_BATCH_BYTES; i++) {
       // If the lease expires and a later key throws, nobody awaits this one.
-      const value = optional(this.get(keys[i]!, at, bypass));
+      const value = suppressUnhandled(this.get(keys[i]!, at, bypass));
       if (value instanceof Uint8Array) bytes += value.length;
       else if (isPromise(value) && this.#getReader().isSlow === true) bytes += ASSUMED_PENDING_VALUE_BYTES;
       values.push(value);

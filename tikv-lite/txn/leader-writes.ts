@@ -80,8 +80,8 @@ export class LeaderWrites implements CommitTarget {
   }
 
   /** Runs `work` with the latches of `keys`. `work` must release the ticket, unless it throws. */
-  latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    const room = keys.length > BULK_COMMAND_KEYS ? this.#context.kv.untilRoomForMany?.() : undefined;
+  runWithLatches<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
+    const room = keys.length > BULK_COMMAND_KEYS ? this.#context.kv.waitForBulkCapacity?.() : undefined;
     return room === undefined ? this.#withLatches(keys, work) : room.then(() => this.#withLatches(keys, work));
   }
 
@@ -169,7 +169,7 @@ export class LeaderWrites implements CommitTarget {
     answer: (result: R) => A,
     options?: WriteOptions,
   ): ValueOrPromise<A> {
-    return this.latched(keys, (ticket) =>
+    return this.runWithLatches(keys, (ticket) =>
       chain(this.run(ticket, command), (result) => {
         const changes = 'changes' in result ? result.changes : undefined;
         if (changes === undefined) {
@@ -185,9 +185,13 @@ export class LeaderWrites implements CommitTarget {
    * Runs a command with the range from `first` to `last` latched. Returns false if it has no changes or the range is
    * busy.
    */
-  async commandBetween(first: Key, last: Key, command: (reader: MvccReader) => Changes | undefined): Promise<boolean> {
+  async runWithRangeLatch(
+    first: Key,
+    last: Key,
+    command: (reader: MvccReader) => Changes | undefined,
+  ): Promise<boolean> {
     const { kv, latches } = this.#context;
-    await kv.untilRoomForMany?.();
+    await kv.waitForBulkCapacity?.();
     checkKeys(kv, [first, last]);
     const ticket = latches.acquireBetween(first, last);
     if (ticket === undefined) return false;
@@ -309,13 +313,13 @@ export class LeaderWrites implements CommitTarget {
       locks.apply(change);
       if (locks.stored.size > 0 && change.lock === undefined && locks.stored.removed(change.key)) haveStoredGone = true;
     }
-    if (haveStoredGone) this.lookForStored();
+    if (haveStoredGone) this.shrinkStoredLockSpans();
   }
 
   /** Shrinks the lock ranges of large transactions after their locks were removed or the region shrank. */
-  lookForStored(): void {
+  shrinkStoredLockSpans(): void {
     const { kv, locks, read } = this.#context;
-    if (locks.stored.size > 0) void locks.stored.shorten(read, () => kv.regionRange);
+    if (locks.stored.size > 0) void locks.stored.shrinkSpans(read, () => kv.regionRange);
   }
 
   /** Releases the latches and wakes the requests that wait for the keys. */
@@ -327,7 +331,7 @@ export class LeaderWrites implements CommitTarget {
 
   /** One entry, or two when the old and the new version of a long value are too much for one. */
   #proposeAll(changes: Changes, ticket: LatchTicket, onApplied: () => void): Promise<void> {
-    const copies = changes.sizeBytes > MAX_PROPOSAL_BYTES ? changes.takeCopies() : [];
+    const copies = changes.sizeBytes > MAX_PROPOSAL_BYTES ? changes.takeHistoryCopies() : [];
     if (copies.length === 0) return this.#propose(changes.operations, onApplied);
     return this.#propose(copies).then(() => {
       this.#checkEpoch(ticket);

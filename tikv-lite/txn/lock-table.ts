@@ -48,7 +48,7 @@ export class LockTable implements LockView {
   /** The prewrite lock or guard on the key. */
   written(key: Key): Lock | undefined {
     const lock = this.#writtenLocksByKey.size === 0 ? undefined : this.#writtenLocksByKey.get(key);
-    return lock === undefined && !this.#onePhase.areNone ? this.#onePhase.get(key) : lock;
+    return lock === undefined && !this.#onePhase.isEmpty ? this.#onePhase.get(key) : lock;
   }
 
   /** Puts the guard of a one-phase commit on its keys. */
@@ -57,14 +57,14 @@ export class LockTable implements LockView {
     else for (const key of keys) this.publish(key, guard);
   }
 
-  unguard(keys: readonly Key[], startTs: Ts): void {
+  removeOnePhaseLock(keys: readonly Key[], startTs: Ts): void {
     if (keys.length >= SHARED_ENTRY_MIN_KEYS) this.#onePhase.remove(startTs);
     else for (const key of keys) this.withdraw(key);
   }
 
   /** Makes a lock visible to readers ahead of the log. */
   publish(key: Key, lock: Lock): void {
-    if (this.stored.takes(lock)) return;
+    if (this.stored.isLargeTransactionLock(lock)) return;
     const { value } = lock;
     const isLong = value !== undefined && value.length > MAX_INLINE_VALUE_BYTES;
     this.#writtenLocksByKey.set(key, isLong ? { ...lock, value: undefined, valueBytes: value.length } : lock);
@@ -83,14 +83,14 @@ export class LockTable implements LockView {
       return;
     }
     if (this.#pessimistic.size > 0) this.#pessimistic.delete(key);
-    if (lock !== undefined && this.stored.takes(lock)) this.stored.note(key, lock, change.replaced);
+    if (lock !== undefined && this.stored.isLargeTransactionLock(lock)) this.stored.note(key, lock, change.replaced);
     if (lock === undefined) {
       if (this.#writtenLocksByKey.size > 0) this.#writtenLocksByKey.delete(key);
     } else this.publish(key, lock);
   }
 
   applyStored({ model, mutations }: LockGroup): void {
-    assert(this.stored.takes(model), 'the locks are of a large transaction');
+    assert(this.stored.isLargeTransactionLock(model), 'the locks are of a large transaction');
     const pessimistic = this.#pessimistic;
     for (let i = 0; i < mutations.length; i++) pessimistic.delete(mutations[i]!.key);
     this.stored.noteAll(model, mutations[0]!.key, mutations.at(-1)!.key, mutations.length);
@@ -102,7 +102,7 @@ export class LockTable implements LockView {
   }
 
   get hasWritten(): boolean {
-    return this.#writtenLocksByKey.size > 0 || !this.#onePhase.areNone || this.stored.size > 0;
+    return this.#writtenLocksByKey.size > 0 || !this.#onePhase.isEmpty || this.stored.size > 0;
   }
 
   /** Returns whether a lock could block a read of the range at `ts`. */
@@ -119,7 +119,7 @@ export class LockTable implements LockView {
   /** Returns the first lock in the range, in scan order, that blocks a read at `ts`. */
   firstBlocking(range: KeyRange, ts: Ts, bypass: BypassedLocks, reverse: boolean): LockedKey | undefined {
     const lock = this.#firstWritten(range, ts, bypass, reverse);
-    if (this.#onePhase.areNone) return lock;
+    if (this.#onePhase.isEmpty) return lock;
     const guard = this.#onePhase.firstBlocking(range, ts, bypass, reverse);
     return guard === undefined || (lock !== undefined && lock.key < guard.key !== reverse) ? lock : guard;
   }
@@ -137,7 +137,7 @@ export class LockTable implements LockView {
   }
 
   /** Makes the keys of a large transaction's prewrite visible to range locks until the returned function is called. */
-  arrive(prewrite: LargePrewrite): () => void {
+  trackLargePrewrite(prewrite: LargePrewrite): () => void {
     this.#largePrewrites.add(prewrite);
     return () => this.#largePrewrites.delete(prewrite);
   }
@@ -148,7 +148,7 @@ export class LockTable implements LockView {
     const { start } = range;
     const key = isSingleKey(range)
       ? start
-      : this.#pessimistic.firstOfOthers(start, written?.key ?? endOf(range), ownTs);
+      : this.#pessimistic.firstLockOfOtherTxn(start, written?.key ?? endOf(range), ownTs);
     const lock = key === undefined ? undefined : this.#pessimistic.get(key);
     return key === undefined || lock === undefined || lock.startTs === ownTs ? written : { key, lock };
   }
@@ -166,7 +166,7 @@ export class LockTable implements LockView {
     const consider = (key: Key, lock: Lock): void => {
       if (lock.startTs !== ownTs && (first === undefined || key < first.key)) first = { key, lock };
     };
-    if (!this.#onePhase.areNone) for (const [key, lock] of this.#onePhase.entries(range, 1)) consider(key, lock);
+    if (!this.#onePhase.isEmpty) for (const [key, lock] of this.#onePhase.entries(range, 1)) consider(key, lock);
     for (const { keys, lock } of this.#largePrewrites)
       for (const key of keys) if (rangeContains(range, key)) consider(key, lock);
     return first;
@@ -222,7 +222,7 @@ export class LockTable implements LockView {
   }
 
   /** Drops everything except the pessimistic locks that exist only in memory. */
-  clearRecorded(): void {
+  clearPersisted(): void {
     this.#writtenLocksByKey.clear();
     this.#onePhase.clear();
     this.stored.clear();
@@ -231,7 +231,7 @@ export class LockTable implements LockView {
 
   clear(): void {
     this.clearPessimistic();
-    this.clearRecorded();
+    this.clearPersisted();
   }
 }
 

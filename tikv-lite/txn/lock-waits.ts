@@ -157,7 +157,7 @@ export class LockWaits {
     });
   }
 
-  keepsPlaceOf(startTs: Ts): boolean {
+  hasReservedPosition(startTs: Ts): boolean {
     return this.#reservedPositions.size > 0 && this.#reservedPositions.has(startTs);
   }
 
@@ -205,7 +205,7 @@ export class LockWaits {
   }
 
   /** Like `wake`, for a holder that goes on without the lock. No kept place may still count as waiting for it. */
-  released(key: Key): void {
+  onLockReleased(key: Key): void {
     for (const waiter of this.#queues.get(key) ?? [])
       if (this.#reservedPositions.get(waiter.startTs)?.waiter === waiter) this.#removeEdges(key, waiter);
     this.wake(key);
@@ -279,7 +279,7 @@ export class LockWaits {
   }
 
   /** Ends the waits for keys outside of `range`. */
-  closeOutside(range: KeyRange, error: RegionError): void {
+  failWaitsOutsideRange(range: KeyRange, error: RegionError): void {
     for (const key of [...this.#queues.keys()])
       if (!rangeContains(range, key)) this.#endAllWaits(key, { kind: 'gone', error });
   }

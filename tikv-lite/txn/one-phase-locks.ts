@@ -27,7 +27,7 @@ export class OnePhaseLocks {
     return size;
   }
 
-  get areNone(): boolean {
+  get isEmpty(): boolean {
     return this.#commits.size === 0;
   }
 

@@ -59,7 +59,7 @@ export class PessimisticLocks {
   }
 
   /** Returns the least key from `start` to below `end` that a transaction other than `ownTs` has locked. */
-  firstOfOthers(start: Key, end: Key, ownTs: Ts): Key | undefined {
+  firstLockOfOtherTxn(start: Key, end: Key, ownTs: Ts): Key | undefined {
     let first: Key | undefined;
     for (const [startTs, { keys }] of this.#holders) {
       if (startTs !== ownTs) first = keys.first(start, first ?? end, (key) => this.#isHeld(key, startTs)) ?? first;

@@ -46,7 +46,10 @@ export class RangeChecks {
     // The locks come first, so that a commit which removes its lock in the meantime is found in the data.
     for (const { range } of reads) {
       if (locks.firstWrittenByOthers(range, ownTs) !== undefined) return range.start;
-      if (locks.stored.mayHoldIn(range, ownTs) && (await locks.stored.firstOfOthers(read, range, ownTs)) !== undefined)
+      if (
+        locks.stored.mayHoldIn(range, ownTs) &&
+        (await locks.stored.firstLockOfOtherTxn(read, range, ownTs)) !== undefined
+      )
         return range.start;
     }
     for (const { range, sinceTs } of reads)

@@ -112,14 +112,14 @@ export class RangeLockLifetime {
     const stored = new RangeLockHolder(startTs);
     stored.locks = [...locks];
     for (const key of intents) stored.intents.add(key);
-    if (!concurrency.endedRangeHolders.has(startTs)) rangeTable.adopt(stored, kv.regionRange);
+    if (!concurrency.endedRangeHolders.has(startTs)) rangeTable.inheritLocks(stored, kv.regionRange);
     return holder;
   }
 
   /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
   inherit(holders: readonly RangeLockHolder[], range: KeyRange): void {
     for (const from of holders) {
-      const holder = this.#context.rangeTable.adopt(from, range);
+      const holder = this.#context.rangeTable.inheritLocks(from, range);
       if (holder === undefined) continue;
       holder.records.push(...from.records);
       if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();

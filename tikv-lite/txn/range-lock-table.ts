@@ -145,7 +145,7 @@ export class RangeLockTable {
   }
 
   /** Adds the part of another table's holder that lies in `range`, after a split or a merge. */
-  adopt(from: RangeLockHolder, range: KeyRange): RangeLockHolder | undefined {
+  inheritLocks(from: RangeLockHolder, range: KeyRange): RangeLockHolder | undefined {
     const locks = from.locks.map(({ range: own, mode }) => ({ range: clipRange(own, range), mode }));
     const inside = locks.filter((lock) => lock.range.start < endOf(lock.range));
     const intents = from.intents.keys().filter((key) => rangeContains(range, key));

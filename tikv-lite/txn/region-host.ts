@@ -165,7 +165,7 @@ export class RegionHost implements RegionObserver {
   becameLeader(kv: RegionKv): void {
     let region = this.#regions.get(kv.regionId);
     if (region === undefined) region = this.#open(kv);
-    else if (kv.term !== FIRST_TERM_AFTER_SPLIT) region.lifecycle.disinherit();
+    else if (kv.term !== FIRST_TERM_AFTER_SPLIT) region.lifecycle.dropInheritedLocks();
     // The replica reads only after this callback.
     const led = region;
     void Promise.resolve().then(() => led.lifecycle.lead());

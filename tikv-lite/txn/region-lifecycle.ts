@@ -128,8 +128,8 @@ export class RegionLifecycle {
   shrink(): InheritedLocks {
     const keys = this.#context.locks.retain(this.#context.kv.regionRange);
     const ranges = this.#context.rangeLocks.lifetime.shrink();
-    this.#context.writes.lookForStored();
-    this.#context.waits.closeOutside(this.#context.kv.regionRange, epochNotMatch(this.#context.kv));
+    this.#context.writes.shrinkStoredLockSpans();
+    this.#context.waits.failWaitsOutsideRange(this.#context.kv.regionRange, epochNotMatch(this.#context.kv));
     return { keys, ranges };
   }
 
@@ -146,7 +146,7 @@ export class RegionLifecycle {
   }
 
   /** Drops inherited locks, because another store has led the region in between. */
-  disinherit(): void {
+  dropInheritedLocks(): void {
     this.#context.locks.clear();
   }
 
@@ -167,7 +167,7 @@ export class RegionLifecycle {
   loadIfNeeded(): void {
     if (this.#isClosed || this.#areLocksLoaded) return;
     const load = ++this.#lockLoadSequence;
-    this.#context.locks.clearRecorded();
+    this.#context.locks.clearPersisted();
     this.#loadLocks().then(
       () => {
         if (load !== this.#lockLoadSequence) return;

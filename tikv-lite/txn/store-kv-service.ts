@@ -79,7 +79,7 @@ export class StoreKvService implements KvService, OwnStore {
     method: M,
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
-    this.activity?.noteServed();
+    this.activity?.countServedRequest();
     return await this.call(context, method, args);
   }
 
@@ -157,7 +157,7 @@ export class StoreKvService implements KvService, OwnStore {
       case 'flush': {
         const [request] = args as RegionArguments<'prewrite' | 'flush'>;
         if (!rangeContains(region.range, request.primary))
-          this.activity?.noteSharedCommit(kv.regionId, request.primary);
+          this.activity?.countCrossRegionCommit(kv.regionId, request.primary);
         return this.#writeQuota.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));
       }
       default:

@@ -54,7 +54,7 @@ export class StoredLocks {
     return this.#spans.size;
   }
 
-  takes(lock: Lock): boolean {
+  isLargeTransactionLock(lock: Lock): boolean {
     return isOfLargeTransaction(lock, this.#largeTransactionThreshold);
   }
 
@@ -78,7 +78,7 @@ export class StoredLocks {
     if (last > stretch.last) stretch.last = last;
   }
 
-  /** Records the removal of a lock, and returns whether `shorten` is due. */
+  /** Records the removal of a lock, and returns whether `shrinkSpans` is due. */
   removed(key: Key): boolean {
     let isDue = false;
     for (const stretch of this.#spans.values()) {
@@ -98,7 +98,7 @@ export class StoredLocks {
     if (stretch !== undefined && key > stretch.first && key <= stretch.last) stretch.first = key;
   }
 
-  mayHold(key: Key): boolean {
+  mayContain(key: Key): boolean {
     if (this.#spans.size === 0) return false;
     for (const { first, last } of this.#spans.values()) if (key >= first && key <= last) return true;
     return false;
@@ -110,17 +110,20 @@ export class StoredLocks {
   }
 
   /** Returns the first lock in the range that a large transaction other than `ownTs` holds. */
-  firstOfOthers(read: () => KvReader, range: KeyRange, ownTs: Ts): ValueOrPromise<LockedKey | undefined> {
+  firstLockOfOtherTxn(read: () => KvReader, range: KeyRange, ownTs: Ts): ValueOrPromise<LockedKey | undefined> {
     const span = this.#possiblyLockedRange(range, (startTs) => startTs !== ownTs);
-    return span && findLockRecord(read, span, false, (_, lock) => this.takes(lock) && lock.startTs !== ownTs);
+    return (
+      span &&
+      findLockRecord(read, span, false, (_, lock) => this.isLargeTransactionLock(lock) && lock.startTs !== ownTs)
+    );
   }
 
   /** Returns the lock on the key if it belongs to a large transaction. */
   get(kv: KvReader, key: Key): Lock | undefined {
-    if (!this.mayHold(key)) return undefined;
+    if (!this.mayContain(key)) return undefined;
     const record = kv.get(lockKey(key));
     const lock = record && decodeLock(record);
-    return lock !== undefined && this.takes(lock) ? lock : undefined;
+    return lock !== undefined && this.isLargeTransactionLock(lock) ? lock : undefined;
   }
 
   /** Returns the first such lock in the range, in scan order, that blocks a read at `ts`. */
@@ -132,7 +135,8 @@ export class StoredLocks {
     reverse: boolean,
   ): ValueOrPromise<LockedKey | undefined> {
     const span = this.#possiblyLockedRange(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);
-    const blocks = (key: Key, lock: Lock): boolean => this.takes(lock) && blocksRead(lock, key, ts, bypass);
+    const blocks = (key: Key, lock: Lock): boolean =>
+      this.isLargeTransactionLock(lock) && blocksRead(lock, key, ts, bypass);
     return span && findLockRecord(read, span, reverse, blocks);
   }
 
@@ -147,7 +151,7 @@ export class StoredLocks {
     const span = this.#possiblyLockedRange(range, wants);
     if (span === undefined) return found;
     await findLockRecord(read, span, false, (key, lock) => {
-      if (this.takes(lock) && wants(lock.startTs)) found.push({ key, lock });
+      if (this.isLargeTransactionLock(lock) && wants(lock.startTs)) found.push({ key, lock });
       return found.length >= limit;
     });
     return found;
@@ -172,7 +176,7 @@ export class StoredLocks {
   }
 
   /** Shrinks the ranges after locks were removed. If the region cannot be read, they stay as they are. */
-  async shorten(read: () => KvReader, range: () => KeyRange): Promise<void> {
+  async shrinkSpans(read: () => KvReader, range: () => KeyRange): Promise<void> {
     this.#needsAnotherShrink = true;
     if (this.#isShrinkingSpans) return;
     this.#isShrinkingSpans = true;
@@ -205,7 +209,7 @@ export class StoredLocks {
     else stretch.first = next.key;
   }
 
-  /** Drops the parts outside `range`. The remainder may have no locks, so `shorten` is due. */
+  /** Drops the parts outside `range`. The remainder may have no locks, so `shrinkSpans` is due. */
   retain(range: KeyRange): void {
     for (const stretch of this.#spans.values()) {
       stretch.count = 0;

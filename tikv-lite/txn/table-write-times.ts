@@ -41,19 +41,19 @@ export class TableWriteTimes {
   }
 
   /** Returns an upper bound on the timestamps written for the key. */
-  boundOf(key: Key): Ts {
+  maxWriteTsOf(key: Key): Ts {
     const own = this.#lastWriteTsByBucket.get(tableBucketOf(key)) ?? NO_TS;
     return own > this.#inheritedMaxWriteTs ? own : this.#inheritedMaxWriteTs;
   }
 
   /** Returns whether the range lies in one table that certainly has no write after `ts`. */
   isUnchangedSince({ start, end }: KeyRange, ts: Ts): boolean {
-    if (start.length <= BUCKET_BYTE || this.boundOf(start) > ts) return false;
+    if (start.length <= BUCKET_BYTE || this.maxWriteTsOf(start) > ts) return false;
     return end?.startsWith(start.slice(0, BUCKET_BYTE + 1)) === true;
   }
 
   /** Returns whether all writes of the keys are certainly older than `ts`. */
   areOlder(keys: readonly Key[], ts: Ts): boolean {
-    return keys.every((key) => this.boundOf(key) < ts);
+    return keys.every((key) => this.maxWriteTsOf(key) < ts);
   }
 }

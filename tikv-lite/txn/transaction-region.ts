@@ -243,7 +243,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   countRecords(table: TableId, { ts }: ReadTs): RecordCount | undefined {
     const range = recordRange(table);
     if (!this.lifecycle.isSynced || !this.isSettled(range, ts)) return undefined;
-    return this.#context.writes.counts.at(range.start, ts, this.#context.writes.newest.boundOf(range.start));
+    return this.#context.writes.counts.at(range.start, ts, this.#context.writes.newest.maxWriteTsOf(range.start));
   }
 
   isLockedBy(key: Key, startTs: Ts, forUpdateTs: Ts): boolean {
@@ -252,7 +252,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
-    return this.#context.writes.commandBetween(pairs.first, pairs.last, (reader) => ingestFixedWidth(reader, pairs));
+    return this.#context.writes.runWithRangeLatch(pairs.first, pairs.last, (reader) => ingestFixedWidth(reader, pairs));
   }
 
   commitLarge(request: LargeCommitRequest): Promise<Ts | undefined> {
@@ -263,7 +263,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice> {
     const { garbage } = this.#context.writes;
-    if (this.lifecycle.isOpen && !garbage.isReached(safePoint)) return { next: undefined, removedRecords: 0 };
+    if (this.lifecycle.isOpen && !garbage.isGcDue(safePoint)) return { next: undefined, removedRecords: 0 };
     const walked = garbage.begin(safePoint, cursor);
     return collectGarbageSlice(this.#context.kv, this.range, safePoint, cursor, (keys, command) =>
       this.#context.writes.command(keys, command, (result) => result),

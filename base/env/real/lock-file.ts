@@ -27,7 +27,7 @@ interface Holder {
  * Reads the start time, state and thread count (fields 22, 3 and 20) from /proc/PID/stat. The start time is empty if
  * there is no /proc.
  */
-async function statusOf(pid: number): Promise<{ readonly startedAt: string; readonly hasEnded: boolean }> {
+async function readProcessStatus(pid: number): Promise<{ readonly startedAt: string; readonly hasEnded: boolean }> {
   const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1').catch(recoverWith(() => ''));
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   // A zombie keeps its id until its parent reaps it, which the init process of a container may never do.
@@ -54,7 +54,7 @@ async function readHolder(path: string): Promise<Holder | undefined> {
 const locksOfThisProcess = new Set<string>();
 
 /** Returns true if that cannot be determined, as for another process on a system without /proc. */
-async function isOpenIn(pid: number, descriptor: number, path: string): Promise<boolean> {
+async function isFileOpenInProcess(pid: number, descriptor: number, path: string): Promise<boolean> {
   if (pid !== process.pid && (await fs.readdir(`/proc/${pid}/fd`).catch(reportIfBug)) === undefined) return true;
   try {
     const open = pid === process.pid ? fstatSync(descriptor) : await fs.stat(`/proc/${pid}/fd/${descriptor}`);
@@ -67,10 +67,10 @@ async function isOpenIn(pid: number, descriptor: number, path: string): Promise<
 
 async function isStillHeld(path: string, { pid, startedAt, descriptor }: Holder): Promise<boolean> {
   if (!isRunning(pid)) return false;
-  const { startedAt: runningSince, hasEnded } = await statusOf(pid);
+  const { startedAt: runningSince, hasEnded } = await readProcessStatus(pid);
   const isStartKnown = startedAt !== '' && runningSince !== '';
   if (hasEnded || (isStartKnown && startedAt !== runningSince)) return false;
-  if (descriptor !== undefined) return isOpenIn(pid, descriptor, path);
+  if (descriptor !== undefined) return isFileOpenInProcess(pid, descriptor, path);
   return isStartKnown || pid !== process.pid || locksOfThisProcess.has(path);
 }
 
@@ -133,7 +133,7 @@ function heldLock(path: string, descriptor: number | undefined): { release(): Pr
 
 /** Takes the lock or rejects with DiskError ELOCKED, whose message names the process that holds it. */
 export async function lockFile(path: string): Promise<{ release(): Promise<void> }> {
-  const self = `${process.pid} ${(await statusOf(process.pid)).startedAt}`;
+  const self = `${process.pid} ${(await readProcessStatus(process.pid)).startedAt}`;
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
       return heldLock(path, await writeNew(path, self));

@@ -90,7 +90,7 @@ async function create(path: string): Promise<WritableOutputFile> {
   };
 }
 
-async function describe(path: string): Promise<ExternalFileInfo> {
+async function statFile(path: string): Promise<ExternalFileInfo> {
   const stats = await fs.stat(path);
   const kind = stats.isFile() ? 'regular' : stats.isFIFO() ? 'pipe' : 'other';
   return { kind, sizeBytes: stats.size };
@@ -98,10 +98,10 @@ async function describe(path: string): Promise<ExternalFileInfo> {
 
 export const realOutsideFiles: OutsideFiles = {
   realPath: (path) => withFileErrors(() => fs.realpath(path)),
-  describe: (path) => withFileErrors(() => describe(path)),
+  describe: (path) => withFileErrors(() => statFile(path)),
   open: (path) =>
     withFileErrors(async () => {
-      const { kind } = await describe(path);
+      const { kind } = await statFile(path);
       return kind === 'pipe' ? openPipe(path) : openRegular(path);
     }),
   openRandomAccess: (path) => withFileErrors(() => openRandomAccess(path)),

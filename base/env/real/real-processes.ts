@@ -40,7 +40,7 @@ const SMALL_HEAP_MEGABYTES = 512;
 const MAX_DIRECT_BYTES = 16_384;
 
 /** Most messages on a link are small, so it bypasses Node's streams where it can. */
-function linkOver(socket: Socket): Connection {
+function connectionOverSocket(socket: Socket): Connection {
   return {
     ...wrapSocket(socket),
     write: (bytes) => {
@@ -85,7 +85,7 @@ function start(
   };
   return {
     processId: child.pid,
-    connection: linkOver(child.stdio[PARENT_CHANNEL_FD] as Socket),
+    connection: connectionOverSocket(child.stdio[PARENT_CHANNEL_FD] as Socket),
     interrupt: send,
     probe: () => {
       unansweredProbes++;
@@ -146,7 +146,8 @@ export function connectToParent(): ParentLink {
   const thread = parentThreadLink();
   const slots = thread === undefined ? startParentWatchdog() : (thread.data as Uint32Array);
   return {
-    connection: thread === undefined ? linkOver(inheritedSocket(PARENT_CHANNEL_FD)) : connectionOver(thread.port),
+    connection:
+      thread === undefined ? connectionOverSocket(inheritedSocket(PARENT_CHANNEL_FD)) : connectionOver(thread.port),
     isInterrupted: (work) => slots[work % MAX_REMEMBERED_INTERRUPTS] === work,
   };
 }

@@ -87,7 +87,7 @@ function securityOf({ certificates }: TikvNode): RpcSecurity | undefined {
 }
 
 /** Returns the response of the node's HTTP API, or undefined if it does not respond. */
-export async function askTikvNode(node: TikvNode, path: string): Promise<string | undefined> {
+export async function fetchFromTikvNode(node: TikvNode, path: string): Promise<string | undefined> {
   const request = { address: `${LOOPBACK}:${node.statusPort}`, path, security: securityOf(node) };
   try {
     return await httpGet({ ...request, timers: realEnv.timers, timeoutMs: REQUEST_TIMEOUT_MS });
@@ -100,7 +100,8 @@ export async function askTikvNode(node: TikvNode, path: string): Promise<string 
 /** Resolves with true when the node serves, or with false if it exits first. PD serves `/config` once it has a leader. */
 export async function untilTikvServes(node: TikvNode, child: ChildProcess): Promise<boolean> {
   while (child.exitCode === null && child.signalCode === null) {
-    if ((await askTikvNode(node, node.role === 'pd' ? '/pd/api/v1/config' : '/status')) !== undefined) return true;
+    if ((await fetchFromTikvNode(node, node.role === 'pd' ? '/pd/api/v1/config' : '/status')) !== undefined)
+      return true;
     await delay(POLL_MS);
   }
   return false;
@@ -122,7 +123,7 @@ export async function untilTikvReplicates(nodes: readonly TikvNode[], signal?: A
   const [pd] = nodes;
   const endMs = performance.now() + REPLICATION_WAIT_MS;
   while (pd !== undefined && signal?.aborted !== true && performance.now() < endMs) {
-    const listed = (await askTikvNode(pd, '/pd/api/v1/regions')) ?? '{}';
+    const listed = (await fetchFromTikvNode(pd, '/pd/api/v1/regions')) ?? '{}';
     const { regions = [] } = JSON.parse(listed) as { readonly regions?: readonly ListedRegion[] };
     if (regions.length > 0 && regions.every(isComplete)) return true;
     await delay(POLL_MS);

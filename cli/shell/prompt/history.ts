@@ -11,7 +11,7 @@ const MAX_ENTRIES = 1000;
 /** Longer entries, such as pasted dumps, are not remembered. */
 const MAX_ENTRY_LENGTH = 64 * 1024;
 
-function withNewest(entry: string, entries: readonly string[]): readonly string[] {
+function prependEntry(entry: string, entries: readonly string[]): readonly string[] {
   return [entry, ...entries.filter((each) => each !== entry)].slice(0, MAX_ENTRIES);
 }
 
@@ -31,9 +31,9 @@ export class History {
   /** An entry that may contain a password or a key is remembered only until the shell exits. */
   add(entry: string): void {
     if (entry.trim() === '' || entry.length > MAX_ENTRY_LENGTH) return;
-    this.#entries = withNewest(entry, this.#entries);
+    this.#entries = prependEntry(entry, this.#entries);
     if (mentionsPassword(entry) || withoutSecrets(entry) !== entry) return;
-    const lines = withNewest(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
+    const lines = prependEntry(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
     // If the home directory is not writable, only the history is lost.
     tryOr(undefined, () => writeFileSync(this.#path, lines.join(''), { mode: 0o600 }));
   }

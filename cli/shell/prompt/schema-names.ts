@@ -65,7 +65,7 @@ export class SchemaNames {
   #list(sql: string): Promise<readonly string[]> {
     let list = this.#lists.get(sql);
     if (list === undefined || performance.now() - list.readMs > MAX_AGE_MS) {
-      const read = this.#session.aside((rows) => rows(sql));
+      const read = this.#session.withSecondConnection((rows) => rows(sql));
       const names = read
         .then((rows) => rows.slice(0, MAX_NAMES).map(([name = '']) => name))
         .catch(recoverWith(() => []));

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import Plot from 'uplot';
 import type { Series } from '../../reports/api.ts';
 import { clockTime, type Format } from '../format.ts';
-import { theme, useShared } from '../state.ts';
+import { theme, useObservable } from '../state.ts';
 
 const HEIGHT = 160;
 const COLORS = {
@@ -46,7 +46,7 @@ function optionsOf(
       width: 1.5,
       ...(at === 0 && (series.length === 1 || name === 'total') && { fill: `${color}22` }),
       value: (plot, value, index, pointed) => format(pointed === null ? plot.data[index]?.at(-1) : value),
-      points: { show: false, size: 4, filter: lonePoints },
+      points: { show: false, size: 4, filter: isolatedPoints },
     };
   });
   return {
@@ -58,7 +58,7 @@ function optionsOf(
     legend: { markers: { width: 0, fill: (_plot, index) => (lines[index - 1]?.stroke as string | undefined) ?? '' } },
     scales: {
       y: isLogarithmic
-        ? { distr: 3, range: powersAround }
+        ? { distr: 3, range: logScaleRange }
         : { range: (_plot, _least, most) => [0, most > 0 ? most * 1.1 : 1] },
     },
     axes: [
@@ -91,7 +91,7 @@ function optionsOf(
   };
 }
 
-function powersAround(_plot: Plot, least: number, most: number): [number, number] {
+function logScaleRange(_plot: Plot, least: number, most: number): [number, number] {
   return [10 ** Math.floor(Math.log10(least)), 10 ** (Math.floor(Math.log10(most)) + 1)];
 }
 
@@ -100,7 +100,7 @@ function powersBetween(least: number, most: number): number[] {
 }
 
 /** Returns the points without a neighbour, which a line cannot show. */
-function lonePoints(plot: Plot, index: number): number[] {
+function isolatedPoints(plot: Plot, index: number): number[] {
   const values = Array.from(plot.data[index] ?? [], (value) => value ?? undefined);
   return values.flatMap((value, at) =>
     value !== undefined && (values[at - 1] ?? values[at + 1]) === undefined ? [at] : [],
@@ -114,7 +114,7 @@ function dataOf({ timesMs, series }: GraphProps): Plot.AlignedData {
 export function Graph(props: GraphProps) {
   const element = useRef<HTMLElement>(null);
   const plot = useRef<Plot>(null);
-  const currentTheme = useShared(theme);
+  const currentTheme = useObservable(theme);
   const names = props.series.map(({ name }) => name).join();
   useEffect(() => {
     const parent = element.current;

@@ -3,16 +3,16 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { percent } from '../format.ts';
-import type { Loaded } from '../server.ts';
-import { spanMinutes, useShared } from '../state.ts';
+import type { FetchState } from '../server.ts';
+import { spanMinutes, useObservable } from '../state.ts';
 
-interface Parent {
+interface ChildrenProps {
   readonly children: ComponentChildren;
 }
 
-type Titled = Partial<Parent> & { readonly title: string };
+type TitleProps = Partial<ChildrenProps> & { readonly title: string };
 
-export function Card({ title, note, children }: Titled & { readonly note?: ComponentChildren }) {
+export function Card({ title, note, children }: TitleProps & { readonly note?: ComponentChildren }) {
   const id = useId();
   return (
     <section class="card" aria-labelledby={id}>
@@ -25,7 +25,7 @@ export function Card({ title, note, children }: Titled & { readonly note?: Compo
   );
 }
 
-export function Empty({ title, children }: Titled) {
+export function Empty({ title, children }: TitleProps) {
   return (
     <div class="empty">
       <strong>{title}</strong>
@@ -34,7 +34,7 @@ export function Empty({ title, children }: Titled) {
   );
 }
 
-export function Failure({ children }: Parent) {
+export function Failure({ children }: ChildrenProps) {
   return (
     <p class="failure" role="alert">
       {children}
@@ -47,7 +47,7 @@ export function Await<T>({
   view,
   children,
 }: {
-  readonly view: Loaded<T>;
+  readonly view: FetchState<T>;
   readonly children: (data: T) => ComponentChildren;
 }) {
   const { data, error } = view;
@@ -66,7 +66,7 @@ export function Await<T>({
 
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'plain';
 
-export function Badge({ tone, children }: Parent & { readonly tone: Tone }) {
+export function Badge({ tone, children }: ChildrenProps & { readonly tone: Tone }) {
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
@@ -108,24 +108,24 @@ export function Choice<T>({ label, options, value, onChange }: ChoiceProps<T>) {
   );
 }
 
-const SPANS = [
+const TIME_SPANS = [
   [5, '5 min'],
   [15, '15 min'],
   [60, '1 hour'],
 ] as const;
 
-export function SpanChoice() {
+export function TimeSpanSelector() {
   return (
     <Choice<number>
       label="Time span"
-      options={SPANS}
-      value={useShared(spanMinutes)}
+      options={TIME_SPANS}
+      value={useObservable(spanMinutes)}
       onChange={(minutes) => spanMinutes.set(minutes)}
     />
   );
 }
 
-export function ViewHead({ title, children }: Titled) {
+export function ViewHead({ title, children }: TitleProps) {
   return (
     <div class="view-head">
       <h1>{title}</h1>
@@ -134,13 +134,13 @@ export function ViewHead({ title, children }: Titled) {
   );
 }
 
-export type Fact = readonly [name: string, value: ComponentChildren];
+export type LabeledValue = readonly [name: string, value: ComponentChildren];
 
-export function Facts({
+export function LabeledValueList({
   facts,
   kind = 'facts',
 }: {
-  readonly facts: readonly Fact[];
+  readonly facts: readonly LabeledValue[];
   readonly kind?: 'facts' | 'tiles';
 }) {
   return (
@@ -156,7 +156,7 @@ export function Facts({
 }
 
 /** A modal dialog. The browser keeps the focus inside it, and gives it back when the dialog closes. */
-export function Dialog({ title, onClose, children }: Titled & { readonly onClose: () => void }) {
+export function Dialog({ title, onClose, children }: TitleProps & { readonly onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => dialog.current?.showModal(), []);

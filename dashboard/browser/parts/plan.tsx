@@ -2,8 +2,8 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import type { Plan } from '../../reports/api.ts';
-import { act, LoginRequired, login, messageOf } from '../server.ts';
-import { useShared } from '../state.ts';
+import { LoginRequired, login, messageOf, postAction } from '../server.ts';
+import { useObservable } from '../state.ts';
 import { Failure } from './layout.tsx';
 import { LoginForm } from './login-form.tsx';
 
@@ -62,9 +62,9 @@ export function PlanTree({ tree }: { readonly tree: string }) {
 /** Asks the server for the plan, after a login if there is none. */
 export function StatementPlan({ database, sql }: { readonly database: string | null; readonly sql: string }) {
   const [outcome, setOutcome] = useState<Plan | Error>();
-  const session = useShared(login)?.session;
+  const session = useObservable(login)?.session;
   useEffect(() => {
-    act('plan', { database, sql }).then(setOutcome, (error: unknown) => setOutcome(error as Error));
+    postAction('plan', { database, sql }).then(setOutcome, (error: unknown) => setOutcome(error as Error));
   }, [database, sql, session]);
   if (outcome === undefined) return <p class="loading quiet">Loading…</p>;
   if (outcome instanceof LoginRequired)

@@ -3,7 +3,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { quoteIdentifier } from '../../../parser/quoting.ts';
 import type { SchemaObject } from '../../reports/api.ts';
-import { act, messageOf } from '../server.ts';
+import { messageOf, postAction } from '../server.ts';
 import { Failure } from './layout.tsx';
 
 interface LevelProps {
@@ -39,7 +39,7 @@ export function SchemaBrowser(props: LevelProps) {
   const [objects, setObjects] = useState<readonly SchemaObject[] | string>();
   useEffect(() => {
     const names = { ...(database !== undefined && { database }), ...(table !== undefined && { table }) };
-    act('schema', names).then(setObjects, (error: unknown) => setObjects(messageOf(error)));
+    postAction('schema', names).then(setObjects, (error: unknown) => setObjects(messageOf(error)));
   }, [database, table, props.revision]);
   if (objects === undefined) return <p class="loading quiet">Loading…</p>;
   if (typeof objects === 'string') return <Failure>{objects}</Failure>;

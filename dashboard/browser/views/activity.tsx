@@ -8,16 +8,16 @@ import { LoginForm } from '../parts/login-form.tsx';
 import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { kill, LoginRequired, useView } from '../server.ts';
 
-interface Victim {
+interface KillTarget {
   readonly target: 'query' | 'connection';
   readonly id: number;
   readonly account: string;
   readonly statement: string | null;
 }
 
-type Choose = (victim: Victim) => void;
+type SelectKillTarget = (victim: KillTarget) => void;
 
-function KillButton({ victim, choose }: { readonly victim: Victim; readonly choose: Choose }) {
+function KillButton({ victim, choose }: { readonly victim: KillTarget; readonly choose: SelectKillTarget }) {
   const label = victim.target === 'query' ? 'Kill statement' : 'Kill connection';
   return (
     <button type="button" class="danger" aria-label={`${label} ${victim.id}`} onClick={() => choose(victim)}>
@@ -26,7 +26,7 @@ function KillButton({ victim, choose }: { readonly victim: Victim; readonly choo
   );
 }
 
-function KillDialog({ victim, onClose }: { readonly victim: Victim; readonly onClose: () => void }) {
+function KillDialog({ victim, onClose }: { readonly victim: KillTarget; readonly onClose: () => void }) {
   const { target, id, account, statement } = victim;
   const [error, setError] = useState<Error>();
   const confirm = (): void => void kill(target, id).then(onClose, (thrown: unknown) => setError(thrown as Error));
@@ -58,11 +58,11 @@ function KillDialog({ victim, onClose }: { readonly victim: Victim; readonly onC
   );
 }
 
-function victimOf({ connectionId, account, statement }: OpenTransaction, target: Victim['target']): Victim {
+function killTargetOf({ connectionId, account, statement }: OpenTransaction, target: KillTarget['target']): KillTarget {
   return { target, id: connectionId, account, statement };
 }
 
-function Party({ transaction, nowMs }: { readonly transaction: OpenTransaction; readonly nowMs: number }) {
+function TransactionSummary({ transaction, nowMs }: { readonly transaction: OpenTransaction; readonly nowMs: number }) {
   const { connectionId, account, startedMs, statement, locks } = transaction;
   return (
     <>
@@ -75,7 +75,15 @@ function Party({ transaction, nowMs }: { readonly transaction: OpenTransaction; 
   );
 }
 
-function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs: number; readonly choose: Choose }) {
+function LockWaitItem({
+  wait,
+  nowMs,
+  choose,
+}: {
+  readonly wait: LockWait;
+  readonly nowMs: number;
+  readonly choose: SelectKillTarget;
+}) {
   const { waiter, holder, waitedMs, object } = wait;
   return (
     <li class="wait">
@@ -83,8 +91,8 @@ function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs
         <h3>
           Waiting {duration(waitedMs)} {object !== null && `for ${object}`}
         </h3>
-        <Party transaction={waiter} nowMs={nowMs} />
-        <KillButton victim={victimOf(waiter, 'query')} choose={choose} />
+        <TransactionSummary transaction={waiter} nowMs={nowMs} />
+        <KillButton victim={killTargetOf(waiter, 'query')} choose={choose} />
       </div>
       <div>
         <h3>Blocked by {holder?.isIdle === true && <Badge tone="warning">idle transaction</Badge>}</h3>
@@ -95,8 +103,8 @@ function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs
           </p>
         ) : (
           <>
-            <Party transaction={holder} nowMs={nowMs} />
-            <KillButton victim={victimOf(holder, 'connection')} choose={choose} />
+            <TransactionSummary transaction={holder} nowMs={nowMs} />
+            <KillButton victim={killTargetOf(holder, 'connection')} choose={choose} />
           </>
         )}
       </div>
@@ -104,7 +112,15 @@ function Wait({ wait, nowMs, choose }: { readonly wait: LockWait; readonly nowMs
   );
 }
 
-function Lists({ data, nowMs, choose }: { readonly data: Data; readonly nowMs: number; readonly choose: Choose }) {
+function ActivityLists({
+  data,
+  nowMs,
+  choose,
+}: {
+  readonly data: Data;
+  readonly nowMs: number;
+  readonly choose: SelectKillTarget;
+}) {
   const { waits, running, idle } = data;
   return (
     <>
@@ -114,7 +130,7 @@ function Lists({ data, nowMs, choose }: { readonly data: Data; readonly nowMs: n
         ) : (
           <ul>
             {waits.map((wait) => (
-              <Wait key={wait.waiter.connectionId} wait={wait} nowMs={nowMs} choose={choose} />
+              <LockWaitItem key={wait.waiter.connectionId} wait={wait} nowMs={nowMs} choose={choose} />
             ))}
           </ul>
         )}
@@ -144,7 +160,11 @@ function Lists({ data, nowMs, choose }: { readonly data: Data; readonly nowMs: n
             numeric('Locks', ({ locks }) => locks, count),
             numeric('Writes', ({ writes }) => writes, count),
             column('Account', ({ account }) => account),
-            column('Action', (row) => <KillButton victim={victimOf(row, 'connection')} choose={choose} />, 'action'),
+            column(
+              'Action',
+              (row) => <KillButton victim={killTargetOf(row, 'connection')} choose={choose} />,
+              'action',
+            ),
           ]}
           rows={idle}
           keyOf={({ connectionId }) => connectionId}
@@ -156,12 +176,12 @@ function Lists({ data, nowMs, choose }: { readonly data: Data; readonly nowMs: n
 }
 
 export function Activity({ status }: { readonly status: Status }) {
-  const [victim, choose] = useState<Victim>();
+  const [victim, choose] = useState<KillTarget>();
   return (
     <>
       <ViewHead title="Activity" />
       <Await view={useView('activity', 3000)}>
-        {(data) => <Lists data={data} nowMs={status.nowMs} choose={choose} />}
+        {(data) => <ActivityLists data={data} nowMs={status.nowMs} choose={choose} />}
       </Await>
       {victim !== undefined && <KillDialog victim={victim} onClose={() => choose(undefined)} />}
     </>

@@ -7,8 +7,8 @@ import { Badge, Card, Empty, Failure, ViewHead } from '../parts/layout.tsx';
 import { LoginForm } from '../parts/login-form.tsx';
 import { PlanTree } from '../parts/plan.tsx';
 import { SchemaBrowser } from '../parts/schema-browser.tsx';
-import { act, LoginRequired, login, messageOf } from '../server.ts';
-import { draft, useShared } from '../state.ts';
+import { LoginRequired, login, messageOf, postAction } from '../server.ts';
+import { consoleDraft, useObservable } from '../state.ts';
 
 const CHANGES_SCHEMA = /\b(create|drop|alter|rename|flashback|restore)\b/i;
 
@@ -72,7 +72,7 @@ function Outcome({ outcome: { results, omittedResults, error } }: { readonly out
 }
 
 function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
-  const text = useShared(draft);
+  const text = useObservable(consoleDraft);
   const editor = useRef<HTMLTextAreaElement>(null);
   const [outcome, setOutcome] = useState<QueryOutcome>();
   const [failure, setFailure] = useState<string>();
@@ -84,7 +84,7 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
     if (isRunning || sql.trim() === '') return;
     setRunning(true);
     setFailure(undefined);
-    void act('query', { sql })
+    void postAction('query', { sql })
       .then(setOutcome, fail)
       .then(() => {
         setRunning(false);
@@ -118,14 +118,14 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
             autocapitalize="off"
             placeholder="SELECT VERSION();"
             value={text}
-            onInput={(event) => draft.set(event.currentTarget.value)}
+            onInput={(event) => consoleDraft.set(event.currentTarget.value)}
             onKeyDown={onKeyDown}
           />
           <div class="buttons">
             <button type="button" class="primary" aria-disabled={isRunning} onClick={runEditor}>
               {isRunning ? 'Running…' : 'Run'}
             </button>
-            <button type="button" disabled={!isRunning} onClick={() => void act('cancel', {}).catch(fail)}>
+            <button type="button" disabled={!isRunning} onClick={() => void postAction('cancel', {}).catch(fail)}>
               Cancel
             </button>
             <span class="quiet">Ctrl+Enter runs the selection, or everything.</span>
@@ -152,12 +152,12 @@ function Workbench({ onSessionEnd }: { readonly onSessionEnd: () => void }) {
 }
 
 export function Console() {
-  const current = useShared(login);
+  const current = useObservable(login);
   const [hasEnded, setEnded] = useState(false);
   const logOut = (): void => {
     const forget = (): void => login.set(null);
     setEnded(false);
-    act('logout', {}).then(forget, forget);
+    postAction('logout', {}).then(forget, forget);
   };
   return (
     <>

@@ -2,11 +2,11 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { HeatGroup, HeatMap, Status } from '../../reports/api.ts';
-import { clockTime, compact, decimal } from '../format.ts';
-import { Await, Card, Choice, Empty, SpanChoice, ViewHead } from '../parts/layout.tsx';
+import { clockTime, compactNumber, decimal } from '../format.ts';
+import { Await, Card, Choice, Empty, TimeSpanSelector, ViewHead } from '../parts/layout.tsx';
 import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { spanMinutes, type Theme, theme, useShared } from '../state.ts';
+import { spanMinutes, type Theme, theme, useObservable } from '../state.ts';
 
 type Kind = 'reads' | 'writes';
 type Color = readonly [red: number, green: number, blue: number];
@@ -16,7 +16,7 @@ const KINDS = [
   ['writes', 'Writes'],
 ] as const;
 /** From cold to hot. The lightness changes steadily, so the scale does not depend on telling hues apart. */
-const RAMPS: Readonly<Record<Theme, readonly Color[]>> = {
+const COLOR_SCALES: Readonly<Record<Theme, readonly Color[]>> = {
   light: [
     [254, 240, 190],
     [253, 190, 100],
@@ -54,7 +54,7 @@ interface CellsProps {
 /** Draws one pixel for each cell. The style sheet enlarges them. */
 function Cells({ cells, highest, label, heightPixels, onPoint }: CellsProps) {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const ramp = RAMPS[useShared(theme)];
+  const ramp = COLOR_SCALES[useObservable(theme)];
   const [width, height] = [cells[0]?.length ?? 0, cells.length];
   useEffect(() => {
     const context = canvas.current?.getContext('2d');
@@ -92,7 +92,7 @@ function nameOf({ table, part }: HeatGroup): string {
   return part === '' ? table : `${table}, ${part}`;
 }
 
-function Picture({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
+function HeatMapChart({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
   const { startMs, columnMs, columns } = map;
   const [pointed, setPointed] = useState('Point at a cell for its key range and rate.');
   const groups = map.groups.filter(({ rows }) => rows.some((row) => row[kind].some((value) => value > 0)));
@@ -111,7 +111,7 @@ function Picture({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) 
       <div class="heat-key">
         <span class="quiet">{pointed}</span>
         <span class="heat-scale">
-          0 <Cells cells={LEGEND} highest={1} label="Color scale" heightPixels={10} /> {compact(highest)}/s
+          0 <Cells cells={LEGEND} highest={1} label="Color scale" heightPixels={10} /> {compactNumber(highest)}/s
         </span>
       </div>
       {groups.map((group) => (
@@ -144,7 +144,7 @@ function Picture({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) 
   );
 }
 
-function Busiest({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
+function BusiestRanges({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) {
   const ranges = map.groups.flatMap((group) =>
     group.rows.map(({ range, [kind]: values }) => ({
       name: nameOf(group),
@@ -189,22 +189,22 @@ export function Heat({ status }: { readonly status: Status }) {
 
 function HeatOfStores() {
   const [kind, setKind] = useState<Kind>('reads');
-  const view = useView('heat', 10_000, `?minutes=${useShared(spanMinutes)}`);
+  const view = useView('heat', 10_000, `?minutes=${useObservable(spanMinutes)}`);
   const unit = `keys ${kind === 'reads' ? 'read' : 'written'} per second`;
   return (
     <>
       <ViewHead title="Heat map">
         <Choice<Kind> label="Kind of load" options={KINDS} value={kind} onChange={setKind} />
-        <SpanChoice />
+        <TimeSpanSelector />
       </ViewHead>
       <Await view={view}>
         {(map) => (
           <>
             <Card title="Key ranges over time" note={unit}>
-              <Picture key={kind} map={map} kind={kind} />
+              <HeatMapChart key={kind} map={map} kind={kind} />
             </Card>
             <Card title="Busiest ranges" note={unit}>
-              <Busiest map={map} kind={kind} />
+              <BusiestRanges map={map} kind={kind} />
             </Card>
           </>
         )}

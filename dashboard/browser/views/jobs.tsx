@@ -1,7 +1,7 @@
 /** Schema changes, backups and columnar replicas, with their progress. */
 
 import type { BackupJob, ColumnarJob, Jobs as Data, DdlJob, Status } from '../../reports/api.ts';
-import { bytes, count, duration, moment, plural } from '../format.ts';
+import { bytes, count, duration, plural, timestampText } from '../format.ts';
 import { Await, Badge, Card, Empty, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
 import { type Column, column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
@@ -32,12 +32,12 @@ function timeColumns<Job extends Pick<DdlJob, 'startedMs' | 'finishedMs'>>(nowMs
   const took = ({ startedMs, finishedMs }: Job): number | null =>
     startedMs === null ? null : Math.max(0, (finishedMs ?? nowMs) - startedMs);
   return [
-    numeric('Started', ({ startedMs }) => startedMs, moment),
+    numeric('Started', ({ startedMs }) => startedMs, timestampText),
     numeric('Duration', took, (ms) => (typeof ms === 'number' && ms < 1000 ? '< 1 s' : duration(ms))),
   ];
 }
 
-function Lists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Data; readonly nowMs: number }) {
+function JobLists({ data: { ddl, backups, columnar }, nowMs }: { readonly data: Data; readonly nowMs: number }) {
   const backupCell = ({ kind, target, message }: BackupJob) => (
     <>
       {kind} <code>{target}</code>
@@ -112,7 +112,7 @@ export function Jobs({ status }: { readonly status: Status }) {
   return (
     <>
       <ViewHead title="Jobs" />
-      <Await view={useView('jobs', 3000)}>{(data) => <Lists data={data} nowMs={status.nowMs} />}</Await>
+      <Await view={useView('jobs', 3000)}>{(data) => <JobLists data={data} nowMs={status.nowMs} />}</Await>
     </>
   );
 }

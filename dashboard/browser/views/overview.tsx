@@ -1,24 +1,24 @@
 /** The present load, the graphs, the ways to connect and the largest tables. */
 
 import type { GraphName, History, Status, TableSize } from '../../reports/api.ts';
-import { bytes, compact, count, decimal, duration, type Format, percent, seconds } from '../format.ts';
+import { bytes, compactNumber, count, decimal, duration, type Format, percent, seconds } from '../format.ts';
 import { Graph } from '../parts/graph.tsx';
-import { Await, Card, CopyButton, Empty, Facts, SpanChoice, ViewHead } from '../parts/layout.tsx';
+import { Await, Card, CopyButton, Empty, LabeledValueList, TimeSpanSelector, ViewHead } from '../parts/layout.tsx';
 import { numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { spanMinutes, useShared } from '../state.ts';
+import { spanMinutes, useObservable } from '../state.ts';
 
 const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, format: Format])[] = [
-  ['queries', 'Queries', 'per second', compact],
+  ['queries', 'Queries', 'per second', compactNumber],
   ['latency', 'Latency', 'percentiles, logarithmic', duration],
-  ['errors', 'Errors', 'per second', compact],
-  ['connections', 'Connections', 'open', compact],
+  ['errors', 'Errors', 'per second', compactNumber],
+  ['connections', 'Connections', 'open', compactNumber],
   ['cpu', 'CPU', 'share of one core', percent],
   ['memory', 'Memory', 'resident', bytes],
   ['disk', 'Disk', 'free space', bytes],
   ['lag', 'Binlog and replica lag', 'slowest of each kind', seconds],
-  ['replicas', 'Replica health', 'regions with a fault', compact],
-  ['elections', 'Elections', 'won in ten seconds', compact],
+  ['replicas', 'Replica health', 'regions with a fault', compactNumber],
+  ['elections', 'Elections', 'won in ten seconds', compactNumber],
   ['sync', 'Sync latency', 'median of the Raft log', seconds],
 ];
 const CLUSTER_GRAPHS: readonly GraphName[] = ['replicas', 'elections'];
@@ -36,7 +36,7 @@ function Tiles({ status: { load, members } }: { readonly status: Status }) {
     ['Connections', count(load.connections)],
     ['Processes up', `${up} of ${members.length}`],
   ] as const;
-  return <Facts kind="tiles" facts={tiles.map(([name, value]) => [name, isKnown ? value : '–'])} />;
+  return <LabeledValueList kind="tiles" facts={tiles.map(([name, value]) => [name, isKnown ? value : '–'])} />;
 }
 
 function Graphs({ history: { timesMs, graphs }, status }: { readonly history: History; readonly status: Status }) {
@@ -70,7 +70,7 @@ function Graphs({ history: { timesMs, graphs }, status }: { readonly history: Hi
   );
 }
 
-function Connect({ status, database }: { readonly status: Status; readonly database: string }) {
+function ConnectionInstructions({ status, database }: { readonly status: Status; readonly database: string }) {
   const { port } = status;
   const host = ['0.0.0.0', '::'].includes(status.host) ? location.hostname.replace(/^\[|\]$/g, '') : status.host;
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}/${encodeURIComponent(database)}`;
@@ -96,18 +96,18 @@ function Connect({ status, database }: { readonly status: Status; readonly datab
 }
 
 export function Overview({ status }: { readonly status: Status }) {
-  const history = useView('history', 5000, `?minutes=${useShared(spanMinutes)}`);
+  const history = useView('history', 5000, `?minutes=${useObservable(spanMinutes)}`);
   const tables = useView('tables', 30_000);
   return (
     <>
       <ViewHead title="Overview">
-        <SpanChoice />
+        <TimeSpanSelector />
       </ViewHead>
       <Tiles status={status} />
       <Await view={history}>{(data) => <Graphs history={data} status={status} />}</Await>
       <div class="grid">
         <Card title="Connect">
-          <Connect status={status} database={tables.data?.[0]?.database ?? ''} />
+          <ConnectionInstructions status={status} database={tables.data?.[0]?.database ?? ''} />
         </Card>
         <Card title="Largest tables" note="estimated">
           <Await view={tables}>

@@ -2,12 +2,23 @@
 
 import { useState } from 'preact/hooks';
 import type { Digest, FailedStatement, SlowQuery } from '../../reports/api.ts';
-import { count, decimal, digestText, duration, moment } from '../format.ts';
-import { Await, Badge, Card, Choice, Dialog, Empty, type Fact, Facts, Meter, ViewHead } from '../parts/layout.tsx';
+import { count, decimal, digestText, duration, timestampText } from '../format.ts';
+import {
+  Await,
+  Badge,
+  Card,
+  Choice,
+  Dialog,
+  Empty,
+  type LabeledValue,
+  LabeledValueList,
+  Meter,
+  ViewHead,
+} from '../parts/layout.tsx';
 import { StatementPlan } from '../parts/plan.tsx';
 import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
-import { openInConsole, route, useShared } from '../state.ts';
+import { openInConsole, route, useObservable } from '../state.ts';
 
 const INTERVAL_MS = 10_000;
 const OTHER_DIGESTS = '(statements beyond the limit on digests)';
@@ -23,7 +34,7 @@ interface Details {
   readonly text: string;
   /** The statement to explain. */
   readonly sample: string | null;
-  readonly facts: readonly Fact[];
+  readonly facts: readonly LabeledValue[];
 }
 
 interface ListProps {
@@ -31,7 +42,7 @@ interface ListProps {
   readonly show: (details: Details) => void;
 }
 
-function Opener({ details, show }: { readonly details: Details; readonly show: ListProps['show'] }) {
+function StatementButton({ details, show }: { readonly details: Details; readonly show: ListProps['show'] }) {
   return (
     <button type="button" class="statement" onClick={() => show(details)}>
       <code class="clamped">{details.text}</code>
@@ -57,7 +68,7 @@ function digestDetails(digest: Digest): Details {
       ['Mean rows examined', perExecution(digest.rowsExamined)],
       ['Mean rows sent', perExecution(digest.rowsSent)],
       ['Mean rows changed', perExecution(digest.rowsAffected)],
-      ['Last seen', moment(digest.lastSeenMs)],
+      ['Last seen', timestampText(digest.lastSeenMs)],
     ],
   };
 }
@@ -69,7 +80,7 @@ function slowDetails(query: SlowQuery): Details {
     sample: query.statement,
     facts: [
       ['Database', query.database || '–'],
-      ['Finished', moment(query.atMs)],
+      ['Finished', timestampText(query.atMs)],
       ['Duration', duration(query.tookMs)],
       ['Account', query.account],
       ['Gateway', query.gateway],
@@ -86,7 +97,7 @@ function Digests({ matches, show }: ListProps) {
         {({ digests }) => (
           <Table<Digest>
             columns={[
-              wideColumn('Statement', (digest) => <Opener details={digestDetails(digest)} show={show} />),
+              wideColumn('Statement', (digest) => <StatementButton details={digestDetails(digest)} show={show} />),
               column('Database', ({ database }) => database ?? '–'),
               {
                 title: 'Total time',
@@ -128,11 +139,11 @@ function SlowQueries({ matches, show }: ListProps) {
         {({ queries }) => (
           <Table<SlowQuery>
             columns={[
-              wideColumn('Statement', (query) => <Opener details={slowDetails(query)} show={show} />),
+              wideColumn('Statement', (query) => <StatementButton details={slowDetails(query)} show={show} />),
               column('Account', ({ account }) => account),
               numeric('Duration', ({ tookMs }) => tookMs, duration),
               numeric('Rows read', ({ rowsExamined }) => rowsExamined, count),
-              numeric('Finished', ({ atMs }) => atMs, moment),
+              numeric('Finished', ({ atMs }) => atMs, timestampText),
             ]}
             rows={queries.filter(({ statement, account, database }) => matches(statement, account, database))}
             keyOf={({ gateway, atMs }) => `${gateway} ${atMs}`}
@@ -170,7 +181,7 @@ function Failures({ matches }: ListProps) {
               wideColumn('Statement', cell),
               column('Database', ({ database }) => database ?? '–'),
               numeric('Failures', (failure) => failure.count, count),
-              numeric('Latest', ({ atMs }) => atMs, moment),
+              numeric('Latest', ({ atMs }) => atMs, timestampText),
             ]}
             rows={failures.filter(({ statement, digest, message, database }) =>
               matches(statement, digest, message, database),
@@ -191,7 +202,7 @@ function DetailsDialog({ details, onClose }: { readonly details: Details; readon
   return (
     <Dialog title="Statement" onClose={onClose}>
       <pre>{text}</pre>
-      <Facts facts={facts} />
+      <LabeledValueList facts={facts} />
       {sample !== null && sample !== text && (
         <>
           <h3>Sample</h3>
@@ -209,7 +220,7 @@ function DetailsDialog({ details, onClose }: { readonly details: Details; readon
 }
 
 export function Statements() {
-  const tab = useShared(route);
+  const tab = useObservable(route);
   const [filter, setFilter] = useState('');
   const [details, show] = useState<Details>();
   const matches: ListProps['matches'] = (...texts) =>

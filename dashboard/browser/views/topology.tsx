@@ -2,7 +2,7 @@
 
 import type { BinlogReader, Channel, Member, Replication, Role, Status } from '../../reports/api.ts';
 import { bytes, count, duration, percent, seconds } from '../format.ts';
-import { Await, Badge, Card, Empty, Facts, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
+import { Await, Badge, Card, Empty, LabeledValueList, Meter, type Tone, ViewHead } from '../parts/layout.tsx';
 import { column, numeric, Table, wideColumn } from '../parts/table.tsx';
 import { useView } from '../server.ts';
 
@@ -80,7 +80,7 @@ function MemberBox({ member, status }: { readonly member: Member; readonly statu
           </Badge>
         ))}
       </div>
-      <Facts
+      <LabeledValueList
         facts={[
           ['Version', member.version || '–'],
           ['Uptime', duration(startedMs === 0 ? null : Math.max(0, nowMs - startedMs))],
@@ -95,7 +95,7 @@ function MemberBox({ member, status }: { readonly member: Member; readonly statu
   );
 }
 
-function Links({ replication: { readers, channels } }: { readonly replication: Replication }) {
+function ReplicationTables({ replication: { readers, channels } }: { readonly replication: Replication }) {
   return (
     <>
       <Card title="Binlog readers">
@@ -163,7 +163,7 @@ export function Topology({ status }: { readonly status: Status }) {
           )
         );
       })}
-      <Await view={replication}>{(data) => <Links replication={data} />}</Await>
+      <Await view={replication}>{(data) => <ReplicationTables replication={data} />}</Await>
     </>
   );
 }

@@ -11,7 +11,7 @@ import { Json, type JsonNode, jsonObject, largeJsonObject } from '../../types/js
 import type { Batch } from '../../vector/batch.ts';
 import { datumBytes } from '../../vector/row-store.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../evaluation-context.ts';
@@ -21,11 +21,11 @@ import { type Accumulator, type DistinctValues, NO_GROUP } from './accumulator.t
 import { Concatenation, maxConcatLength } from './concatenation.ts';
 
 /** Forwards each distinct combination of arguments once per group. Rows with a NULL argument are skipped. */
-export class Distinct implements Accumulator, DistinctValues {
+export class DistinctAccumulator implements Accumulator, DistinctValues {
   readonly #args: readonly CompiledExpression[];
   readonly #inner: Accumulator;
   readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
-  #seen: Set<GroupKey>[] = [];
+  #seenKeysByGroup: Set<GroupKey>[] = [];
   #memoryBytes = 0;
   #rejectsNewValues = false;
   refused = new Int32Array(0);
@@ -52,11 +52,11 @@ export class Distinct implements Accumulator, DistinctValues {
     context.memory.release(this.#memoryBytes);
     this.#memoryBytes = 0;
     this.#rejectsNewValues = false;
-    this.#seen = this.#seen.map(() => new Set());
+    this.#seenKeysByGroup = this.#seenKeysByGroup.map(() => new Set());
   }
 
   reserve(count: number): void {
-    while (this.#seen.length < count) this.#seen.push(new Set());
+    while (this.#seenKeysByGroup.length < count) this.#seenKeysByGroup.push(new Set());
     this.#inner.reserve(count);
   }
 
@@ -67,7 +67,7 @@ export class Distinct implements Accumulator, DistinctValues {
     const fresh = groups.map((group, i) => {
       if (group < 0) return NO_GROUP;
       const key = this.#keyAt(columns, i);
-      const seen = this.#seen[group]!;
+      const seen = this.#seenKeysByGroup[group]!;
       if (key === undefined || seen.has(key)) return NO_GROUP;
       if (this.#rejectsNewValues) {
         this.refused[i] = group;
@@ -241,7 +241,7 @@ export class JsonAggregate implements Accumulator {
   constructor(args: readonly CompiledExpression[], expressions: readonly Expression[]) {
     this.#args = args;
     this.#toNode = jsonNodeOf(expressions.at(-1)!);
-    this.#keyText = textFunction(args[0]!.type);
+    this.#keyText = valueFormatterOf(args[0]!.type);
   }
 
   reserve(count: number): void {

@@ -7,7 +7,7 @@ import { AssertionError } from '../../../base/index.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { type CompiledExpression, compileExpression } from '../compile.ts';
 import type { Accumulator } from './accumulator.ts';
-import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
+import { DistinctAccumulator, GroupConcat, JsonAggregate } from './collecting.ts';
 import { concatOrderOf } from './concatenation.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
@@ -26,7 +26,7 @@ export function compileAggregate(descriptor: AggregateDescriptor): CompiledAggre
   const make = accumulatorFactory(descriptor);
   if (!descriptor.distinct) return { type: descriptor.type, accumulator: make };
   const args = descriptor.args.map(compileExpression);
-  return { type: descriptor.type, distinctArgs: args, accumulator: () => new Distinct(args, make()) };
+  return { type: descriptor.type, distinctArgs: args, accumulator: () => new DistinctAccumulator(args, make()) };
 }
 
 function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator {

@@ -4,7 +4,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.t
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum, NonNullDatum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { AggregateDescriptor, AggregateOrder } from './descriptor.ts';
@@ -36,7 +36,7 @@ export class Concatenation {
   ) {
     this.#type = type;
     this.#separator = separator;
-    this.#argumentFormatters = args.map((arg) => textFunction(arg.type));
+    this.#argumentFormatters = args.map((arg) => valueFormatterOf(arg.type));
   }
 
   /** Formats a value of the argument at this position. */

@@ -22,12 +22,12 @@ import {
   decimalType,
   doubleType,
   jsonType,
-  NOT_FIXED,
+  NOT_FIXED_DECIMALS,
   stringType,
   withNullable,
 } from '../result-types.ts';
 import { geometryType } from '../spatial/arguments.ts';
-import { needsNumbers, refuseGeometries } from '../spatial/refuse-geometries.ts';
+import { refuseGeometries, requiresNumericArguments } from '../spatial/refuse-geometries.ts';
 
 export interface AggregateOrder {
   readonly expression: Expression;
@@ -109,7 +109,7 @@ export function resolveAggregate(
   if (counts === undefined) throw sqlErrors.spDoesNotExist('FUNCTION', name);
   if (args.length < counts[0] || args.length > counts[1]) throw sqlErrors.wrongParamcountToNativeFct(name);
   refuseGeometries(canonical, args);
-  if (args.some(isVector) && needsNumbers(canonical)) throw sqlErrors.wrongArguments(canonical);
+  if (args.some(isVector) && requiresNumericArguments(canonical)) throw sqlErrors.wrongArguments(canonical);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
   const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
   const rounded = distinct ? args.map(roundedToDeclaredScale) : args;
@@ -208,7 +208,7 @@ function percentileSignature(arg: Expression, percentage: Expression): Aggregate
 function sumSignature(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOptions): AggregateSignature {
   const numeric = arg.type.class === 'enum' || arg.type.class === 'set' ? 'real' : numericClassOf(arg);
   if (numeric === 'real') {
-    const type = doubleType(arg.type.class === 'real' ? arg.type.scale : NOT_FIXED);
+    const type = doubleType(arg.type.class === 'real' ? arg.type.scale : NOT_FIXED_DECIMALS);
     return { args: [castTo(arg, 'real', binaryCollation)], type: name === 'avg' ? averageType(type, resolve) : type };
   }
   const { integer, scale } = precisionOf(arg.type);
@@ -221,7 +221,7 @@ function sumSignature(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOpti
 
 function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
   if (type.class === 'real') {
-    return type.scale < NOT_FIXED ? doubleType(Math.min(type.scale + resolve.divPrecisionIncrement, 30)) : doubleType();
+    return type.scale < NOT_FIXED_DECIMALS ? doubleType(Math.min(type.scale + resolve.divPrecisionIncrement, 30)) : doubleType();
   }
   const { integer, scale } = precisionOf(type);
   const increment = resolve.divPrecisionIncrement;

@@ -7,7 +7,7 @@ import type { Datum } from '../../types/datum.ts';
 import type { Batch } from '../../vector/batch.ts';
 import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { bytesOf, geometryOf } from '../spatial/arguments.ts';
+import { encodeGeometry, geometryOf } from '../spatial/arguments.ts';
 import type { Accumulator } from './accumulator.ts';
 
 /** The estimated ratio of a parsed geometry's heap size to its encoded size. */
@@ -47,6 +47,6 @@ export class GeometryAggregate implements Accumulator {
     const [first] = geometries;
     return first === undefined
       ? null
-      : bytesOf(first.srid, narrowestCollectionOf(geometries.map(({ shape }) => shape)));
+      : encodeGeometry(first.srid, narrowestCollectionOf(geometries.map(({ shape }) => shape)));
   }
 }

@@ -5,7 +5,7 @@ import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Batch } from '../../vector/batch.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -15,7 +15,7 @@ import { type Accumulator, growTo } from './accumulator.ts';
 /** MIN and MAX compare ENUM and SET values as strings, unlike ORDER BY. */
 function minMaxComparator(type: FieldType): Comparator {
   if (type.class !== 'enum' && type.class !== 'set') return comparatorOf(type);
-  const text = textFunction(type);
+  const text = valueFormatterOf(type);
   return (left, right) => type.collation.compare(text(left as number), text(right as number));
 }
 

@@ -13,8 +13,15 @@ import { intOfBytes, temporalToDecimal } from '../cast/cast.ts';
 import { decimalOfJsonNumber } from '../cast/json-cast.ts';
 import { roundHalfEven } from '../cast/number-text.ts';
 import { fitTimeFraction } from '../cast/temporal-cast.ts';
-import { textFunction } from '../cast/text-of.ts';
-import { type Assignment, type AssignmentSite, formatValueForError, isStrict, noteTruncation, report } from './site.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
+import {
+  type Assignment,
+  type AssignmentSite,
+  formatValueForError,
+  isStrict,
+  noteTruncation,
+  throwOrWarn,
+} from './site.ts';
 
 const MAX_FLOAT = 3.4028234663852886e38;
 
@@ -29,7 +36,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
   const { min, max } = integerRange(to);
   const clamp = (value: number | bigint, site: AssignmentSite): Datum => {
     if (value >= min && value <= max) return value;
-    report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+    throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return value < min ? min : max;
   };
   if (isHexLiteral) return (value, site) => clamp(intOfBytes(value as Uint8Array), site);
@@ -42,14 +49,14 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
       return (value, site) => clamp(integerOfReal(value as number), site);
     case 'string':
     case 'bytes': {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => {
         const given = text(value);
         const { value: number, length } = parseDecimalPrefix(given);
         if (number === undefined) return reportInvalidNumber('integer', formatValueForError(value, given), site, 0);
         const whole = clamp(number.round(0).coefficient, site);
         if (whole === number.round(0).coefficient && !restIsSpace(given, length)) {
-          report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+          throwOrWarn(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
         }
         return whole;
       };
@@ -83,7 +90,7 @@ function integerOfReal(value: number): number | bigint {
 
 /** Reports error 1366 and returns `zero`, which is stored instead. */
 function reportInvalidNumber(kind: string, text: string, site: AssignmentSite, zero: Datum): Datum {
-  report(site, sqlErrors.truncatedWrongValueForField(kind, text, site.column.name, site.row));
+  throwOrWarn(site, sqlErrors.truncatedWrongValueForField(kind, text, site.column.name, site.row));
   return zero;
 }
 
@@ -111,7 +118,7 @@ function jsonNumber(value: NonNullDatum, site: AssignmentSite): Decimal {
   if (number !== undefined) return number;
   const { name, type } = site.column;
   const target = type.class === 'int' ? 'INTEGER' : type.class === 'decimal' ? 'DECIMAL' : 'DOUBLE';
-  report(site, sqlErrors.invalidJsonValueForCast(target, name, site.row));
+  throwOrWarn(site, sqlErrors.invalidJsonValueForCast(target, name, site.row));
   return Decimal.zero;
 }
 
@@ -121,11 +128,11 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
   const fit = (value: Decimal, site: AssignmentSite): Datum => {
     const rounded = value.round(scale);
     if (to.unsigned && value.sign < 0) {
-      report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+      throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
       return Decimal.zero.round(scale);
     }
     if (rounded.integerDigits > precision - scale) {
-      report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+      throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
       return Decimal.limit(precision, scale, value.sign < 0);
     }
     if (value.scale > scale && rounded.compare(value) !== 0) {
@@ -135,7 +142,7 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
   };
   if (isHexLiteral) return (value, site) => fit(Decimal.fromInt(intOfBytes(value as Uint8Array)), site);
   if (from.class === 'string' || from.class === 'bytes') {
-    const text = textFunction(from);
+    const text = valueFormatterOf(from);
     return (value, site) => {
       const given = text(value);
       const { value: number, length } = parseDecimalPrefix(given);
@@ -163,7 +170,7 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
   const fit = (value: number, site: AssignmentSite): Datum => {
     const rounded = scaled ? roundReal(value, to.scale) : value;
     if ((to.unsigned && rounded < 0) || Math.abs(rounded) > limit) {
-      report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+      throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
       if (rounded < 0) return to.unsigned ? 0 : -limit;
       return limit;
     }
@@ -179,7 +186,7 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
       return (value, site) => fit(value as number, site);
     case 'string':
     case 'bytes': {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => fit(realOfText(text(value), site), site);
     }
     default: {
@@ -208,11 +215,11 @@ function realOfText(text: string, site: AssignmentSite): number {
   const match = DOUBLE_PREFIX.exec(text);
   const value = match === null ? 0 : Number(match[0]);
   if (!Number.isFinite(value)) {
-    report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+    throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return value < 0 ? -Number.MAX_VALUE : Number.MAX_VALUE;
   }
   if (match === null || !restIsSpace(text, match[0].length)) {
-    report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+    throwOrWarn(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
   }
   return value + 0;
 }

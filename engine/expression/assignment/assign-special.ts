@@ -8,9 +8,9 @@ import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { intOfBytes } from '../cast/cast.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { currentLocalDate } from './assign-temporal.ts';
-import { type Assignment, type AssignmentSite, formatValueForError, report } from './site.ts';
+import { type Assignment, type AssignmentSite, formatValueForError, throwOrWarn } from './site.ts';
 
 /** Strings are read as big-endian bit strings, and numbers as their two's complement. */
 export function assignBit(from: FieldType): Assignment {
@@ -22,14 +22,14 @@ export function assignBit(from: FieldType): Assignment {
     const { name } = site.column;
     const isBelowZero = from.class === 'decimal' && (value as Decimal).sign < 0;
     const error = site.context.sqlMode.strict && !isBelowZero ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
-    report(site, error(name, site.row));
+    throwOrWarn(site, error(name, site.row));
     return canonicalInt((1n << BigInt(length)) - 1n);
   };
 }
 
 function bitValueConverter(from: FieldType): (value: NonNullDatum) => bigint {
   if (from.class === 'string' || from.class === 'bytes' || from.class === 'json') {
-    const text = textFunction(from);
+    const text = valueFormatterOf(from);
     return (value) => {
       const bytes = value instanceof Uint8Array ? value : Buffer.from(text(value), 'utf8');
       const first = bytes.findIndex((byte) => byte !== 0);
@@ -88,7 +88,7 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
     case 'string':
       break;
   }
-  const text = textFunction(from);
+  const text = valueFormatterOf(from);
   return (value, site) => yearOfText(text(value), (given) => formatValueForError(value, given), site);
 }
 
@@ -98,7 +98,7 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
  */
 function yearInRange(year: number, zeroIs2000: boolean, site: AssignmentSite): number | undefined {
   if (year < 0 || (year >= 100 && year < FIRST_YEAR) || year > LAST_YEAR) {
-    report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
+    throwOrWarn(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return undefined;
   }
   if (year >= 100 || (year === 0 && !zeroIs2000)) return year;
@@ -109,7 +109,7 @@ function yearOfText(text: string, show: (text: string) => string, site: Assignme
   const { value, length } = parseDecimalPrefix(text);
   const { name } = site.column;
   if (value === undefined) {
-    report(site, sqlErrors.truncatedWrongValueForField('integer', show(text), name, site.row));
+    throwOrWarn(site, sqlErrors.truncatedWrongValueForField('integer', show(text), name, site.row));
     return 0;
   }
   const year = yearInRange(value.round(0).toNumber(), text.trim().length !== 4, site);
@@ -151,7 +151,7 @@ const REPLACEMENT_CHARACTER = '\ufffd';
 function enumOrSetTextConverter(from: FieldType, to: FieldType): (value: NonNullDatum) => string {
   const { charset } = to;
   if (from.class === 'bytes') return (value) => charset.decode(value as Uint8Array) ?? REPLACEMENT_CHARACTER;
-  const textOf = textFunction(from);
+  const textOf = valueFormatterOf(from);
   return (value) => {
     const text = textOf(value);
     return charset.canEncode(text) ? text : (charset.decode(charset.encode(text)) ?? REPLACEMENT_CHARACTER);
@@ -165,7 +165,7 @@ function checkedEnumIndex(index: bigint, to: FieldType, site: AssignmentSite): D
 }
 
 function reportDataTruncated(site: AssignmentSite): void {
-  report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+  throwOrWarn(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
 }
 
 /** Returns the 1-based index of a member, or 0 if there is none. */

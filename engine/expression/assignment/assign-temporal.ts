@@ -16,17 +16,17 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json } from '../../types/json.ts';
 import { clampTime, type ParsedTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { fitTimeFraction, splitDecimal, temporalOf } from '../cast/temporal-cast.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { fitTimeFraction, splitSecondsFraction, temporalOf } from '../cast/temporal-cast.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import {
   type Assignment,
   type AssignmentSite,
+  addNote,
   formatValueForError,
   isStrict,
-  note,
-  report,
   storableDateRules,
+  throwOrWarn,
 } from './site.ts';
 
 /** Numbers at least this large are read as a date with a time. */
@@ -39,7 +39,7 @@ const MAX_TIMESTAMP = (2 ** 31 - 1) * MICROS_PER_SECOND + 999_999;
 type Fault = 'truncated' | 'out of range';
 
 /** In strict mode every problem is reported as `Incorrect … value`. Otherwise the warning names the kind of problem. */
-function faultError(fault: Fault, text: string, site: AssignmentSite): SqlError {
+function temporalProblemError(fault: Fault, text: string, site: AssignmentSite): SqlError {
   const { name, type } = site.column;
   const kind = type.name === 'timestamp' ? 'datetime' : type.name;
   if (isStrict(site.context)) return sqlErrors.incorrectTemporalForColumn(kind, text, name, site.row);
@@ -48,23 +48,23 @@ function faultError(fault: Fault, text: string, site: AssignmentSite): SqlError 
     : sqlErrors.warnDataOutOfRange(name, site.row);
 }
 
-function reportFault(fault: Fault, text: string, site: AssignmentSite): void {
-  report(site, faultError(fault, text, site));
+function reportTemporalProblem(fault: Fault, text: string, site: AssignmentSite): void {
+  throwOrWarn(site, temporalProblemError(fault, text, site));
 }
 
 export function assignDateTime(from: FieldType, to: FieldType): Assignment {
   switch (from.class) {
     case 'datetime':
-      return (value, site) => fitDateTime(value as DateTime, () => textFunction(from)(value), site);
+      return (value, site) => fitDateTime(value as DateTime, () => valueFormatterOf(from)(value), site);
     case 'time':
       return (value, site) => {
         const today = currentLocalDate(site.context);
-        return fitDateTime(today.plus(0, value as number) ?? today, () => textFunction(from)(value), site);
+        return fitDateTime(today.plus(0, value as number) ?? today, () => valueFormatterOf(from)(value), site);
       };
     case 'int':
     case 'real':
     case 'decimal': {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => fromNumber(decimalOf(value, from), text(value), site);
     }
     case 'json':
@@ -75,11 +75,11 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
           return fromText(root, site);
         }
-        report(site, sqlErrors.invalidJsonValueForCast(to.name.toUpperCase(), site.column.name, site.row));
+        throwOrWarn(site, sqlErrors.invalidJsonValueForCast(to.name.toUpperCase(), site.column.name, site.row));
         return DateTime.zero;
       };
     default: {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => fromText(formatValueForError(value, text(value)), site);
     }
   }
@@ -94,13 +94,13 @@ function dateParsingRules({ context: { sqlMode } }: AssignmentSite): DateRules {
 function fromText(text: string, site: AssignmentSite): Datum {
   const parsed = parseDateTime(text, dateParsingRules(site));
   if (parsed === undefined) {
-    reportFault(isWellFormedInvalidDate(text) ? 'out of range' : 'truncated', text, site);
+    reportTemporalProblem(isWellFormedInvalidDate(text) ? 'out of range' : 'truncated', text, site);
     return DateTime.zero;
   }
   let { value } = parsed;
   if (parsed.offsetSeconds !== undefined)
     value = fromUtcOffsetToZone(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
-  if (parsed.truncated) reportFault('truncated', text, site);
+  if (parsed.truncated) reportTemporalProblem('truncated', text, site);
   return fitDateTime(value, () => text, site);
 }
 
@@ -110,13 +110,13 @@ function isWellFormedInvalidDate(text: string): boolean {
 }
 
 function fromNumber(number: Decimal, text: string, site: AssignmentSite): Datum {
-  const { whole, micros } = splitDecimal(site.context, number);
+  const { whole, micros } = splitSecondsFraction(site.context, number);
   const parsed = number.sign < 0 ? undefined : dateTimeFromNumber(whole, dateParsingRules(site));
   if (parsed === undefined) {
-    reportFault(number.sign < 0 || whole > MAX_DATETIME_NUMBER ? 'out of range' : 'truncated', text, site);
+    reportTemporalProblem(number.sign < 0 || whole > MAX_DATETIME_NUMBER ? 'out of range' : 'truncated', text, site);
     return DateTime.zero;
   }
-  if (micros > 0 && !parsed.hasTime && whole > 0) reportFault('truncated', text, site);
+  if (micros > 0 && !parsed.hasTime && whole > 0) reportTemporalProblem('truncated', text, site);
   const value = micros === 0 || !parsed.hasTime ? parsed.value : parsed.value.plus(0, micros);
   return fitDateTime(value ?? parsed.value, () => text, site);
 }
@@ -140,20 +140,20 @@ function fitDateTime(value: DateTime, text: () => string, site: AssignmentSite):
     ? value.truncateTo(to.scale)
     : roundToColumnPrecision(value, to, context);
   if (rounded === undefined) {
-    report(site, sqlErrors.datetimeFunctionOverflow('datetime'));
+    throwOrWarn(site, sqlErrors.datetimeFunctionOverflow('datetime'));
     return DateTime.zero;
   }
   const fitted = to.name === 'date' ? rounded.dateOnly() : rounded;
   if (!dateFollowsRules(fitted, storableDateRules(context))) {
-    reportFault('out of range', text(), site);
+    reportTemporalProblem('out of range', text(), site);
     return DateTime.zero;
   }
   if (to.name === 'timestamp') return fitTimestamp(fitted, text, site);
   if (fitted.hasZeroPart && (fitted.isZero ? sqlMode.noZeroDate : sqlMode.noZeroInDate)) {
-    reportFault('out of range', text(), site);
+    reportTemporalProblem('out of range', text(), site);
     return DateTime.zero;
   }
-  if (fitted.micros !== rounded.micros) note(site, faultError('truncated', text(), site));
+  if (fitted.micros !== rounded.micros) addNote(site, temporalProblemError('truncated', text(), site));
   return fitted.firstOccurrence();
 }
 
@@ -171,12 +171,12 @@ function fitTimestamp(value: DateTime, text: () => string, site: AssignmentSite)
   const { context, column, row } = site;
   const utc = isMoment ? instantOf(value, context.timeZone) : 0;
   if (utc < MIN_TIMESTAMP || utc > MAX_TIMESTAMP) {
-    reportFault('out of range', text(), site);
+    reportTemporalProblem('out of range', text(), site);
     return DateTime.zero;
   }
   if (!isInDstGap(value, context.timeZone)) return value;
-  if (isStrict(context)) reportFault('out of range', text(), site);
-  else report(site, sqlErrors.warnInvalidTimestamp(column.name, row));
+  if (isStrict(context)) reportTemporalProblem('out of range', text(), site);
+  else throwOrWarn(site, sqlErrors.warnInvalidTimestamp(column.name, row));
   return localTimeAt(utc + value.microsecond, context.timeZone) ?? value;
 }
 
@@ -193,12 +193,12 @@ export function assignTime(from: FieldType): Assignment {
     case 'int':
     case 'real':
     case 'decimal': {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => {
-        const { whole, micros } = splitDecimal(site.context, decimalOf(value, from));
+        const { whole, micros } = splitSecondsFraction(site.context, decimalOf(value, from));
         const parsed = timeFromNumber(whole);
         if (whole >= FIRST_DATETIME_NUMBER && parsed?.outOfRange === false) {
-          note(site, faultError('truncated', text(value), site));
+          addNote(site, temporalProblemError('truncated', text(value), site));
         }
         const signed = decimalOf(value, from).sign < 0 ? -micros : micros;
         return storeTime(parsed && withMicros(parsed, signed), text(value), site);
@@ -215,11 +215,11 @@ export function assignTime(from: FieldType): Assignment {
         return storeTime(parseTime(text, site.context.sqlMode.timeTruncateFractional), text, site);
       };
     default: {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (value, site) => {
         const given = text(value);
         if (given.trim() === '') return 0;
-        if (/^\s*\d+-\d+-\d+\s+\d+:/.test(given)) note(site, faultError('truncated', given, site));
+        if (/^\s*\d+-\d+-\d+\s+\d+:/.test(given)) addNote(site, temporalProblemError('truncated', given, site));
         const parsed = parseTime(given, site.context.sqlMode.timeTruncateFractional);
         return storeTime(parsed, formatValueForError(value, given), site);
       };
@@ -233,10 +233,10 @@ function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
 
 function storeTime(parsed: ParsedTime | undefined, text: string, site: AssignmentSite): Datum {
   if (parsed === undefined) {
-    reportFault(/^\s*-?\d/.test(text) ? 'out of range' : 'truncated', text, site);
+    reportTemporalProblem(/^\s*-?\d/.test(text) ? 'out of range' : 'truncated', text, site);
     return 0;
   }
-  if (parsed.outOfRange) reportFault('out of range', text, site);
-  else if (parsed.truncated) reportFault('truncated', text, site);
+  if (parsed.outOfRange) reportTemporalProblem('out of range', text, site);
+  else if (parsed.truncated) reportTemporalProblem('truncated', text, site);
   return fitTime(parsed.value, site);
 }

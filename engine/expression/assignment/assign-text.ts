@@ -9,9 +9,9 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
 import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { takeCodePoints } from '../text/code-points.ts';
-import { type Assignment, type AssignmentSite, isStrict, noteTruncation, report } from './site.ts';
+import { type Assignment, type AssignmentSite, isStrict, noteTruncation, throwOrWarn } from './site.ts';
 
 /** Returns the capacity of a TEXT or BLOB type in bytes, or undefined for the types with a declared length. */
 function byteLimit(type: FieldType): number | undefined {
@@ -40,8 +40,8 @@ function declaredLengthInBytes(type: FieldType): number {
 export function assignText(from: FieldType, to: FieldType): Assignment {
   const bytesAllowed = byteLimit(to);
   if (from.class === 'real' && bytesAllowed === undefined) return realToText(to);
-  const text = from.class === 'bytes' || isBitString(from) ? undefined : textFunction(from);
-  const binary = textFunction(from);
+  const text = from.class === 'bytes' || isBitString(from) ? undefined : valueFormatterOf(from);
+  const binary = valueFormatterOf(from);
   const fit = (value: string, site: AssignmentSite): string =>
     bytesAllowed === undefined ? fitCharacters(value, to, site) : fitBytes(value, to, bytesAllowed, site);
   const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
@@ -98,7 +98,10 @@ function fitToCharset(text: string, to: FieldType, site: AssignmentSite): string
 }
 
 function reportBadString(bytes: Uint8Array, site: AssignmentSite): void {
-  report(site, sqlErrors.truncatedWrongValueForField('string', formatBytesForError(bytes), site.column.name, site.row));
+  throwOrWarn(
+    site,
+    sqlErrors.truncatedWrongValueForField('string', formatBytesForError(bytes), site.column.name, site.row),
+  );
 }
 
 function fitCharacters(value: string, to: FieldType, site: AssignmentSite): string {
@@ -133,12 +136,12 @@ function truncateAndReport(value: string, kept: string, to: FieldType, site: Ass
 
 function reportTooLong(site: AssignmentSite): void {
   const error = isStrict(site.context) ? sqlErrors.dataTooLong : sqlErrors.warnDataTruncated;
-  report(site, error(site.column.name, site.row));
+  throwOrWarn(site, error(site.column.name, site.row));
 }
 
 export function assignBytes(from: FieldType, to: FieldType): Assignment {
   const limit = byteLimit(to) ?? to.length;
-  const text = textFunction(from);
+  const text = valueFormatterOf(from);
   const bytesOf = (value: Parameters<Assignment>[0]): Uint8Array => {
     if (value instanceof Uint8Array) return value;
     return isBitString(from) ? Buffer.from(text(value), 'latin1') : from.charset.encode(text(value));

@@ -17,7 +17,7 @@ const PACKED_FLOATS_NOTE: SqlWarning = {
  * The form in which each assigned vector was written. It follows the value through program variables, a trigger's NEW row
  * and generated columns, whose types do not tell the form.
  */
-const writtenForms = new WeakMap<Uint8Array, VectorFormat>();
+const inputFormatByVector = new WeakMap<Uint8Array, VectorFormat>();
 
 /** Raises a note, once per statement, if the session reads a column of this format as text. */
 export function notePackedFloats(context: AssignmentSite['context'], columnFormat: VectorInfo['format']): void {
@@ -28,7 +28,7 @@ export function notePackedFloats(context: AssignmentSite['context'], columnForma
 }
 
 /** Returns the format that a column has after it was given a value in the form `given`. */
-function formatAfter(
+function formatAfterWrite(
   context: AssignmentSite['context'],
   column: VectorInfo,
   given: VectorFormat,
@@ -41,9 +41,9 @@ function formatAfter(
 }
 
 /** Returns undefined for a value that was read from a column whose format is undecided. */
-function formOfVector({ format }: VectorInfo, vector: Uint8Array): VectorFormat | undefined {
-  if (format === 'undecided') return writtenForms.get(vector);
-  return format ?? writtenForms.get(vector) ?? 'text';
+function inputFormatOf({ format }: VectorInfo, vector: Uint8Array): VectorFormat | undefined {
+  if (format === 'undecided') return inputFormatByVector.get(vector);
+  return format ?? inputFormatByVector.get(vector) ?? 'text';
 }
 
 export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: boolean): Assignment {
@@ -53,14 +53,14 @@ export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: 
       const vector = convert(value);
       const isPacked = from.vector === undefined && wasPackedFloatInput(value, vector);
       const inputForm = isPacked ? 'binary' : 'text';
-      const form = from.vector === undefined ? inputForm : formOfVector(from.vector, vector);
+      const form = from.vector === undefined ? inputForm : inputFormatOf(from.vector, vector);
       if (form === undefined) return vector;
-      const format = formatAfter(context, to.vector!, form);
+      const format = formatAfterWrite(context, to.vector!, form);
       if (isPacked && notesPackedFloats) notePackedFloats(context, format);
       if (to.vector!.format === form) return vector;
       // Other statements may share `vector`, so the form is recorded for a new view of its bytes.
       const assigned = vector.subarray();
-      writtenForms.set(assigned, form);
+      inputFormatByVector.set(assigned, form);
       return assigned;
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;

@@ -21,7 +21,7 @@ import { assignBit, assignEnum, assignSet, assignYear } from './assign-special.t
 import { assignDateTime, assignTime } from './assign-temporal.ts';
 import { assignBytes, assignText, withBinaryInput } from './assign-text.ts';
 import { assignVector } from './assign-vector.ts';
-import { type Assignment, type AssignmentSite, type AssignmentTarget, report } from './site.ts';
+import { type Assignment, type AssignmentSite, type AssignmentTarget, throwOrWarn } from './site.ts';
 
 export interface AssignmentOptions {
   /** The source is a literal like x'41' or 0x41, which counts as a number in numeric columns. */
@@ -94,7 +94,7 @@ function assignNull(site: AssignmentSite, refusesNull: boolean): Datum {
   if (type.geometry !== undefined) throw spatialErrors.badNull(name);
   const error = sqlErrors.badNull(name);
   if (refusesNull && !site.context.ignoreErrors) throw error;
-  if (isFirstNullForColumn(site)) report(site, error);
+  if (isFirstNullForColumn(site)) throwOrWarn(site, error);
   return zeroValue(type);
 }
 

@@ -28,12 +28,12 @@ export interface AssignmentSite {
 export type Assignment = (value: NonNullDatum, site: AssignmentSite) => Datum;
 
 /** Throws the error in strict mode, and otherwise adds it as a warning. */
-export function report(site: AssignmentSite, error: SqlError): void {
+export function throwOrWarn(site: AssignmentSite, error: SqlError): void {
   reportDataError(site.context, error);
 }
 
 /** Adds a note, which never becomes an error. */
-export function note(site: AssignmentSite, error: SqlError): void {
+export function addNote(site: AssignmentSite, error: SqlError): void {
   site.context.warn({ level: 'Note', errno: error.errno, message: error.message });
 }
 

@@ -34,7 +34,7 @@ import {
   realOfText,
 } from './number-text.ts';
 import { datetimeConverter, timeConverter, yearConverter } from './temporal-cast.ts';
-import { textFunction } from './text-of.ts';
+import { valueFormatterOf } from './text-of.ts';
 import { vectorConverter } from './vector-cast.ts';
 
 export type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
@@ -93,7 +93,7 @@ const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
  */
 const BRANCHING_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'nullif']);
 
-const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp_replace', 'regexp_substr']);
+const OTHER_NO_WARNING_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp_replace', 'regexp_substr']);
 
 /**
  * Returns true if MySQL converts the string to DOUBLE without a warning, or an error in strict mode, even if it is not a number. That
@@ -103,7 +103,8 @@ function convertsWithoutWarning(source: Expression): boolean {
   if (source.kind === 'call' && BRANCHING_FUNCTIONS.has(source.name)) {
     return source.args.some((arg) => arg.kind === 'column' && arg.type.class === 'string');
   }
-  if (source.kind === 'call') return CONDITIONAL_FUNCTIONS.has(source.name) || OTHER_QUIET_FUNCTIONS.has(source.name);
+  if (source.kind === 'call')
+    return CONDITIONAL_FUNCTIONS.has(source.name) || OTHER_NO_WARNING_FUNCTIONS.has(source.name);
   if (source.kind !== 'column' || source.name === 'group_concat') return false;
   return (
     source.name === 'min' ||
@@ -160,7 +161,7 @@ function toInt(source: Expression, unsigned: boolean): Converter {
           return unsigned ? int : asSigned(int);
         };
       }
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (context, value) => intOfText(context, text(value), unsigned);
     }
   }
@@ -177,7 +178,7 @@ function realToInt(source: Expression, unsigned: boolean): Converter {
     const real = value as number;
     if (real >= 2 ** 63 || real < -(2 ** 63)) {
       if (isComputed) throw sqlErrors.dataOutOfRange('BIGINT', printExpression(source, true));
-      if (warns) reportTruncated(context, 'INTEGER', textFunction(source.type)(real));
+      if (warns) reportTruncated(context, 'INTEGER', valueFormatterOf(source.type)(real));
     }
     return intOfReal(real, unsigned);
   };
@@ -215,7 +216,7 @@ function toDouble(source: Expression): Converter {
       return (context, value) => jsonToReal(context, value as Json);
     default: {
       if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes((value as Uint8Array).subarray(-8)));
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       if (convertsWithoutWarning(source)) return (_context, value) => parseRealWithoutWarning(text(value));
       return (context, value) => realOfText(context, text(value));
     }
@@ -260,7 +261,7 @@ function toDecimal(source: Expression): Converter {
     default: {
       if (isHexLiteral(source))
         return (_context, value) => Decimal.fromInt(intOfBytes((value as Uint8Array).subarray(-8)));
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (context, value) => decimalOfText(context, text(value));
     }
   }
@@ -274,7 +275,7 @@ function toText(from: FieldType, to: FieldType): Converter {
   if (from.class === 'bytes' || isBitString(from)) {
     return (context, value) => {
       const bytes =
-        value instanceof Uint8Array ? value : bytesOfBinaryString(textFunction(from)(value as NonNullDatum));
+        value instanceof Uint8Array ? value : bytesOfBinaryString(valueFormatterOf(from)(value as NonNullDatum));
       const text = to.charset.decodeExactly(padToCodeUnits(bytes, to.charset));
       if (text !== undefined) return text;
       context.warnError(
@@ -283,14 +284,14 @@ function toText(from: FieldType, to: FieldType): Converter {
       return null;
     };
   }
-  const text = textFunction(from);
+  const text = valueFormatterOf(from);
   return (_context, value) => text(value);
 }
 
 function toBytes(from: FieldType): Converter {
   if (from.class === 'bytes') return identity;
   if (from.class === 'string') return (_context, value) => from.charset.encode(value as string);
-  const text = textFunction(from);
+  const text = valueFormatterOf(from);
   if (from.class === 'enum' || from.class === 'set') return (_context, value) => from.charset.encode(text(value));
   if (from.class === 'json') return (_context, value) => Buffer.from(text(value), 'utf8');
   return (_context, value) => bytesOfBinaryString(text(value));

@@ -24,7 +24,7 @@ import {
   isDateConditional,
   isEnumOrSetConditional,
   mapBranches,
-  withDateOfToday,
+  withCurrentDate,
 } from './implicit-cast.ts';
 import { fitTimeFraction } from './temporal-cast.ts';
 
@@ -60,7 +60,7 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
  */
 function asTemporal(expression: Expression, { class: target, name }: FieldType): Expression {
   if (name === 'year') return expression;
-  if (target === 'datetime') return withDateOfToday(expression);
+  if (target === 'datetime') return withCurrentDate(expression);
   if (target === 'time' && isDateAddOrSub(expression)) return castNode(expression, datetimeType(6));
   const isNumber = target === 'real' || target === 'decimal';
   const isDateOrText = expression.kind === 'call' && expression.name === 'date or text';

@@ -44,7 +44,7 @@ export function castDateToNumber(expression: Expression): Expression {
  * Prepares a value to be read as a date. A time that ADDTIME or SUBTIME returns as a string is relative to the current
  * date, like a TIME.
  */
-export function withDateOfToday(expression: Expression): Expression {
+export function withCurrentDate(expression: Expression): Expression {
   if (!isTimeAddOrSub(expression)) return expression;
   return callOf('with date of today', [expression], expression.type);
 }
@@ -79,7 +79,7 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
       return type.class === 'bytes' ? expression : castNode(expression, bytesType(byteLength(type)));
     case 'datetime':
       if (type.class === 'datetime') return expression;
-      return castNode(withDateOfToday(expression), datetimeType(fractionalSecondsPrecision(expression)));
+      return castNode(withCurrentDate(expression), datetimeType(fractionalSecondsPrecision(expression)));
     case 'time':
       if (type.class === 'time') return expression;
       if (isDateAddOrSub(expression))
@@ -168,7 +168,7 @@ export function convertToCollation(expression: Expression, collation: Collation)
 }
 
 /** Casts a JSON document to its text form. */
-export function jsonText(expression: Expression): Expression {
+export function castJsonToText(expression: Expression): Expression {
   return { ...castNode(expression, stringType(textLength(expression.type), jsonCollation)), coercibility: 2 };
 }
 
@@ -219,7 +219,7 @@ function dateAddPrecision({ args }: CallExpression): number {
  * Returns the fractional seconds precision of a value that is read as a number of seconds. Strings always have six
  * digits.
  */
-export function numericFractionOf(expression: Expression): number {
+export function numericSecondsPrecision(expression: Expression): number {
   const { class: typeClass } = expression.type;
   return typeClass === 'string' || typeClass === 'bytes' ? 6 : fractionalSecondsPrecision(expression);
 }

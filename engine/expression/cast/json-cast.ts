@@ -15,7 +15,7 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { parseJsonText } from '../json/parse-json.ts';
-import { textFunction } from './text-of.ts';
+import { valueFormatterOf } from './text-of.ts';
 
 type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
@@ -42,7 +42,7 @@ export function jsonNodeOf(source: Expression): (value: NonNullDatum) => JsonNod
     case 'int':
       if (isBooleanCall(source)) return (value) => value !== 0;
       if (from.name === 'bit') {
-        const text = textFunction(from);
+        const text = valueFormatterOf(from);
         return (value) => ({ kind: 'opaque', fieldType: 16, bytes: bytesOfBinaryString(text(value)) });
       }
       return (value) => BigInt(value as number | bigint);
@@ -64,7 +64,7 @@ export function jsonNodeOf(source: Expression): (value: NonNullDatum) => JsonNod
     case 'null':
       return () => null;
     default:
-      return textFunction(from);
+      return valueFormatterOf(from);
   }
 }
 

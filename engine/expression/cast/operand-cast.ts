@@ -15,7 +15,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { liftRows } from '../compiled-node.ts';
+import { nodeFromRowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -26,8 +26,8 @@ import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullab
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { conversionNode } from './implicit-cast.ts';
 import { decimalOfText, realOfText } from './number-text.ts';
-import { splitDecimal, statementDateTime, textToDateTime } from './temporal-cast.ts';
-import { textFunction } from './text-of.ts';
+import { splitSecondsFraction, statementDateTime, textToDateTime } from './temporal-cast.ts';
+import { valueFormatterOf } from './text-of.ts';
 
 /** Returns whether the expression has the same value for every row of one execution. */
 export function isRuntimeConstant(expression: Expression): boolean {
@@ -44,7 +44,7 @@ export function isPlaceholder(expression: Expression): boolean {
  * Returns whether `expression` is a BIGINT or wide DECIMAL whose adjacent values a comparison as doubles could not
  * distinguish.
  */
-export function isBeyondDouble(expression: Expression, beside: Expression): boolean {
+export function exceedsDoublePrecision(expression: Expression, beside: Expression): boolean {
   const { type } = expression;
   if (expression.kind !== 'column' && !isPlaceholder(beside)) return false;
   if (type.name === 'bigint') return !isOutOfRange(beside, type);
@@ -61,7 +61,7 @@ function isOutOfRange(expression: Expression, { unsigned }: FieldType): boolean 
 }
 
 /** Converts a string that is compared with a BIGINT or DECIMAL, keeping all of its digits. */
-export function exactNumber(expression: Expression): Expression {
+export function castToExactNumber(expression: Expression): Expression {
   return conversionNode('exact number', expression, decimalType(65, 30));
 }
 
@@ -81,7 +81,7 @@ export function castLiteralToDate(expression: Expression, beside: FieldType): Ex
 }
 
 /** Converts any other string that is compared with a DATE or DATETIME. An invalid date becomes the zero date. */
-export function comparedDate(expression: Expression, beside: FieldType): Expression {
+export function castForDateComparison(expression: Expression, beside: FieldType): Expression {
   return conversionNode(beside.name === 'date' ? 'compared date' : 'compared datetime', expression, datetimeType(6));
 }
 
@@ -111,7 +111,7 @@ export function dateTextOfJson(expression: Expression, type: FieldType): Express
 }
 
 /** Rounds a double to the number of decimals that both sides of a comparison declare. */
-export function inFixedDigits(expression: Expression, digits: number): Expression {
+export function roundToFixedScale(expression: Expression, digits: number): Expression {
   return conversionNode('in fixed digits', expression, doubleType(digits));
 }
 
@@ -123,23 +123,23 @@ export function dateStringWithFallback(date: Expression, text: Expression): Expr
   return { ...text, kind: 'call', name: 'date or text', args: [date, text] };
 }
 
-function ofText(name: string, body: (context: EvaluationContext, text: string) => Datum) {
+function defineStringCast(name: string, body: (context: EvaluationContext, text: string) => Datum) {
   return castDefinition(name, (call): Converter => {
-    const text = textFunction(call.args[0]!.type);
+    const text = valueFormatterOf(call.args[0]!.type);
     return (context, value) => body(context, text(value));
   });
 }
 
 const PLAIN_NUMBER = /^\s*[+-]?(?:\d{1,65}(?:\.\d{0,30})?|\.\d{1,30})\s*$/;
 
-const exactNumberFunction = ofText('exact number', (context, text) => {
+const exactNumberFunction = defineStringCast('exact number', (context, text) => {
   return PLAIN_NUMBER.test(text) ? decimalOfText(context, text) : Decimal.fromDouble(realOfText(context, text));
 });
 
 const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
   const { type } = call.args[0]!;
   const toInt = converter(call.args[0]!, bigintType());
-  const text = isTextual(type.class) ? textFunction(type) : undefined;
+  const text = isTextual(type.class) ? valueFormatterOf(type) : undefined;
   return (context, value) => {
     if (type.class === 'datetime') return (value as DateTime).year;
     if (text !== undefined && /^\s*0{1,3}\s*$/.test(text(value))) return 2000;
@@ -151,7 +151,7 @@ const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
 
 function defineStringToDateCast(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
   const isLiteral = name.endsWith('literal');
-  return ofText(name, (context, text) => {
+  return defineStringCast(name, (context, text) => {
     const lenient = { ...lenientDatesIn(context.sqlMode), cutsFraction: context.sqlMode.timeTruncateFractional };
     const { noZeroDate, noZeroInDate } = context.sqlMode;
     const rules = { ...lenient, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
@@ -187,7 +187,7 @@ function comparableDateOfNumber(number: number, isDate: boolean): DateTime {
  * for an invalid date.
  */
 function exactDateTime(context: EvaluationContext, value: Decimal): DateTime | undefined {
-  const { whole, micros } = splitDecimal(context, value);
+  const { whole, micros } = splitSecondsFraction(context, value);
   const date = whole === 0 ? undefined : dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value;
   return date === undefined || micros === 0 ? date : date.plus(0, micros);
 }
@@ -229,8 +229,8 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     resolve: ([date, text]) => dateStringWithFallback(date!, text!),
     compile: (call, [date, text]) => {
-      const print = textFunction(call.args[0]!.type);
-      return liftRows({ type: call.type, pure: true }, [date!, text!], (row, context) => {
+      const print = valueFormatterOf(call.args[0]!.type);
+      return nodeFromRowFunction({ type: call.type, pure: true }, [date!, text!], (row, context) => {
         const value = date!.row(row, context);
         return value === null ? text!.row(row, context) : print(value);
       });
@@ -240,7 +240,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     const power = 10 ** call.type.scale;
     return (_context, value) => Math.round((value as number) * power) / power;
   }),
-  ofText('number of date', (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
+  defineStringCast('number of date', (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
   castDefinition('date text of json', (call): Converter => {
     const toDateTime = converter(call.args[0]!, datetimeType(6));
     return (context, value) => {
@@ -251,7 +251,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       return (root as JsonTemporal).kind === 'date' ? date.toDateString() : date.toString(6);
     };
   }),
-  ofText('with date of today', (context, text) => {
+  defineStringCast('with date of today', (context, text) => {
     const time = /^-?\d+:/.test(text) ? parseTime(text) : undefined;
     if (time === undefined) return text;
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
@@ -285,7 +285,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     }),
   ),
   // An invalid time compares as a string would, so letters sort after digits.
-  ofText('fixed time', (context, text) => {
+  defineStringCast('fixed time', (context, text) => {
     const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
     if (parsed !== undefined) return parsed.value;
     return text < '-' ? -ABOVE_MAX_TIME_MICROS : ABOVE_MAX_TIME_MICROS;

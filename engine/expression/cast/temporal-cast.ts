@@ -13,7 +13,7 @@ import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { reportInvalidJsonCast } from './json-cast.ts';
 import { intOfDecimal, intOfReal } from './number-text.ts';
-import { textFunction } from './text-of.ts';
+import { valueFormatterOf } from './text-of.ts';
 
 type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
 
@@ -97,7 +97,7 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
         return null;
       };
     default: {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (context, value) => textToDateTime(context, text(value));
     }
   }
@@ -124,7 +124,7 @@ export function fitTimeFraction({ sqlMode }: EvaluationContext, micros: number, 
 }
 
 /** Splits off the fraction as microseconds. It is rounded half up, or truncated under TIME_TRUNCATE_FRACTIONAL. */
-export function splitDecimal(
+export function splitSecondsFraction(
   { sqlMode }: EvaluationContext,
   value: Decimal,
 ): { readonly whole: number; readonly micros: number } {
@@ -134,7 +134,7 @@ export function splitDecimal(
 }
 
 function decimalToDateTime(context: EvaluationContext, value: Decimal): DateTime | null {
-  const { whole, micros } = splitDecimal(context, value);
+  const { whole, micros } = splitSecondsFraction(context, value);
   return numberToDateTime(context, whole, micros, value.toString());
 }
 
@@ -182,14 +182,14 @@ export function timeConverter(from: FieldType): Converter {
         return null;
       };
     default: {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (context, value) => textToTime(context, text(value));
     }
   }
 }
 
 function decimalToTime(context: EvaluationContext, value: Decimal): number | null {
-  const { whole, micros } = splitDecimal(context, value);
+  const { whole, micros } = splitSecondsFraction(context, value);
   return numberToTime(context, whole, micros, value.toString());
 }
 
@@ -231,7 +231,7 @@ export function yearConverter(from: FieldType): Converter {
     case 'decimal':
       return (context, value) => yearOf(context, intOfDecimal(context, value as Decimal, false));
     default: {
-      const text = textFunction(from);
+      const text = valueFormatterOf(from);
       return (context, value) => {
         const digits = text(value);
         const [, number, rest = ''] = /^\s*([+-]?\d{1,15})(.*)$/s.exec(digits) ?? [];

@@ -8,12 +8,12 @@ import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { doubleCastText, fixedPointText, floatCastText } from '../../types/number-text.ts';
 import { timeText } from '../../types/time-value.ts';
-import { NOT_FIXED } from '../result-types.ts';
+import { NOT_FIXED_DECIMALS } from '../result-types.ts';
 
 export type ValueFormatter = (value: NonNullDatum) => string;
 
 /** Returns the function that formats non-null values of `type`. */
-export function textFunction(type: FieldType): ValueFormatter {
+export function valueFormatterOf(type: FieldType): ValueFormatter {
   const text = plainFormatter(type);
   if (!type.zerofill || (type.class !== 'real' && type.class !== 'decimal')) return text;
   const width = type.class === 'real' ? type.length : type.length + (type.scale > 0 ? 1 : 0);
@@ -25,7 +25,7 @@ function plainFormatter(type: FieldType): ValueFormatter {
     case 'int':
       return integerFormatter(type);
     case 'real':
-      if (type.scale < NOT_FIXED) return (value) => fixedPointText(value as number, type.scale);
+      if (type.scale < NOT_FIXED_DECIMALS) return (value) => fixedPointText(value as number, type.scale);
       return type.name === 'float'
         ? (value) => floatCastText(value as number)
         : (value) => doubleCastText(value as number);

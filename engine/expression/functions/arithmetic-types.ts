@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../../types/field-type.ts';
 import { type Expression, isHexLiteral } from '../expression.ts';
-import { bigintType, decimalType, doubleType, NOT_FIXED } from '../result-types.ts';
+import { bigintType, decimalType, doubleType, NOT_FIXED_DECIMALS } from '../result-types.ts';
 import { isNumeric, isTemporal } from './type-groups.ts';
 
 export type NumericClass = 'int' | 'real' | 'decimal';
@@ -89,14 +89,14 @@ function cappedDecimalType(integer: number, scale: number, unsigned: boolean): F
 function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldType, increment: number): number {
   const a = declaredDecimals(left);
   const b = declaredDecimals(right);
-  if (a === NOT_FIXED || b === NOT_FIXED) return NOT_FIXED;
+  if (a === NOT_FIXED_DECIMALS || b === NOT_FIXED_DECIMALS) return NOT_FIXED_DECIMALS;
   const digits = operator === '*' ? a + b : operator === '/' ? a + increment : Math.max(a, b);
-  return Math.min(digits, NOT_FIXED);
+  return Math.min(digits, NOT_FIXED_DECIMALS);
 }
 
 function declaredDecimals(type: FieldType): number {
   if (type.class === 'null') return 0;
-  return isNumeric(type.class) || isTemporal(type.class) ? type.scale : NOT_FIXED;
+  return isNumeric(type.class) || isTemporal(type.class) ? type.scale : NOT_FIXED_DECIMALS;
 }
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';

@@ -71,13 +71,19 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   const rightClass = numericClassOf(right);
   let meeting = commonNumericClass(leftClass, rightClass);
   if (name === '/' && meeting === 'int') meeting = 'decimal';
-  let type = arithmeticType(name, hexAware(left), hexAware(right), meeting, options.divPrecisionIncrement);
+  let type = arithmeticType(
+    name,
+    arithmeticOperandType(left),
+    arithmeticOperandType(right),
+    meeting,
+    options.divPrecisionIncrement,
+  );
   if (name === '-' && options.sqlMode.noUnsignedSubtraction && type.class === 'int') type = bigintType();
   const nullable = left.type.nullable || right.type.nullable || name === '/' || name === '%';
   return callOf(name, [castNumeric(left, meeting), castNumeric(right, meeting)], withNullable(type, nullable));
 }
 
-function hexAware(expression: Expression) {
+function arithmeticOperandType(expression: Expression) {
   // Only YEAR columns are unsigned. A difference between years that functions return may be negative.
   if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
@@ -161,7 +167,10 @@ const integerDivide = immutableBinary('div', {
   resolve: ([left, right]) => {
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
     const to: NumericClass = bothInts ? 'int' : 'decimal';
-    const type = bigintType(hexAware(left).unsigned || hexAware(right).unsigned, quotientLength(left.type));
+    const type = bigintType(
+      arithmeticOperandType(left).unsigned || arithmeticOperandType(right).unsigned,
+      quotientLength(left.type),
+    );
     return callOf('div', [castNumeric(left, to), castNumeric(right, to)], type);
   },
   bind: (call) => {

@@ -19,24 +19,24 @@ import type { FieldType } from '../../types/field-type.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { castNode, castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
 import {
+  castForDateComparison,
   castForTimeComparison,
   castForYearComparison,
   castLiteralToDate,
   castNumberToDate,
   castNumberToTime,
-  comparedDate,
-  exactNumber,
-  inFixedDigits,
-  isBeyondDouble,
+  castToExactNumber,
+  exceedsDoublePrecision,
   isPlaceholder,
   isRuntimeConstant,
+  roundToFixedScale,
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
 import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, liftRows, vectorizeBinary } from '../compiled-node.ts';
+import { type CompiledNode, nodeFromRowFunction, vectorizeBinary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { type CallExpression, type ConstantExpression, callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -45,7 +45,7 @@ import {
   binaryCollation,
   booleanType,
   datetimeType,
-  NOT_FIXED,
+  NOT_FIXED_DECIMALS,
   timeType,
   withNullable,
 } from '../result-types.ts';
@@ -68,19 +68,24 @@ function comparisonTypeOf(left: Expression, right: Expression, required?: DateRu
   const b = right.type.class;
   if (a === 'null') return b === 'null' ? 'int' : comparisonTypeOf(right, right, required);
   if (b === 'null') return comparisonTypeOf(left, left, required);
-  if (a === 'json' || b === 'json') return isNumberJson(left, right) || isNumberJson(right, left) ? 'decimal' : 'json';
+  if (a === 'json' || b === 'json')
+    return isJsonLiteralAgainstBigint(left, right) || isJsonLiteralAgainstBigint(right, left) ? 'decimal' : 'json';
   if (isTemporal(a) || isTemporal(b)) {
     const meeting = temporalComparisonType(left, right, required);
     if (meeting !== undefined) return meeting;
   }
   if (isTextual(a) && isTextual(b)) return 'text';
-  if (isNumberString(left) ? isBeyondDouble(right, left) : isNumberString(right) && isBeyondDouble(left, right))
+  if (
+    isNumberString(left)
+      ? exceedsDoublePrecision(right, left)
+      : isNumberString(right) && exceedsDoublePrecision(left, right)
+  )
     return 'decimal';
   return commonNumericClass(comparisonClass(left), comparisonClass(right));
 }
 
 /** A JSON literal that is compared with a BIGINT column is read as a number, so that "5" equals 5. */
-function isNumberJson(json: Expression, beside: Expression): boolean {
+function isJsonLiteralAgainstBigint(json: Expression, beside: Expression): boolean {
   const isColumn = beside.kind === 'column' && beside.type.name === 'bigint';
   return isColumn && json.type.class === 'json' && hasOnlyLiterals(json);
 }
@@ -180,14 +185,16 @@ function castOperand(
     case 'year':
       return isYearColumn(expression) ? expression : castForYearComparison(expression);
     case 'decimal':
-      return isNumberString(expression) ? exactNumber(expression) : castTo(expression, 'decimal', binaryCollation);
+      return isNumberString(expression)
+        ? castToExactNumber(expression)
+        : castTo(expression, 'decimal', binaryCollation);
     case 'datetime':
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return castNumberToDate(expression, date);
       if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
       return strict && isRuntimeConstant(expression)
         ? castLiteralToDate(expression, date)
-        : comparedDate(expression, date);
+        : castForDateComparison(expression, date);
     case 'time':
       if (type.class === 'time') return expression;
       if (isNumeric(type.class)) return castNumberToTime(expression);
@@ -208,7 +215,8 @@ function castToComparableTypes(
   strict: boolean,
 ): Expression[] {
   const [left, right] = args;
-  const besideYear = (isYearColumn(left) && isFixedValue(right)) || (isYearColumn(right) && isFixedValue(left));
+  const besideYear =
+    (isYearColumn(left) && isConvertibleToYear(right)) || (isYearColumn(right) && isConvertibleToYear(left));
   if (!besideYear && args.some(isYearColumn) && args.some(({ type }) => type.class === 'datetime')) {
     const dates = args.map((arg) => (isYearColumn(arg) ? yearAsDate(arg) : arg));
     return castOperandsTo('datetime', dates, operation, options, strict);
@@ -218,7 +226,7 @@ function castToComparableTypes(
   return castOperandsTo(meeting, args, operation, options, strict);
 }
 
-function isFixedValue(expression: Expression): boolean {
+function isConvertibleToYear(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
   return isRuntimeConstant(expression) && !isPlaceholder(expression) && !['json', 'null', 'time'].includes(typeClass);
 }
@@ -226,7 +234,7 @@ function isFixedValue(expression: Expression): boolean {
 /**
  * Like `comparable` for the operands of BETWEEN and IN, where a string compared with a date need not be a valid date.
  */
-function listComparable(args: readonly Expression[], operation: string, options: ResolveOptions): Expression[] {
+function castListOperands(args: readonly Expression[], operation: string, options: ResolveOptions): Expression[] {
   return castOperandsTo(commonComparisonType(args, operation), args, operation, options, false);
 }
 
@@ -235,10 +243,10 @@ function listComparable(args: readonly Expression[], operation: string, options:
  * the doubles differ.
  */
 function commonFloatDecimals(args: readonly Expression[]): number | undefined {
-  if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED)) return undefined;
-  const digits = args.map((arg) => (isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED));
+  if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED_DECIMALS)) return undefined;
+  const digits = args.map((arg) => (isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS));
   const most = Math.max(...digits);
-  return most < NOT_FIXED ? most : undefined;
+  return most < NOT_FIXED_DECIMALS ? most : undefined;
 }
 
 function castOperandsTo(
@@ -254,7 +262,7 @@ function castOperandsTo(
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
   const encounter: ComparisonContext = { meeting, collation, strict, date };
   const digits = meeting === 'real' && operation !== ' IN ' ? commonFloatDecimals(args) : undefined;
-  if (digits !== undefined) return args.map((arg) => inFixedDigits(castTo(arg, 'real', binaryCollation), digits));
+  if (digits !== undefined) return args.map((arg) => roundToFixedScale(castTo(arg, 'real', binaryCollation), digits));
   const met = args.map((arg) => castOperand(arg, encounter));
   if (meeting === 'text') return met.map((arg) => convertToCollation(arg, collation));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
@@ -263,7 +271,7 @@ function castOperandsTo(
 
 function commonComparisonType(args: readonly Expression[], operation: string): ComparisonType {
   const [first, ...rest] = args as [Expression, ...Expression[]];
-  if (operation === 'between' && isYearColumn(first) && rest.every(isFixedValue)) return 'year';
+  if (operation === 'between' && isYearColumn(first) && rest.every(isConvertibleToYear)) return 'year';
   const classes = args.map((arg) => arg.type.class);
   if (operation === ' IN ' && rest.length > 1 && classes.includes('json')) return 'json';
   if (classes.includes('datetime') && classes.every((one) => one === 'null' || isTemporal(one) || isTextual(one))) {
@@ -353,7 +361,7 @@ function compileComparison(
 
 function compileNullSafe(call: CallExpression, a: CompiledNode, b: CompiledNode): CompiledNode {
   const compare = comparatorOf(call.args[0]!.type);
-  return liftRows({ type: call.type, pure: true, quiet: true }, [a, b], (row, context) => {
+  return nodeFromRowFunction({ type: call.type, pure: true, quiet: true }, [a, b], (row, context) => {
     const x = a.row(row, context);
     const y = b.row(row, context);
     if (x === null || y === null) return x === y ? 1 : 0;
@@ -372,7 +380,7 @@ const between: FunctionDefinition = {
   maxArgs: 3,
   traits: IMMUTABLE,
   resolve: (args, options) => {
-    const [value, low, high] = listComparable(args, 'between', options) as [Expression, Expression, Expression];
+    const [value, low, high] = castListOperands(args, 'between', options) as [Expression, Expression, Expression];
     return makeCallExpression('and', [makeCallExpression('>=', [value, low]), makeCallExpression('<=', [value, high])]);
   },
   compile: () => {
@@ -404,15 +412,15 @@ const inList: FunctionDefinition = {
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
     if (areAlike || hasOneComparisonType(value, items))
-      return makeCallExpression('in', listComparable(args, ' IN ', options));
-    const pairs = items.map((item) => listComparable([value, item], ' IN ', options));
+      return makeCallExpression('in', castListOperands(args, ' IN ', options));
+    const pairs = items.map((item) => castListOperands([value, item], ' IN ', options));
     const classes = new Set(pairs.filter((_, i) => items[i]!.type.class !== 'null').map(([left]) => left!.type.class));
     if (classes.size > 1)
       return makeCallExpression(
         'or',
         pairs.map((pair) => makeCallExpression('=', pair)),
       );
-    return makeCallExpression('in', listComparable(args, ' IN ', options));
+    return makeCallExpression('in', castListOperands(args, ' IN ', options));
   },
   compile: compileIn,
 };

@@ -7,11 +7,11 @@ import { compareStrings } from '../../../base/index.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castNode, castTo, castToText, fractionalSecondsPrecision, jsonText } from '../cast/implicit-cast.ts';
+import { castJsonToText, castNode, castTo, castToText, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { dateStringWithFallback } from '../cast/operand-cast.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
+import { type CompiledNode, nodeFromRowFunction, type RowFunction, vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -30,7 +30,7 @@ function defineControlFlow({ row, ...definition }: ControlSpec): FunctionDefinit
   return {
     ...definition,
     traits: IMMUTABLE,
-    compile: (call, args) => liftRows({ type: call.type, pure: true, quiet: true }, args, row(call, args)),
+    compile: (call, args) => nodeFromRowFunction({ type: call.type, pure: true, quiet: true }, args, row(call, args)),
   };
 }
 
@@ -165,7 +165,7 @@ function caseComparison(operand: Expression, value: Expression, options: Resolve
   const isNumber = isNumeric(operand.type.class) || isNumeric(value.type.class);
   const plain = (side: Expression) => {
     if (side.type.class !== 'json') return side;
-    return isNumber ? castTo(side, 'real', binaryCollation) : jsonText(side);
+    return isNumber ? castTo(side, 'real', binaryCollation) : castJsonToText(side);
   };
   return compareExpressions('=', plain(operand), plain(value), options, false);
 }
@@ -201,7 +201,7 @@ function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): Functi
     },
     compile: (call, args) => {
       const compare = call.type.class === 'json' ? compareTexts : comparatorOf(call.type);
-      return liftMany({ type: call.type, pure: true, quiet: true }, args, 'propagate', (_context, values) => {
+      return vectorizeVariadic({ type: call.type, pure: true, quiet: true }, args, 'propagate', (_context, values) => {
         let best: Datum = values[0]!;
         for (let i = 1; i < values.length; i++) {
           const order = compare(values[i]!, best) * sign;
@@ -227,7 +227,7 @@ const intervalFunction: FunctionDefinition = {
   },
   compile: (call, args) => {
     const compare = comparatorOf(call.args[0]!.type);
-    return liftMany({ type: call.type, pure: true, quiet: true }, args, 'pass', (_context, values) => {
+    return vectorizeVariadic({ type: call.type, pure: true, quiet: true }, args, 'pass', (_context, values) => {
       const value = values[0]!;
       if (value === null) return -1;
       let count = 0;

@@ -12,8 +12,8 @@ import {
   castNode,
   castTo,
   fractionalSecondsPrecision,
-  numericFractionOf,
-  withDateOfToday,
+  numericSecondsPrecision,
+  withCurrentDate,
 } from '../cast/implicit-cast.ts';
 import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
@@ -63,7 +63,7 @@ function castIntervalAmount(amount: Expression, unit: string, options: ResolveOp
 function dateAddScale(value: Expression, amount: Expression, unit: string): number {
   const own = value.type.class === 'datetime' || value.type.class === 'time' ? value.type.scale : 0;
   if (hasMicroseconds(unit)) return 6;
-  return unit === 'second' ? Math.max(own, numericFractionOf(amount)) : own;
+  return unit === 'second' ? Math.max(own, numericSecondsPrecision(amount)) : own;
 }
 
 function dateAddResultType(value: Expression, amount: Expression, unit: string, options: ResolveOptions): FieldType {
@@ -80,7 +80,7 @@ function dateAddResultType(value: Expression, amount: Expression, unit: string, 
 /** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. */
 function castDateOperandToString(value: Expression, type: FieldType): Expression {
   if (value.type.class === 'json') return dateTextOfJson(value, type);
-  const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withDateOfToday(value);
+  const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withCurrentDate(value);
   return castTo(date, 'text', type.collation);
 }
 

@@ -11,9 +11,9 @@ import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS, timeText } from '../../types/time-value.ts';
 import { fixedTimeZone, type TimeZone } from '../../types/time-zone.ts';
 import { isRejectedZeroDate } from '../cast/explicit-cast.ts';
-import { castTo, fractionalSecondsPrecision, numericFractionOf } from '../cast/implicit-cast.ts';
+import { castTo, fractionalSecondsPrecision, numericSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
-import { constantNode, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import { constantNode, nodeFromRowFunction, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -130,7 +130,7 @@ const fromUnixTime: FunctionDefinition = {
   resolve: ([seconds, format], options) => {
     const args = [castTo(seconds!, 'decimal', options.collationConnection)];
     if (format === undefined) {
-      const type = datetimeType(numericFractionOf(seconds!));
+      const type = datetimeType(numericSecondsPrecision(seconds!));
       return callOf('from_unixtime', args, type);
     }
     args.push(castTo(format, 'text', options.collationConnection));
@@ -182,7 +182,7 @@ const unixTimestamp: FunctionDefinition = {
     if (args.length === 0)
       return constantNode(call.type, (_row, context) => Math.floor(context.statementMicros / MICROS_PER_SECOND), false);
     const { row } = args[0]!;
-    return liftRows(traits, [args[0]!, args[1]!], (input, context) => {
+    return nodeFromRowFunction(traits, [args[0]!, args[1]!], (input, context) => {
       if (args[1]!.row(input, context) === null) return null;
       // An invalid date gives 0.
       const value = (row(input, context) as DateTime | null) ?? DateTime.zero;
@@ -213,7 +213,7 @@ const makeTime = scalar({
   name: 'maketime',
   traits: IMMUTABLE,
   args: ['int', 'int', 'decimal'],
-  result: ({ originals }) => timeType(numericFractionOf(originals[2]!)),
+  result: ({ originals }) => timeType(numericSecondsPrecision(originals[2]!)),
   evaluate: (context, hour, minute, second) => {
     const rounded = context.sqlMode.timeTruncateFractional ? second.truncate(6) : second.round(6);
     const seconds = rounded.mul(Decimal.fromInt(MICROS_PER_SECOND)).toNumber();
@@ -240,7 +240,7 @@ const secToTime = scalar({
   name: 'sec_to_time',
   traits: IMMUTABLE,
   args: ['decimal'],
-  result: ({ originals }) => timeType(numericFractionOf(originals[0]!)),
+  result: ({ originals }) => timeType(numericSecondsPrecision(originals[0]!)),
   bind: (call) => (context, seconds) => {
     const { scale } = call.type;
     const rounded = context.sqlMode.timeTruncateFractional ? seconds.truncate(scale) : seconds.round(scale);
@@ -275,7 +275,7 @@ const timestamp = scalar({
 const ZONE_OFFSET_PATTERN = /^([+-])(\d{1,2}):(\d{2})$/;
 
 /** Resolves a time zone given as a fixed offset, as SYSTEM, or by a name that the host knows. */
-export function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefined {
+export function resolveTimeZoneName(context: EvaluationContext, name: string): TimeZone | undefined {
   const offset = ZONE_OFFSET_PATTERN.exec(name);
   if (offset !== null) {
     const seconds = (Number(offset[2]) * 3600 + Number(offset[3]) * 60) * (offset[1] === '-' ? -1 : 1);
@@ -283,7 +283,7 @@ export function zoneNamed(context: EvaluationContext, name: string): TimeZone | 
     return fixedTimeZone(name, seconds);
   }
   if (name.toUpperCase() === 'SYSTEM') return context.findTimeZone?.(name) ?? context.timeZone;
-  return context.findTimeZone?.(name) ?? (/^utc$/i.test(name) ? zoneNamed(context, '+00:00') : undefined);
+  return context.findTimeZone?.(name) ?? (/^utc$/i.test(name) ? resolveTimeZoneName(context, '+00:00') : undefined);
 }
 
 const convertTz = scalar({
@@ -292,8 +292,8 @@ const convertTz = scalar({
   traits: DEPENDS_ON_SETTINGS,
   result: ({ originals }) => datetimeType(fractionalSecondsPrecision(originals[0]!)),
   evaluate: (context, value, fromName, toName) => {
-    const from = zoneNamed(context, fromName);
-    const to = zoneNamed(context, toName);
+    const from = resolveTimeZoneName(context, fromName);
+    const to = resolveTimeZoneName(context, toName);
     if (from === undefined || to === undefined || value.hasZeroPart) return null;
     const utc = instantOf(value.truncateTo(0), from);
     if (utc < MICROS_PER_SECOND || utc > MAX_UNIX_SECONDS * MICROS_PER_SECOND) return value;

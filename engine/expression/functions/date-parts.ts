@@ -15,7 +15,7 @@ import { timeToNumber } from '../../types/time-value.ts';
 import { enforceNoZeroInDate } from '../cast/explicit-cast.ts';
 import { castTo, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime, statementDateTime } from '../cast/temporal-cast.ts';
-import { liftNullary } from '../compiled-node.ts';
+import { nullaryNode } from '../compiled-node.ts';
 import { type FunctionDefinition, immutableBinary, type ResultTypeRule } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { callOf, constantText } from '../expression.ts';
@@ -52,7 +52,7 @@ function defineCurrentTimeFunction(
     },
     compile: (call) => {
       const { scale } = call.type;
-      const node = liftNullary({ type: call.type, pure: false, quiet: true }, (context) => evaluate(context, scale));
+      const node = nullaryNode({ type: call.type, pure: false, quiet: true }, (context) => evaluate(context, scale));
       return isFixed ? { ...node, constant: true } : node;
     },
   };

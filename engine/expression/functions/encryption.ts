@@ -4,7 +4,7 @@ import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -78,7 +78,7 @@ function aes(
       return callOf(name, converted, bytesType(length));
     },
     compile: (call, args) =>
-      liftMany({ type: call.type, pure: true }, args, 'pass', (context, values) => {
+      vectorizeVariadic({ type: call.type, pure: true }, args, 'pass', (context, values) => {
         const [bytes, key, ...options] = values as (Uint8Array | null)[];
         if (bytes === null || bytes === undefined || key === null || key === undefined) return null;
         return run(context, cipherRequest(context, name, key, options), bytes);

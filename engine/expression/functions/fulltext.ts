@@ -5,7 +5,7 @@
 
 import { relevanceOf } from '../../fulltext/relevance.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { callOf } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -27,9 +27,14 @@ export const matchFunction: FunctionDefinition = {
     ),
   compile: (call, args) => {
     const scorerOf = memoizeLast(relevanceOf);
-    return liftMany({ type: call.type, pure: true, quiet: true }, args, 'pass', (_context, [figures, ...texts]) => {
-      if (typeof figures !== 'string') return 0;
-      return scorerOf(figures)(texts as (string | null)[]);
-    });
+    return vectorizeVariadic(
+      { type: call.type, pure: true, quiet: true },
+      args,
+      'pass',
+      (_context, [figures, ...texts]) => {
+        if (typeof figures !== 'string') return 0;
+        return scorerOf(figures)(texts as (string | null)[]);
+      },
+    );
   },
 };

@@ -5,7 +5,7 @@
 
 import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, liftRows, NO_ROW, vectorizeUnary } from '../compiled-node.ts';
+import { type CompiledNode, NO_ROW, nodeFromRowFunction, vectorizeUnary } from '../compiled-node.ts';
 import type { CallExpression } from '../expression.ts';
 import { type GroupKey, groupKeyOf } from '../group-key.ts';
 import { memoizePerExecution } from '../once-in-execution.ts';
@@ -46,7 +46,7 @@ export function compileIn(node: CallExpression, args: readonly CompiledNode[]): 
 function compileLinearSearch(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
   const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
   const compare = comparatorOf(node.args[0]!.type);
-  return liftRows({ type: node.type, pure: true, quiet: true }, args, (row, context) => {
+  return nodeFromRowFunction({ type: node.type, pure: true, quiet: true }, args, (row, context) => {
     const x = value.row(row, context);
     if (x === null) return null;
     let sawNull = false;

@@ -11,7 +11,7 @@ import { converter } from '../cast/cast.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { coercibilityOf, jsonCollation } from '../collation-aggregation.ts';
-import { constantNode, liftMany, liftNullary, liftRows } from '../compiled-node.ts';
+import { constantNode, nodeFromRowFunction, nullaryNode, vectorizeVariadic } from '../compiled-node.ts';
 import { type FunctionDefinition, identityFunction, type ResolveOptions } from '../definition.ts';
 import type { EvaluationContext, SessionFunctions } from '../evaluation-context.ts';
 import { callOf, constantText, type Expression } from '../expression.ts';
@@ -25,7 +25,7 @@ import {
   WRITES_SESSION,
 } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, textConstant, withNullable } from '../result-types.ts';
-import { scalar, sequential } from '../scalar.ts';
+import { scalar, defineRowByRowFunction } from '../scalar.ts';
 
 /** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
 const READS_PREVIOUS_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
@@ -74,8 +74,8 @@ const lastInsertId: FunctionDefinition = {
     ),
   compile: (call, args) => {
     const traits = { type: call.type, pure: false };
-    if (args.length === 0) return liftNullary(traits, (context) => context.session.lastInsertId());
-    return liftMany({ ...traits, sequential: true }, args, 'pass', (context, [value]) => {
+    if (args.length === 0) return nullaryNode(traits, (context) => context.session.lastInsertId());
+    return vectorizeVariadic({ ...traits, sequential: true }, args, 'pass', (context, [value]) => {
       const id = value === null ? 0 : canonicalInt(BigInt.asUintN(64, BigInt(value as number)));
       context.session.setLastInsertId(id);
       return value === null ? null : id;
@@ -110,7 +110,7 @@ function collationOf({ kind, type }: Expression): Collation {
 }
 
 /** BENCHMARK(n, expression) evaluates the expression n times and returns 0. */
-const benchmark = sequential({
+const benchmark = defineRowByRowFunction({
   name: 'benchmark',
   traits: { ...BLOCKING_TRAITS, runsOn: 'anywhere', duration: 'unbounded' },
   args: ['int', 'any'],
@@ -132,7 +132,7 @@ function repeat(times: number, action: () => void, context: EvaluationContext): 
 }
 
 /** SLEEP(seconds). The session does the waiting. */
-const sleep = sequential({
+const sleep = defineRowByRowFunction({
   name: 'sleep',
   traits: BLOCKING_TRAITS,
   args: ['real'],
@@ -207,7 +207,7 @@ const getUserVariable: FunctionDefinition = {
   resolve: (args) => args[0]!,
   compile: (call) => {
     const name = constantText(call.args[0]);
-    return liftRows({ type: call.type, pure: false, sequential: true }, [], (_row, context) => {
+    return nodeFromRowFunction({ type: call.type, pure: false, sequential: true }, [], (_row, context) => {
       const { value, type } = context.session.userVariable(name);
       if (value === null || type.class === call.type.class) return value;
       return converter({ kind: 'constant', value, type }, call.type)(context, value);
@@ -224,7 +224,7 @@ const setUserVariable: FunctionDefinition = {
   compile: (call, [, source]) => {
     const name = constantText(call.args[0]);
     const { type } = source!;
-    return liftRows({ type: call.type, pure: false, sequential: true }, [source!], (row, context) => {
+    return nodeFromRowFunction({ type: call.type, pure: false, sequential: true }, [source!], (row, context) => {
       const value = source!.row(row, context);
       context.session.setUserVariable(name, { value, type });
       return value;

@@ -9,9 +9,9 @@ import type { Datum } from '../../types/datum.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
-import { textFunction } from '../cast/text-of.ts';
+import { valueFormatterOf } from '../cast/text-of.ts';
 import { coercibilityOf, jsonCollation } from '../collation-aggregation.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
@@ -85,9 +85,11 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
       return { kind: 'call', name, args: converted, type, coercibility };
     },
     compile: (call, args) => {
-      const refusals = call.args.map((arg, i) => spec.role(i, call.args.length) === 'document' && isNoDocument(arg));
+      const refusals = call.args.map(
+        (arg, i) => spec.role(i, call.args.length) === 'document' && isInvalidDocumentType(arg),
+      );
       const readers = call.args.map((arg, i) => readerOf(arg, spec.role(i, call.args.length), i + 1, call));
-      return liftMany({ type: call.type, pure: true }, args, 'pass', (context, values) => {
+      return vectorizeVariadic({ type: call.type, pure: true }, args, 'pass', (context, values) => {
         const read = new Array<JsonArgument>(values.length).fill(undefined);
         for (let i = 0; i < values.length; i++) {
           const value = values[i] as Datum;
@@ -115,7 +117,7 @@ export function refuseNonText([argument]: readonly Expression[], functionName: s
 type Reader = (value: Datum, context: EvaluationContext) => JsonArgument;
 
 /** Returns true for a type that is rejected as a document even if the value is NULL. */
-function isNoDocument({ type }: Expression): boolean {
+function isInvalidDocumentType({ type }: Expression): boolean {
   return !['json', 'string', 'null', 'bytes', 'enum', 'set'].includes(type.class);
 }
 
@@ -145,7 +147,7 @@ function documentReader(argument: Expression, position: number, functionName: st
       return memoizeLastParse((text, { memory }) => parseJsonText(text, position, functionName, memory));
     case 'enum':
     case 'set': {
-      const text = textFunction(argument.type);
+      const text = valueFormatterOf(argument.type);
       return (value) => parseJsonText(text(value as number), position, functionName);
     }
     case 'null':
@@ -175,7 +177,7 @@ function memoizeLastParse<T extends JsonArgument>(parse: (text: string, context:
 }
 
 /** Wraps a node as a JSON result. Undefined becomes SQL NULL. */
-export function answer(node: JsonNode | undefined): Datum {
+export function toJsonDatum(node: JsonNode | undefined): Datum {
   return node === undefined ? null : new Json(node);
 }
 

@@ -26,13 +26,13 @@ import { prettyJson } from '../json/pretty-json.ts';
 import { containsJson, isMemberOf, jsonDepth, jsonLength, overlapsJson, searchStrings } from '../json/search-json.ts';
 import { textLength, UNKNOWN_LENGTH, widestIntegerType } from '../result-types.ts';
 import {
-  answer,
   JSON_RESULT,
   type JsonArgumentRole,
   type JsonArguments,
   jsonFunction,
   jsonTextResult,
   refuseNonText,
+  toJsonDatum,
   unaryJsonFunction,
 } from './json-arguments.ts';
 import { jsonValue } from './json-value.ts';
@@ -58,7 +58,7 @@ function extract(args: JsonArguments): Datum {
   const root = args.node(0) as JsonNode;
   if (args.count === 2) {
     const path = args.path(1) as JsonPath;
-    if (!path.isMulti) return answer(selectOne(root, path.legs, path.legs.length));
+    if (!path.isMulti) return toJsonDatum(selectOne(root, path.legs, path.legs.length));
   }
   const found: JsonNode[] = [];
   for (let i = 1; i < args.count; i++) found.push(...selectJson(root, args.path(i) as JsonPath));
@@ -124,7 +124,7 @@ function typeName(node: JsonNode): string {
 /**
  * Returns the value at an optional path, or undefined if there is none. Throws error 3149 for a path with wildcards.
  */
-function atPath(root: JsonNode | undefined, path: JsonPath | undefined): JsonNode | undefined {
+function valueAtPath(root: JsonNode | undefined, path: JsonPath | undefined): JsonNode | undefined {
   if (path === undefined || root === undefined) return root;
   if (path.isMulti) throw sqlErrors.invalidJsonPathWildcard();
   return selectOne(root, path.legs, path.legs.length);
@@ -139,7 +139,7 @@ const jsonLengthFunction = jsonFunction({
   evaluate: (args) => {
     const path = args.path(1);
     if (path?.isMulti === true) return selectJson(args.node(0) as JsonNode, path).length || null;
-    const node = atPath(args.node(0), path);
+    const node = valueAtPath(args.node(0), path);
     return node === undefined ? null : jsonLength(node);
   },
 });
@@ -152,7 +152,7 @@ const jsonKeys = jsonFunction({
   result: JSON_RESULT,
   evaluate: (args) => {
     const path = args.path(1);
-    const node = atPath(args.node(0), path);
+    const node = valueAtPath(args.node(0), path);
     // In JSON_KEYS, [0] does not auto-wrap a value that is not an array.
     if (path !== undefined && endsInAutowrappedElement(args.node(0) as JsonNode, path)) return null;
     return isJsonObject(node) ? new Json([...node.keys()]) : null;
@@ -173,7 +173,7 @@ const jsonContains = jsonFunction({
   role: jsonContainsArgumentRole,
   result: BIGINT_RESULT,
   evaluate: (args) => {
-    const target = atPath(args.node(0), args.path(2));
+    const target = valueAtPath(args.node(0), args.path(2));
     if (target === undefined) return null;
     return containsJson(target, args.node(1) as JsonNode) ? 1 : 0;
   },

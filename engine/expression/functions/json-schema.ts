@@ -36,16 +36,16 @@ function schemaFunction(
   });
 }
 
-function reasonOf({ document, keyword, schema }: SchemaFailure): string {
+function failureMessageOf({ document, keyword, schema }: SchemaFailure): string {
   return `The JSON document location '${document}' failed requirement '${keyword}' at JSON Schema location '${schema}'`;
 }
 
-function reportOf(failure: SchemaFailure | undefined): Json {
+function validationReportOf(failure: SchemaFailure | undefined): Json {
   if (failure === undefined) return new Json(jsonObject([['valid', true]]));
   return new Json(
     jsonObject([
       ['valid', false],
-      ['reason', reasonOf(failure)],
+      ['reason', failureMessageOf(failure)],
       ['schema-location', failure.schema],
       ['document-location', failure.document],
       ['schema-failed-keyword', failure.keyword],
@@ -55,5 +55,5 @@ function reportOf(failure: SchemaFailure | undefined): Json {
 
 export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
   schemaFunction('json_schema_valid', bigintType(false, 1), (failure) => (failure === undefined ? 1 : 0)),
-  schemaFunction('json_schema_validation_report', jsonType(), reportOf),
+  schemaFunction('json_schema_validation_report', jsonType(), validationReportOf),
 ];

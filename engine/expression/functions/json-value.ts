@@ -12,7 +12,7 @@ import { Json, type JsonNode } from '../../types/json.ts';
 import { type JsonMember, jsonMemberReader, type OnEmptyOrErrorAction } from '../assignment/json-member.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { withStrictMode } from '../derived-evaluation.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -25,7 +25,7 @@ import { stringType } from '../result-types.ts';
 const NAME = 'json_value';
 const DEFAULT_RESULT_LENGTH = 512;
 /** ON ERROR does not catch an invalid path or running out of memory. */
-const ALWAYS_ERRORS: ReadonlySet<number> = new Set([3143, 1037]);
+const UNCATCHABLE_ERRNOS: ReadonlySet<number> = new Set([3143, 1037]);
 const FALLBACK_ACTION_CODES = { null: 0, error: 1, default: 2 } as const;
 
 export interface JsonValueOptions {
@@ -96,14 +96,14 @@ export const jsonValue: FunctionDefinition = {
       missing: () => sqlErrors.missingJsonValue(NAME),
       unfit: () => sqlErrors.dataOutOfRange(typeNameForError(type), NAME),
     });
-    return liftMany({ type, pure: true }, args.slice(0, 2), 'propagate', (context, [document, path]) => {
+    return vectorizeVariadic({ type, pure: true }, args.slice(0, 2), 'propagate', (context, [document, path]) => {
       const strict = withStrictMode(context);
       let found: readonly JsonNode[];
       try {
         found = selectJson(rootOf(document as Datum, context), parseJsonPath(path as string));
         if (found.length > 1) throw sqlErrors.multipleJsonValues(NAME);
       } catch (error) {
-        if (!(error instanceof SqlError) || onError.kind === 'error' || ALWAYS_ERRORS.has(error.errno)) throw error;
+        if (!(error instanceof SqlError) || onError.kind === 'error' || UNCATCHABLE_ERRNOS.has(error.errno)) throw error;
         return onError.kind === 'null' ? null : read(strict, onError.value);
       }
       return read(strict, found[0]);

@@ -18,13 +18,13 @@ import {
 import type { JsonPath, PathLeg } from '../json/json-path.ts';
 import { textLength } from '../result-types.ts';
 import {
-  answer,
   JSON_RESULT,
   type JsonArgumentRole,
   type JsonArguments,
   jsonFunction,
   jsonTextResult,
   refuseNonText,
+  toJsonDatum,
   unaryJsonFunction,
 } from './json-arguments.ts';
 
@@ -41,7 +41,7 @@ const jsonObjectFunction = jsonFunction({
   name: 'json_object',
   minArgs: 0,
   role: (index) => (index % 2 === 0 ? 'key' : 'value'),
-  result: (args) => resultOfPairs('json_object', args.length),
+  result: (args) => resultTypeForPairedArguments('json_object', args.length),
   acceptsNull: true,
   evaluate: (args) => {
     const members: [string, JsonNode][] = [];
@@ -55,7 +55,7 @@ const jsonObjectFunction = jsonFunction({
 });
 
 /** Returns the JSON type if `count` arguments come in pairs, and throws error 1582 otherwise. */
-function resultOfPairs(name: string, count: number): ResolvedResultType {
+function resultTypeForPairedArguments(name: string, count: number): ResolvedResultType {
   if (count % 2 !== 0) throw sqlErrors.wrongParamcountToNativeFct(name);
   return JSON_RESULT();
 }
@@ -83,7 +83,7 @@ function definePathValueFunction(
     name,
     minArgs: 3,
     role: pathValueArgumentRole,
-    result: (args) => resultOfPairs(name, args.length - 1),
+    result: (args) => resultTypeForPairedArguments(name, args.length - 1),
     acceptsNull: true,
     evaluate: (args) => {
       let root = args.node(0);
@@ -92,7 +92,7 @@ function definePathValueFunction(
         if (root === undefined || path === undefined) return null;
         root = change(root, legsWithoutWildcards(path), args.node(i + 1) ?? null);
       }
-      return answer(root);
+      return toJsonDatum(root);
     },
   });
 }
@@ -151,7 +151,7 @@ function patchAll(args: JsonArguments): Datum {
     else if (!(patch instanceof Map)) merged = patch;
     else if (merged !== undefined) merged = mergePatch(merged, patch);
   }
-  return answer(merged);
+  return toJsonDatum(merged);
 }
 
 export const jsonWriteFunctions: readonly FunctionDefinition[] = [

@@ -9,7 +9,7 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { type CompiledNode, liftMany, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import { type CompiledNode, vectorizeBinary, vectorizeUnary, vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { type CallExpression, callOf, type Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -150,7 +150,7 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
       cached(plain(like), constantEscape)(plain(text)) ? 1 : 0,
     );
   }
-  return liftMany(traits, args, 'propagate', (_context, [text, like, mark]) =>
+  return vectorizeVariadic(traits, args, 'propagate', (_context, [text, like, mark]) =>
     cached(plain(like!), escapeOf(mark))(plain(text!)) ? 1 : 0,
   );
 }

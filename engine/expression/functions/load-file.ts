@@ -6,11 +6,11 @@
 import { tooLongForPacket } from '../diagnostics.ts';
 import { BLOCKING_TRAITS } from '../function-traits.ts';
 import { bytesType } from '../result-types.ts';
-import { sequential } from '../scalar.ts';
+import { defineRowByRowFunction } from '../scalar.ts';
 
 const MAX_RESULT_BYTES = 16_777_216;
 
-export const loadFile = sequential({
+export const loadFile = defineRowByRowFunction({
   name: 'load_file',
   traits: BLOCKING_TRAITS,
   args: ['text'],

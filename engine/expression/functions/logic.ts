@@ -1,7 +1,7 @@
 /** AND, OR, XOR, NOT and the IS tests, in SQL's three-valued logic. AND and OR short-circuit. */
 
 import type { Datum } from '../../types/datum.ts';
-import { liftRows, type NodeTraits, vectorizeUnary } from '../compiled-node.ts';
+import { type NodeTraits, nodeFromRowFunction, vectorizeUnary } from '../compiled-node.ts';
 import { type FunctionDefinition, immutableBinary } from '../definition.ts';
 import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -28,7 +28,7 @@ function defineAndOr(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
   return defineLogicalOperator(name, 2, Number.POSITIVE_INFINITY, (call, args) => {
     const traits: NodeTraits = { type: call.type, pure: true, quiet: true };
     const truths = args.map((arg) => truthOf(arg.type));
-    const node = liftRows(traits, args, (row, context) => {
+    const node = nodeFromRowFunction(traits, args, (row, context) => {
       let unknown = false;
       for (let i = 0; i < args.length; i++) {
         const value = truths[i]!(args[i]!.row(row, context));
@@ -99,7 +99,7 @@ function truthTest(name: string, wanted: Truth, negated: boolean): FunctionDefin
     ...defineLogicalOperator(name, 1, 1, (call, args) => {
       const arg = args[0]!;
       const truth = truthOf(arg.type);
-      return liftRows({ type: call.type, pure: true, quiet: true }, args, (row, context) =>
+      return nodeFromRowFunction({ type: call.type, pure: true, quiet: true }, args, (row, context) =>
         (truth(arg.row(row, context)) === wanted) !== negated ? 1 : 0,
       );
     }),
@@ -118,7 +118,7 @@ function nullTest(name: string, answerForNull: 0 | 1): FunctionDefinition {
     resolve: (args) => callOf(name, args, withNullable(booleanType(), false)),
     compile: (call, args) => {
       const arg = args[0]!;
-      const node = liftRows({ type: call.type, pure: true, quiet: true }, args, (row, context) =>
+      const node = nodeFromRowFunction({ type: call.type, pure: true, quiet: true }, args, (row, context) =>
         arg.row(row, context) === null ? answerForNull : answerForValue,
       );
       if (node.constant || node.sequential) return node;

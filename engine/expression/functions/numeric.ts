@@ -9,7 +9,13 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
 import { roundHalfEven } from '../cast/number-text.ts';
-import { type CompiledNode, liftMany, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import {
+  type CompiledNode,
+  nodeFromRowFunction,
+  vectorizeBinary,
+  vectorizeUnary,
+  vectorizeVariadic,
+} from '../compiled-node.ts';
 import { type FunctionDefinition, immutableUnary } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -46,7 +52,11 @@ const abs = immutableUnary('abs', {
 });
 
 /** CEIL and FLOOR of a decimal return BIGINT if the integer part is certain to fit. */
-function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal) => Decimal): FunctionDefinition {
+function defineCeilOrFloor(
+  name: string,
+  real: (x: number) => number,
+  decimal: (x: Decimal) => Decimal,
+): FunctionDefinition {
   return {
     name,
     traits: IMMUTABLE,
@@ -98,7 +108,7 @@ function roundInt(call: CallExpression, value: Int, digits: number, truncate: bo
 }
 
 /** ROUND and TRUNCATE. */
-function rounding(name: 'round' | 'truncate', minArgs: number): FunctionDefinition {
+function defineRoundOrTruncate(name: 'round' | 'truncate', minArgs: number): FunctionDefinition {
   const truncate = name === 'truncate';
   return {
     name,
@@ -271,10 +281,11 @@ const rand: FunctionDefinition = {
   compile: (call, args) => {
     const traits = { type: call.type, pure: false };
     const seed = args[0];
-    if (seed === undefined) return liftRows(traits, args, (_row, context) => context.random());
-    if (!seed.constant) return liftMany(traits, args, 'pass', (_context, [x]) => new SeededRandom(seedOf(x!)).next());
+    if (seed === undefined) return nodeFromRowFunction(traits, args, (_row, context) => context.random());
+    if (!seed.constant)
+      return vectorizeVariadic(traits, args, 'pass', (_context, [x]) => new SeededRandom(seedOf(x!)).next());
     const generators = new WeakMap<EvaluationContext, SeededRandom>();
-    return liftRows(traits, args, (row, context) => {
+    return nodeFromRowFunction(traits, args, (row, context) => {
       let generator = generators.get(context);
       if (generator === undefined) {
         generator = new SeededRandom(seedOf(seed.row(row, context)));
@@ -377,11 +388,11 @@ const crc32 = scalar({
 
 export const numericFunctions: readonly FunctionDefinition[] = [
   abs,
-  toWhole('ceil', Math.ceil, (x) => x.ceil()),
-  toWhole('ceiling', Math.ceil, (x) => x.ceil()),
-  toWhole('floor', Math.floor, (x) => x.floor()),
-  rounding('round', 1),
-  rounding('truncate', 2),
+  defineCeilOrFloor('ceil', Math.ceil, (x) => x.ceil()),
+  defineCeilOrFloor('ceiling', Math.ceil, (x) => x.ceil()),
+  defineCeilOrFloor('floor', Math.floor, (x) => x.floor()),
+  defineRoundOrTruncate('round', 1),
+  defineRoundOrTruncate('truncate', 2),
   sign,
   defineUnaryRealFunction('sqrt', Math.sqrt, (x) => x >= 0),
   defineUnaryRealFunction('exp', Math.exp),

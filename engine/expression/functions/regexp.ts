@@ -8,7 +8,7 @@ import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { type CompiledNode, liftMany } from '../compiled-node.ts';
+import { type CompiledNode, vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type CallExpression, type Expression, isAnyNullable } from '../expression.ts';
@@ -113,7 +113,7 @@ function compileRegexp(spec: RegexpSpec, call: CallExpression, args: readonly Co
   const source = patternCache(name === 'regexp' ? 'regexp_like' : name, call.args[0]!.type.collation);
   const matchTypeAt = maxArgs - 1;
   const limits = cachedRegexLimitsReader();
-  return liftMany({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
+  return vectorizeVariadic({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
     for (let i = 0; i < values.length; i++) {
       const value = values[i];
       if (value instanceof Uint8Array) values[i] = binaryStringOf(value);

@@ -7,7 +7,7 @@ import { GtidSet } from '../../types/gtid-set.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { BLOCKING_TRAITS, IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength } from '../result-types.ts';
-import { scalar, sequential } from '../scalar.ts';
+import { scalar, defineRowByRowFunction } from '../scalar.ts';
 
 function parseGtids(text: string): GtidSet {
   const gtids = GtidSet.parse(text);
@@ -17,7 +17,7 @@ function parseGtids(text: string): GtidSet {
 
 /** Takes a file, a position, a timeout in seconds and a channel. Throws error 1210 for a negative timeout. */
 function defineSourcePosWait(name: string): FunctionDefinition {
-  return sequential({
+  return defineRowByRowFunction({
     name,
     traits: BLOCKING_TRAITS,
     args: ['text', 'real', 'real', 'text'],
@@ -38,7 +38,7 @@ function defineSourcePosWait(name: string): FunctionDefinition {
 }
 
 /** Takes a GTID set and a timeout in seconds. Throws error 1772 for a malformed set and 1210 for an invalid timeout. */
-const waitForGtids = sequential({
+const waitForGtids = defineRowByRowFunction({
   name: 'wait_for_executed_gtid_set',
   traits: { ...BLOCKING_TRAITS, inTableDefinitions: 'allowed' },
   args: ['text', 'real'],

@@ -16,20 +16,20 @@ import type { FunctionDefinition } from '../definition.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 import { bytesType, jsonType, stringType, UNKNOWN_LENGTH } from '../result-types.ts';
 import {
-  bytesOf,
-  checkDegrees,
+  checkCoordinateRange,
   defineSpatialFunction,
+  encodeGeometry,
   geometryOf,
   geometryType,
+  geometryWithSystem,
   isAxisOrderSwapped,
   kindName,
-  knownGeometry,
   numberType,
-  ordered,
   pointType,
   sridOf,
-  systemOf,
+  requireReferenceSystem,
   textOf,
+  withAxisOrder,
 } from '../spatial/arguments.ts';
 
 /** The names in ST_…FromText and ST_…FromWKB, with the geometry type that each accepts. Undefined accepts any type. */
@@ -47,15 +47,15 @@ const GEOMETRY_KINDS_BY_NAME: readonly (readonly [names: readonly string[], kind
 function defineWktOrWkbReader(name: string, kind: ShapeKind | undefined, isText: boolean): FunctionDefinition {
   return defineSpatialFunction(name, [1, 3], geometryType, (_name, value, srid, options) => {
     const id = sridOf(name, srid);
-    const system = systemOf(id);
+    const system = requireReferenceSystem(id);
     const read = isText ? readWkt(textOf(value)) : wkbOf(value);
     if (read === undefined) throw spatialErrors.invalidData(name);
     const isCollection = kind === 'geomcollection' && 'parts' in read;
     if (kind !== undefined && read.kind !== kind && !isCollection)
       throw spatialErrors.unexpectedType(isText ? 'WKT' : 'WKB', kindName(read), name);
-    const shape = ordered(read, isAxisOrderSwapped(name, system, options));
-    checkDegrees(name, shape, system);
-    return bytesOf(id, shape);
+    const shape = withAxisOrder(read, isAxisOrderSwapped(name, system, options));
+    checkCoordinateRange(name, shape, system);
+    return encodeGeometry(id, shape);
   });
 }
 
@@ -72,14 +72,14 @@ const wktAndWkbReaders = GEOMETRY_KINDS_BY_NAME.flatMap(([names, kind]) =>
 
 const asText = (name: string): FunctionDefinition =>
   defineSpatialFunction(name, [1, 2], stringType(UNKNOWN_LENGTH, defaultCollation), (_name, value, options) => {
-    const { shape, system } = knownGeometry(name, value);
-    return writeWkt(ordered(shape, isAxisOrderSwapped(name, system, options)));
+    const { shape, system } = geometryWithSystem(name, value);
+    return writeWkt(withAxisOrder(shape, isAxisOrderSwapped(name, system, options)));
   });
 
 const asWkb = (name: string): FunctionDefinition =>
   defineSpatialFunction(name, [1, 2], bytesType(UNKNOWN_LENGTH), (_name, value, options) => {
-    const { shape, system } = knownGeometry(name, value);
-    return writeWkb(ordered(shape, isAxisOrderSwapped(name, system, options)));
+    const { shape, system } = geometryWithSystem(name, value);
+    return writeWkb(withAxisOrder(shape, isAxisOrderSwapped(name, system, options)));
   });
 
 /* ------------------------------------------------------------------ constructors */
@@ -88,7 +88,7 @@ const point = defineSpatialFunction(
   'point',
   [2, 2],
   pointType,
-  (_name, x, y) => bytesOf(0, { kind: 'point', at: [Number(x), Number(y)] }),
+  (_name, x, y) => encodeGeometry(0, { kind: 'point', at: [Number(x), Number(y)] }),
   'real',
 );
 
@@ -110,7 +110,7 @@ function constructorOf(name: string, kind: ShapeKind, part: ShapeKind | undefine
       });
       const shape = shapeFromParts(kind, parts);
       if (!isWellFormed(shape)) throw spatialErrors.invalidData(name);
-      return bytesOf(srid ?? 0, shape);
+      return encodeGeometry(srid ?? 0, shape);
     },
   );
 }
@@ -127,7 +127,7 @@ function shapeFromParts(kind: ShapeKind, parts: readonly Shape[]): Shape {
 const MAX_GEOJSON_DIGITS = 4_294_967_295;
 
 const asGeoJson = defineSpatialFunction('st_asgeojson', [1, 3], jsonType(), (name, value, digits, options) => {
-  const { shape, srid } = knownGeometry(name, value);
+  const { shape, srid } = geometryWithSystem(name, value);
   const most = digits === undefined ? MAX_GEOJSON_DIGITS : Number(digits);
   const flags = options === undefined ? 0 : Number(options);
   if (!(most >= 0 && most <= MAX_GEOJSON_DIGITS)) throw sqlErrors.wrongArguments(name);
@@ -153,9 +153,9 @@ const fromGeoJson = defineSpatialFunction('st_geomfromgeojson', [1, 3], geometry
   const shape = readGeoJson(node);
   if (shape === undefined) throw spatialErrors.invalidGeoJson(name);
   const id = srid === undefined ? 4326 : sridOf(name, srid);
-  const system = systemOf(id);
-  checkDegrees(name, shape, system);
-  return bytesOf(id, shape);
+  const system = requireReferenceSystem(id);
+  checkCoordinateRange(name, shape, system);
+  return encodeGeometry(id, shape);
 });
 
 /* ------------------------------------------------------------------ geohashes */
@@ -232,7 +232,7 @@ const geohashDecoders = [
   defineSpatialFunction('st_longfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash))[0]),
   defineSpatialFunction('st_latfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash))[1]),
   defineSpatialFunction('st_pointfromgeohash', [2, 2], pointType, (name, hash, srid) =>
-    bytesOf(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash)) }),
+    encodeGeometry(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash)) }),
   ),
 ];
 

@@ -21,23 +21,23 @@ import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { stringType } from '../result-types.ts';
 import {
-  bytesOf,
-  checkDegrees,
+  checkCoordinateRange,
   countType,
   defineSpatialFunction,
+  encodeGeometry,
   exceedsHemisphereError,
   geometryOf,
   geometryType,
+  geometryWithSystem,
   isGeographic,
   kindName,
-  knownGeometry,
   metersPerUnit,
   numberType,
   pointType,
   requireCartesianGeometry,
   requireShapeKind,
   sridOf,
-  systemOf,
+  requireReferenceSystem,
   truthType,
 } from '../spatial/arguments.ts';
 
@@ -48,7 +48,7 @@ import {
 function defineCoordinateAccessor(name: string, axis: 0 | 1, isGeographic: boolean): FunctionDefinition {
   const define = (result: typeof geometryType): FunctionDefinition =>
     defineSpatialFunction(name, [1, 2], result, (_name, value, next) => {
-      const geometry = knownGeometry(name, value);
+      const geometry = geometryWithSystem(name, value);
       const { at } = requireShapeKind(name, geometry, 'point');
       const { system, srid } = geometry;
       if (isGeographic && !system.isGeographic) throw spatialErrors.onlyGeographic(name, srid);
@@ -56,8 +56,8 @@ function defineCoordinateAccessor(name: string, axis: 0 | 1, isGeographic: boole
       if (next === undefined) return at[index] as number;
       const changed: Position = index === 0 ? [Number(next), at[1]] : [at[0], Number(next)];
       const shape: Shape = { kind: 'point', at: changed };
-      checkDegrees(name, shape, system);
-      return bytesOf(srid, shape);
+      checkCoordinateRange(name, shape, system);
+      return encodeGeometry(srid, shape);
     });
   const reads = define(numberType);
   const writes = define(geometryType);
@@ -69,8 +69,8 @@ const srid: FunctionDefinition = (() => {
     const geometry = geometryOf(name, value);
     if (next === undefined) return geometry.srid;
     const id = sridOf(name, next);
-    checkDegrees(name, geometry.shape, systemOf(id), true);
-    return bytesOf(id, geometry.shape);
+    checkCoordinateRange(name, geometry.shape, requireReferenceSystem(id), true);
+    return encodeGeometry(id, geometry.shape);
   });
   const writes = defineSpatialFunction('st_srid', [2, 2], geometryType, () => null);
   return { ...reads, resolve: (args, options) => (args.length === 2 ? writes : reads).resolve(args, options) };
@@ -85,7 +85,7 @@ function defineComponentAccessor(
   return defineSpatialFunction(name, [count, count], geometryType, (_name, value, number) => {
     const geometry = geometryOf(name, value);
     const component = componentOf(geometry.shape, Number(number));
-    return component === undefined ? null : bytesOf(geometry.srid, component);
+    return component === undefined ? null : encodeGeometry(geometry.srid, component);
   });
 }
 
@@ -163,7 +163,7 @@ const defineInterpolation = (name: string, isShare: boolean): FunctionDefinition
     const length = lengthOf(points);
     const distance = isShare ? Number(amount) * length : Number(amount);
     if (!(distance >= 0 && distance <= length)) throw sqlErrors.dataOutOfRange('Distance', name);
-    return bytesOf(geometry.srid, { kind: 'point', at: pointAtDistance(points, distance) });
+    return encodeGeometry(geometry.srid, { kind: 'point', at: pointAtDistance(points, distance) });
   });
 
 /** The limit on interpolated points times line vertices. More would block the event loop for too long. */
@@ -185,7 +185,7 @@ const lineInterpolatePoints = defineSpatialFunction(
       { length: count },
       (_, at): Shape => ({ kind: 'point', at: pointAtDistance(points, (at + 1) * step) }),
     );
-    return bytesOf(geometry.srid, { kind: 'multipoint', parts });
+    return encodeGeometry(geometry.srid, { kind: 'multipoint', parts });
   },
 );
 
@@ -210,7 +210,7 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
   defineSpatialFunction('st_isvalid', [1, 1], truthType, (name, value) => (isValidGeometry(name, value) ? 1 : 0)),
   defineSpatialFunction('st_validate', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
-    return isValidGeometry(name, value) ? bytesOf(id, shape) : null;
+    return isValidGeometry(name, value) ? encodeGeometry(id, shape) : null;
   }),
   defineCountFunction('st_numpoints', (shape) => (shape.kind === 'linestring' ? shape.points.length : undefined)),
   defineComponentAccessor('st_pointn', 2, (shape, number) => pointOfLine(shape, (points) => points[number - 1])),
@@ -224,45 +224,48 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
   defineComponentAccessor('st_exteriorring', 1, (shape) => ringOf(shape, 0)),
   defineComponentAccessor('st_interiorringn', 2, (shape, number) => (number > 0 ? ringOf(shape, number) : undefined)),
   defineSpatialFunction('st_area', [1, 1], numberType, (name, value) => {
-    const { shape, system } = knownGeometry(name, value);
+    const { shape, system } = geometryWithSystem(name, value);
     if (shape.kind === 'geomcollection' && shape.parts.length === 0) return 0;
     if (shape.kind !== 'polygon' && shape.kind !== 'multipolygon')
       throw spatialErrors.unexpectedType('POLYGON/MULTIPOLYGON', kindName(shape), name);
     return areaOf(shape, system.isGeographic ? ellipsoidArea : undefined);
   }),
   defineSpatialFunction('st_length', [1, 2], numberType, (name, value, unit) => {
-    const geometry = knownGeometry(name, value);
+    const geometry = geometryWithSystem(name, value);
     const length = totalLineLength(geometry.shape, geometry.system.isGeographic);
     return length === undefined ? null : length / metersPerUnit(name, geometry, unit);
   }),
   defineSpatialFunction('st_centroid', [1, 1], pointType, (name, value) => {
     const { shape, srid: id } = requireCartesianGeometry(name, value);
     const at = centroidOf(shape);
-    return at === undefined ? null : bytesOf(id, { kind: 'point', at });
+    return at === undefined ? null : encodeGeometry(id, { kind: 'point', at });
   }),
   defineSpatialFunction('st_envelope', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = requireCartesianGeometry(name, value);
     const box = boxOf(shape);
-    return bytesOf(id, box === undefined ? shape : shapeOfBox(box));
+    return encodeGeometry(id, box === undefined ? shape : shapeOfBox(box));
   }),
   defineSpatialFunction('st_makeenvelope', [2, 2], geometryType, (name, left, right) => {
     const [a, b] = [requireCartesianGeometry(name, left), requireCartesianGeometry(name, right)];
     if (a.srid !== b.srid) throw spatialErrors.differentSrids(name, a.srid, b.srid);
     const points = [a, b].map((geometry) => requireShapeKind(name, geometry, 'point').at);
-    return bytesOf(a.srid, shapeOfBox(boxOf({ kind: 'linestring', points }) as NonNullable<ReturnType<typeof boxOf>>));
+    return encodeGeometry(
+      a.srid,
+      shapeOfBox(boxOf({ kind: 'linestring', points }) as NonNullable<ReturnType<typeof boxOf>>),
+    );
   }),
   defineSpatialFunction('st_convexhull', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = requireCartesianGeometry(name, value);
-    return positionsOf(shape).length === 0 ? null : bytesOf(id, convexHull(shape));
+    return positionsOf(shape).length === 0 ? null : encodeGeometry(id, convexHull(shape));
   }),
   defineSpatialFunction('st_simplify', [2, 2], geometryType, (name, value, distance) => {
     const { shape, srid: id } = requireCartesianGeometry(name, value);
     if (!(Number(distance) > 0)) throw sqlErrors.wrongArguments(name);
-    return bytesOf(id, simplify(shape, Number(distance)));
+    return encodeGeometry(id, simplify(shape, Number(distance)));
   }),
   defineSpatialFunction('st_swapxy', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
-    return bytesOf(id, mapPositions(shape, swapAxes));
+    return encodeGeometry(id, mapPositions(shape, swapAxes));
   }),
   defineInterpolation('st_lineinterpolatepoint', true),
   lineInterpolatePoints,

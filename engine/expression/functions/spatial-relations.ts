@@ -23,17 +23,17 @@ import {
 } from '../../geometry/topology.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import {
-  bytesOf,
-  checkDegrees,
+  checkCoordinateRange,
   defineSpatialFunction,
+  encodeGeometry,
   exceedsHemisphereError,
+  geometryPair,
   geometryType,
+  geometryWithSystem,
   isGeographic,
   kindName,
-  knownGeometry,
   metersPerUnit,
   numberType,
-  pair,
   requireCartesianGeometry,
   truthType,
 } from '../spatial/arguments.ts';
@@ -42,9 +42,9 @@ function isEmpty(shape: Shape): boolean {
   return positionsOf(shape).length === 0;
 }
 
-function relation(name: string, kind: Relation): FunctionDefinition {
+function defineRelationFunction(name: string, kind: Relation): FunctionDefinition {
   return defineSpatialFunction(name, [2, 2], truthType, (_name, left, right) => {
-    const [a, b] = pair(name, left, right);
+    const [a, b] = geometryPair(name, left, right);
     if (isEmpty(a) || isEmpty(b)) return null;
     if (kind === 'touches' && dimensionOf(a) === 0 && dimensionOf(b) === 0) return null;
     if (kind === 'crosses' && (dimensionOf(a) === 2 || dimensionOf(b) === 0)) return null;
@@ -77,7 +77,7 @@ const boxDimension = ({ minX, minY, maxX, maxY }: Box): number => (maxX > minX ?
 function mbrFunction(name: string, check: (left: Box, right: Box) => boolean): FunctionDefinition {
   return defineSpatialFunction(name, [2, 2], truthType, (_name, left, right) => {
     const onSphere = isGeographic(name, left);
-    const [a, b] = pair(name, left, right).map(onSphere ? boxOnSphere : boxOf);
+    const [a, b] = geometryPair(name, left, right).map(onSphere ? boxOnSphere : boxOf);
     if (a === undefined || b === undefined) return null;
     return (onSphere ? check(...alignBoxLongitudes(a, b)) : check(a, b)) ? 1 : 0;
   });
@@ -85,13 +85,13 @@ function mbrFunction(name: string, check: (left: Box, right: Box) => boolean): F
 
 function defineOverlayFunction(name: string, kind: Overlay): FunctionDefinition {
   return defineSpatialFunction(name, [2, 2], geometryType, (_name, left, right) => {
-    const [a, b] = pair(name, left, right);
+    const [a, b] = geometryPair(name, left, right);
     const { srid } = requireCartesianGeometry(name, left);
-    return bytesOf(srid, overlay(kind, a, b));
+    return encodeGeometry(srid, overlay(kind, a, b));
   });
 }
 
-const points = (shape: Shape): readonly Position[] | undefined =>
+const pointPositionsOf = (shape: Shape): readonly Position[] | undefined =>
   shape.kind === 'point' || shape.kind === 'multipoint' ? positionsOf(shape) : undefined;
 
 function minimumDistance(
@@ -105,12 +105,12 @@ function minimumDistance(
 }
 
 const distance = defineSpatialFunction('st_distance', [2, 3], numberType, (name, left, right, unit) => {
-  const [a, b] = pair(name, left, right);
+  const [a, b] = geometryPair(name, left, right);
   if (isEmpty(a) || isEmpty(b)) return null;
-  const known = knownGeometry(name, left);
+  const known = geometryWithSystem(name, left);
   const metres = metersPerUnit(name, known, unit);
   if (!known.system.isGeographic) return distanceBetween(a, b) / metres;
-  const [from, to] = [points(a), points(b)];
+  const [from, to] = [pointPositionsOf(a), pointPositionsOf(b)];
   if (from === undefined || to === undefined)
     return requireSupportedResult(name, a, b, distanceOnSphere(a, b)) / metres;
   return minimumDistance(from, to, ellipsoidDistance) / metres;
@@ -121,14 +121,14 @@ const distanceSphereFunction = defineSpatialFunction(
   [2, 3],
   numberType,
   (name, left, right, radius) => {
-    const [a, b] = pair(name, left, right);
-    const [from, to] = [points(a), points(b)];
+    const [a, b] = geometryPair(name, left, right);
+    const [from, to] = [pointPositionsOf(a), pointPositionsOf(b)];
     if (from === undefined || to === undefined)
       throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
-    const { system } = knownGeometry(name, left);
+    const { system } = geometryWithSystem(name, left);
     const usual = system.isGeographic ? MEAN_RADIUS : EARTH_RADIUS;
     const size = radius === undefined ? usual : Number(radius);
-    for (const shape of [a, b]) checkDegrees(name, shape, { ...system, isGeographic: true });
+    for (const shape of [a, b]) checkCoordinateRange(name, shape, { ...system, isGeographic: true });
     if (!(size > 0)) throw spatialErrors.radius(name);
     return minimumDistance(from, to, (x, y) => sphereDistance(x, y, size));
   },
@@ -149,14 +149,14 @@ function frechet(a: readonly Position[], b: readonly Position[], between: typeof
 }
 
 export const spatialRelationFunctions: readonly FunctionDefinition[] = [
-  relation('st_contains', 'contains'),
-  relation('st_within', 'within'),
-  relation('st_intersects', 'intersects'),
-  relation('st_disjoint', 'disjoint'),
-  relation('st_equals', 'equals'),
-  relation('st_touches', 'touches'),
-  relation('st_crosses', 'crosses'),
-  relation('st_overlaps', 'overlaps'),
+  defineRelationFunction('st_contains', 'contains'),
+  defineRelationFunction('st_within', 'within'),
+  defineRelationFunction('st_intersects', 'intersects'),
+  defineRelationFunction('st_disjoint', 'disjoint'),
+  defineRelationFunction('st_equals', 'equals'),
+  defineRelationFunction('st_touches', 'touches'),
+  defineRelationFunction('st_crosses', 'crosses'),
+  defineRelationFunction('st_overlaps', 'overlaps'),
   mbrFunction('mbrcontains', (a, b) => within(b, a) && interiorsIntersect(a, b)),
   mbrFunction('mbrwithin', (a, b) => within(a, b) && interiorsIntersect(a, b)),
   mbrFunction('mbrcovers', (a, b) => within(b, a)),
@@ -174,12 +174,12 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
   defineOverlayFunction('st_difference', 'difference'),
   defineOverlayFunction('st_symdifference', 'symdifference'),
   defineSpatialFunction('st_buffer', [2, 5], geometryType, (name, value, amount) => {
-    const { shape, srid, system } = knownGeometry(name, value);
+    const { shape, srid, system } = geometryWithSystem(name, value);
     if (system.isGeographic && shape.kind !== 'point') throw spatialErrors.notForGeographic(name, kindName(shape));
     const size = Number(amount);
     if (Number.isNaN(size) || (size < 0 && dimensionOf(shape) < 2)) throw sqlErrors.wrongArguments(name);
-    if (size === 0) return bytesOf(srid, shape);
-    return bytesOf(
+    if (size === 0) return encodeGeometry(srid, shape);
+    return encodeGeometry(
       srid,
       system.isGeographic && shape.kind === 'point' ? ellipsoidCircle(shape.at, size) : buffer(shape, size),
     );
@@ -187,14 +187,14 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
   distance,
   distanceSphereFunction,
   defineSpatialFunction('st_hausdorffdistance', [2, 2], numberType, (name, left, right) => {
-    const [a, b] = pair(name, left, right);
+    const [a, b] = geometryPair(name, left, right);
     if (isEmpty(a) || isEmpty(b)) return null;
     if (!isGeographic(name, left)) return hausdorffDistance(a, b);
     const to = positionsOf(b);
     return positionsOf(a).reduce((most, at) => Math.max(most, minimumDistance([at], to, ellipsoidDistance)), 0);
   }),
   defineSpatialFunction('st_frechetdistance', [2, 2], numberType, (name, left, right) => {
-    const [a, b] = pair(name, left, right);
+    const [a, b] = geometryPair(name, left, right);
     if (a.kind !== 'linestring' || b.kind !== 'linestring')
       throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
     return frechet(a.points, b.points, isGeographic(name, left) ? ellipsoidDistance : planeDistance);

@@ -10,7 +10,7 @@ import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -47,7 +47,7 @@ const LENGTH_RESULT_TYPE = bigintType(false, 10);
 const LIST_POSITION_TYPE = bigintType(false, 3);
 
 /** Returns the value of an integer constant, for computing result lengths. */
-function constantOr(expression: Expression | undefined, otherwise: number): number {
+function constantLengthOrDefault(expression: Expression | undefined, otherwise: number): number {
   const value = expression === undefined ? undefined : constantNumber(expression);
   return value === undefined ? otherwise : Math.max(0, value);
 }
@@ -164,7 +164,7 @@ function substringFunction(name: string): FunctionDefinition {
     traits: IMMUTABLE,
     args: ['text', 'int', 'int'],
     optional: 1,
-    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH))),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[2], UNKNOWN_LENGTH))),
     evaluate: (_context, text: string, position: Int, count?: Int) =>
       substring(text, clampCount(position), count === undefined ? Number.MAX_SAFE_INTEGER : clampCount(count)),
   });
@@ -211,7 +211,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     traits: IMMUTABLE,
     args: ['text', 'int', 'text'],
     followsFirst: true,
-    result: textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH)),
+    result: textResult(({ originals }) => constantLengthOrDefault(originals[1], UNKNOWN_LENGTH)),
     bind: (call) => (context, text, length, pad) => {
       const wanted = clampCount(length);
       if (wanted < 0) return null;
@@ -281,7 +281,7 @@ function defineSubstringSearch(name: string, textAt: 0 | 1): FunctionDefinition 
     },
     compile: (call, args) => {
       const { collation } = call.args[textAt]!.type;
-      return liftMany({ type: call.type, pure: true }, args, 'propagate', (_context, values) => {
+      return vectorizeVariadic({ type: call.type, pure: true }, args, 'propagate', (_context, values) => {
         const [text, needle] = [values[textAt], values[1 - textAt]].map((value) =>
           value instanceof Uint8Array ? binaryStringOf(value) : (value as string),
         );
@@ -384,7 +384,7 @@ const field: FunctionDefinition = {
   compile: (call, args) => {
     const typed = call.args.find((arg) => arg.type.class !== 'null');
     const compare = comparatorOf((typed ?? call.args[0]!).type);
-    return liftMany({ type: call.type, pure: true }, args, 'pass', (_context, [value, ...others]) => {
+    return vectorizeVariadic({ type: call.type, pure: true }, args, 'pass', (_context, [value, ...others]) => {
       if (value === null || value === undefined) return 0;
       return others.findIndex((other) => other !== null && compare(value, other) === 0) + 1;
     });
@@ -508,14 +508,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'left',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, clampCount(count))),
   }),
   scalar({
     name: 'right',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => right(text, clampCount(count)),
   }),
   substringFunction('substring'),
@@ -541,14 +541,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'repeat',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
+    result: textResult(({ originals }) => lengthOf(originals[0]) * constantLengthOrDefault(originals[1], 65_535)),
     evaluate: (context, text, count) => repeatText(context, 'repeat', text, clampCount(count)),
   }),
   scalar({
     name: 'space',
     traits: IMMUTABLE,
     args: ['int'],
-    result: textResult(({ originals }) => constantOr(originals[0], 65_535)),
+    result: textResult(({ originals }) => constantLengthOrDefault(originals[0], 65_535)),
     evaluate: (context, count) => repeatText(context, 'space', ' ', clampCount(count)),
   }),
   replace,

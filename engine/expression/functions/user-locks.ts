@@ -7,7 +7,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import type { SessionFunctions } from '../evaluation-context.ts';
 import { BLOCKING_TRAITS } from '../function-traits.ts';
 import { booleanType, widestIntegerType, withNullable } from '../result-types.ts';
-import { sequential } from '../scalar.ts';
+import { defineRowByRowFunction } from '../scalar.ts';
 
 const MAX_NAME_CHARACTERS = 64;
 
@@ -26,7 +26,7 @@ function lockFunction(
   type: FieldType,
   evaluate: (session: SessionFunctions, name: string, timeoutSeconds: number) => number | null,
 ): FunctionDefinition {
-  return sequential({
+  return defineRowByRowFunction({
     name,
     traits: BLOCKING_TRAITS,
     args,

@@ -18,7 +18,7 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, doubleType, stringType } from '../result-types.ts';
 import { nullableIfArgumentsNullable, scalar } from '../scalar.ts';
-import { needsNumbers } from '../spatial/refuse-geometries.ts';
+import { requiresNumericArguments } from '../spatial/refuse-geometries.ts';
 
 /** An element takes at most 22 characters and a comma. */
 const MAX_TEXT_LENGTH = 23 * MAX_DIMENSION + 1;
@@ -47,7 +47,7 @@ function formatWithinPacketLimit(context: EvaluationContext, vector: Uint8Array)
   return text.length > context.maxAllowedPacket ? tooLongForPacket(context, 'vec_as_text') : text;
 }
 
-function distanceBy(name: string, metric: Metric): FunctionDefinition {
+function defineDistanceFunction(name: string, metric: Metric): FunctionDefinition {
   return vectorFunction(name, 2, DISTANCE_RESULT_TYPE, (_context, left, right) => vectorDistance(metric, left, right));
 }
 
@@ -71,10 +71,10 @@ const OPERATORS = new Map([
   elementWise('-', (left, right) => left - right),
   elementWise('*', (left, right) => left * right),
 ]);
-const cosine = distanceBy('vec_cosine_distance', 'cosine');
-const euclidean = distanceBy('vec_l2_distance', 'l2');
-const manhattan = distanceBy('vec_l1_distance', 'l1');
-const dot = distanceBy('inner product', 'dot');
+const cosine = defineDistanceFunction('vec_cosine_distance', 'cosine');
+const euclidean = defineDistanceFunction('vec_l2_distance', 'l2');
+const manhattan = defineDistanceFunction('vec_l1_distance', 'l1');
+const dot = defineDistanceFunction('inner product', 'dot');
 const METRICS = new Map(Object.entries({ cosine, euclidean, manhattan, dot }));
 
 /** Returns whether DISTANCE knows the metric. */
@@ -153,6 +153,7 @@ export function isVectorFunction(name: string): boolean {
 /** Returns the function to call instead of `definition` if an argument is a vector. Throws error 1210. */
 export function overloadForVectors(definition: FunctionDefinition): FunctionDefinition {
   const operator = OPERATORS.get(definition.name);
-  if (operator === undefined && needsNumbers(definition.name)) throw sqlErrors.wrongArguments(definition.name);
+  if (operator === undefined && requiresNumericArguments(definition.name))
+    throw sqlErrors.wrongArguments(definition.name);
   return operator ?? definition;
 }

@@ -6,7 +6,7 @@ import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { liftMany } from '../compiled-node.ts';
+import { vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -50,7 +50,7 @@ function xmlFunction(
     },
     compile: (call, args) => {
       const pathOf = memoizeLast(compileXPath);
-      return liftMany({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
+      return vectorizeVariadic({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
         const texts = values.map((value) => (value instanceof Uint8Array ? binaryStringOf(value) : String(value)));
         const path = pathOf(texts[1]!);
         const root = documentOf(context, texts[0]!);

@@ -27,14 +27,14 @@ const STACK_FRAME_SLOTS = 4;
 const FRAME_BYTES = 8;
 
 /** The number of stack frames that stay allocated between searches. */
-const KEPT_FRAMES = 1024;
+const RETAINED_STACK_FRAMES = 1024;
 
 const FRAME_RESTORE_REGISTER = -1;
 const FRAME_SHRINK_GREEDY_LOOP = -2;
 const FRAME_EXTEND_LAZY_LOOP = -3;
 
 export const NO_MATCH = -1;
-/** The match is not decided yet. Call `goOn` to resume it. */
+/** The match is not decided yet. Call `resume` to resume it. */
 export const PAUSED = -2;
 
 export interface Limits {
@@ -76,8 +76,8 @@ export class BacktrackingMachine {
     this.#maxFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
     this.#branchCount = 0;
     this.#steps = 0;
-    if (this.#stack.length > KEPT_FRAMES * STACK_FRAME_SLOTS)
-      this.#stack = new Int32Array(KEPT_FRAMES * STACK_FRAME_SLOTS);
+    if (this.#stack.length > RETAINED_STACK_FRAMES * STACK_FRAME_SLOTS)
+      this.#stack = new Int32Array(RETAINED_STACK_FRAMES * STACK_FRAME_SLOTS);
   }
 
   /** Matches at exactly `start`. Returns the end of the match, NO_MATCH or PAUSED. */
@@ -88,7 +88,7 @@ export class BacktrackingMachine {
   }
 
   /** Resumes a paused match. Returns the same as `match`. */
-  goOn(text: string, searchStart: number): number {
+  resume(text: string, searchStart: number): number {
     return this.#run(text, searchStart, this.#resumePc, this.#resumeTextOffset);
   }
 

@@ -131,7 +131,7 @@ class PatternParser {
     const reader = this.#reader;
     reader.skipComments();
     while (reader.take('(?#')) {
-      reader.skipToClose();
+      reader.skipPastClosingParenthesis();
       reader.skipComments();
     }
     const counts = this.#parseRepeatBounds();
@@ -173,7 +173,7 @@ class PatternParser {
     if (reader.take('<!')) return this.#closeGroup(flags, this.#parseLookaround(true, true), false);
     if (reader.take('<')) return this.#closeGroup(flags, this.#namedCapture(), true);
     if (reader.take('#')) {
-      reader.skipToClose();
+      reader.skipPastClosingParenthesis();
       return { pattern: EMPTY, repeatable: false };
     }
     // Perl's conditionals and embedded code are not supported.

@@ -79,7 +79,7 @@ export class PatternReader {
   }
 
   /** Skips past the next closing parenthesis, which ends a comment group. */
-  skipToClose(): void {
+  skipPastClosingParenthesis(): void {
     const end = this.source.indexOf(')', this.at);
     if (end < 0) throw sqlErrors.regexpMismatchedParen();
     this.at = end + 1;
@@ -108,11 +108,11 @@ export class PatternReader {
     const found = SHORTHAND_CLASSES[letter.toLowerCase()];
     if (found === undefined) return undefined;
     this.at++;
-    return this.cased(found, letter !== letter.toLowerCase());
+    return this.applyCaseAndNegation(found, letter !== letter.toLowerCase());
   }
 
   /** Applies the case-insensitive flag to a set, and then the negation. */
-  cased(found: Membership, negated = false): Membership {
+  applyCaseAndNegation(found: Membership, negated = false): Membership {
     const holds = this.flags.ignoreCase ? ignoringCase(found) : found;
     return negated ? complement(holds) : holds;
   }
@@ -125,6 +125,6 @@ export class PatternReader {
     const isInverse = name.startsWith('^');
     const found = property(isInverse ? name.slice(1) : name);
     if (found === undefined) throw sqlErrors.regexpIllegalArgument();
-    return this.cased(found, negated !== isInverse);
+    return this.applyCaseAndNegation(found, negated !== isInverse);
   }
 }

@@ -117,7 +117,7 @@ class Compiler {
     return at;
   }
 
-  get #here(): number {
+  get #nextInstructionOffset(): number {
     return this.#code.length;
   }
 
@@ -190,9 +190,9 @@ class Compiler {
       const split = this.#emitInstruction(SPLIT, 0);
       this.emit(branch);
       exits.push(this.#emitInstruction(JUMP, 0));
-      this.#code[split + 1] = this.#here;
+      this.#code[split + 1] = this.#nextInstructionOffset;
     });
-    for (const exit of exits) this.#code[exit + 1] = this.#here;
+    for (const exit of exits) this.#code[exit + 1] = this.#nextInstructionOffset;
   }
 
   #emitRepeat({ body, min, max, mode }: Extract<Pattern, { kind: 'repeat' }>): void {
@@ -218,17 +218,17 @@ class Compiler {
     const loop = this.#emitInstruction(LOOP, counter, start, min, most, mode === 'lazy' ? 1 : 0, 0);
     this.emit(body);
     this.#emitInstruction(REPEAT, start, loop);
-    this.#code[loop + 6] = this.#here;
+    this.#code[loop + 6] = this.#nextInstructionOffset;
   }
 
   /** Emits `*` or `+` for a body that always consumes input, which needs no counter or start register. */
   #emitStarOrPlus(body: Pattern, isNeededOnce: boolean): void {
-    const loop = this.#here;
+    const loop = this.#nextInstructionOffset;
     if (isNeededOnce) this.emit(body);
     const split = this.#emitInstruction(SPLIT, 0);
     if (!isNeededOnce) this.emit(body);
     this.#emitInstruction(JUMP, loop);
-    this.#code[split + 1] = this.#here;
+    this.#code[split + 1] = this.#nextInstructionOffset;
   }
 
   #emitAtomicGroup(body: Pattern): void {
@@ -257,7 +257,7 @@ class Compiler {
     if (behind) this.#lookbehind(body, position);
     else this.emit(body);
     this.#emitInstruction(DISCARD_BACKTRACKING_AND_FAIL, height);
-    this.#code[split + 1] = this.#here;
+    this.#code[split + 1] = this.#nextInstructionOffset;
   }
 
   /** Emits a lookbehind, which tries the body from every start position that could end here. */
@@ -269,7 +269,7 @@ class Compiler {
     const split = this.#emitInstruction(SPLIT, 0);
     const enter = this.#emitInstruction(JUMP, 0);
     this.#code[split + 1] = this.#emitInstruction(LOOKBEHIND_RETRY, length, loop);
-    this.#code[enter + 1] = this.#here;
+    this.#code[enter + 1] = this.#nextInstructionOffset;
     this.emit(body);
     this.#emitInstruction(LOOKBEHIND_END, position);
   }

@@ -104,7 +104,7 @@ export class Regex {
   }
 
   #resume(search: MachineSearch): number {
-    const end = search.machine.goOn(search.text, search.from);
+    const end = search.machine.resume(search.text, search.from);
     return end === NO_MATCH ? this.#matchFrom(search, search.start + 1) : end;
   }
 

@@ -49,7 +49,7 @@ class SetParser {
     const negated = name.startsWith('^');
     const found = property(negated ? name.slice(1) : name);
     if (found === undefined) throw sqlErrors.regexpIllegalArgument();
-    return reader.cased(found, negated);
+    return reader.applyCaseAndNegation(found, negated);
   }
 
   #parseItem(): void {
@@ -103,11 +103,11 @@ class SetParser {
     const last = this.#parseCharacter();
     if (last === undefined || this.#items.length > classes) throw reader.syntaxError(-1);
     if (last < first) throw sqlErrors.regexpInvalidRange();
-    this.#items.push(reader.cased(range(first, last)));
+    this.#items.push(reader.applyCaseAndNegation(range(first, last)));
   }
 
   #add(codePoint: number): void {
-    this.#items.push(this.#reader.cased(range(codePoint, codePoint)));
+    this.#items.push(this.#reader.applyCaseAndNegation(range(codePoint, codePoint)));
   }
 
   #applySetOperator(): Membership {

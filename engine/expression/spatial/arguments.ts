@@ -86,23 +86,23 @@ export function geometryOf(name: string, value: NonNullDatum | undefined): Geome
   return geometry;
 }
 
-export function systemOf(srid: number): ReferenceSystem {
+export function requireReferenceSystem(srid: number): ReferenceSystem {
   const system = findReferenceSystem(srid);
   if (system === undefined) throw spatialErrors.srsNotFound(srid);
   return system;
 }
 
 /** Decodes a geometry, and throws if its reference system is unknown. */
-export function knownGeometry(
+export function geometryWithSystem(
   name: string,
   value: NonNullDatum | undefined,
 ): Geometry & { readonly system: ReferenceSystem } {
   const geometry = geometryOf(name, value);
-  return { ...geometry, system: systemOf(geometry.srid) };
+  return { ...geometry, system: requireReferenceSystem(geometry.srid) };
 }
 
 /** Decodes two geometries. Throws error 3033 if their SRIDs differ. */
-export function pair(
+export function geometryPair(
   name: string,
   left: NonNullDatum | undefined,
   right: NonNullDatum | undefined,
@@ -114,7 +114,7 @@ export function pair(
 
 /** Decodes a geometry for a function that supports only Cartesian systems. Throws error 3618 for a geographic one. */
 export function requireCartesianGeometry(name: string, value: NonNullDatum | undefined): Geometry {
-  const geometry = knownGeometry(name, value);
+  const geometry = geometryWithSystem(name, value);
   if (geometry.system.isGeographic) throw spatialErrors.notForGeographic(name, kindName(geometry.shape));
   return geometry;
 }
@@ -144,7 +144,7 @@ export function kindName(shape: Shape | ShapeKind): string {
   return (typeof shape === 'string' ? shape : shape.kind).toUpperCase();
 }
 
-export function bytesOf(srid: number, shape: Shape): Uint8Array {
+export function encodeGeometry(srid: number, shape: Shape): Uint8Array {
   return writeGeometry({ srid, shape });
 }
 
@@ -188,7 +188,7 @@ export function isAxisOrderSwapped(name: string, system: ReferenceSystem, option
   return order === 'srid-defined' ? system.isSwapped : order === 'lat-long';
 }
 
-export function ordered(shape: Shape, isSwappedOrder: boolean): Shape {
+export function withAxisOrder(shape: Shape, isSwappedOrder: boolean): Shape {
   return isSwappedOrder ? mapPositions(shape, swapAxes) : shape;
 }
 
@@ -196,7 +196,7 @@ export function ordered(shape: Shape, isSwappedOrder: boolean): Shape {
  * Throws for a longitude or latitude out of range. `ofParameter` selects the message for a geometry that was passed as
  * an argument.
  */
-export function checkDegrees(name: string, shape: Shape, system: ReferenceSystem, ofParameter = false): void {
+export function checkCoordinateRange(name: string, shape: Shape, system: ReferenceSystem, ofParameter = false): void {
   if (!system.isGeographic) return;
   for (const [longitude, latitude] of positionsOf(shape)) {
     if (!(longitude > -180 && longitude <= 180)) throw spatialErrors.longitude(longitude, name, ofParameter);

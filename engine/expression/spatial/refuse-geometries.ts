@@ -17,12 +17,13 @@ const NAMES_IN_ERRORS: Readonly<Record<string, string>> = {
   ceil: 'ceiling',
 };
 
-export function needsNumbers(name: string): boolean {
+export function requiresNumericArguments(name: string): boolean {
   return NUMERIC_FUNCTIONS.has(name) || name === 'unary -';
 }
 
 /** Throws error 1210. */
 export function refuseGeometries(name: string, args: readonly Expression[]): void {
   if (!args.some(({ type }) => type.geometry !== undefined)) return;
-  if (needsNumbers(name) || ORDERING_FUNCTIONS.has(name)) throw sqlErrors.wrongArguments(NAMES_IN_ERRORS[name] ?? name);
+  if (requiresNumericArguments(name) || ORDERING_FUNCTIONS.has(name))
+    throw sqlErrors.wrongArguments(NAMES_IN_ERRORS[name] ?? name);
 }

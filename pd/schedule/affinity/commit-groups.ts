@@ -19,7 +19,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
   const projected = new Map<StoreId, number>();
   for (const group of findCommitGroups(view)) {
     // A local call saves more than a shared message, so the clients of nodes take precedence.
-    if (group.some(({ region }) => view.activities.isUsedOnAnyNode(region.regionId))) continue;
+    if (group.some(({ region }) => view.activities.wasAccessedFromAnyNode(region.regionId))) continue;
     const [to, members] = bestStore(view, group) ?? [];
     const cpu = to === undefined ? undefined : cpuOf(view, to);
     if (to === undefined || members === undefined || members.length < 2 || cpu === undefined) continue;

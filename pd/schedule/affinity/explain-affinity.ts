@@ -28,9 +28,9 @@ function singleReason(verdict: SchedulingReason['verdict'], text: string): reado
 
 export function explainAffinity(view: ClusterView, info: RegionInfo): readonly SchedulingReason[] {
   const { homes, config, nowMs } = view;
-  const home = homes.homeOf(info.region.regionId);
+  const home = homes.preferredStoreOf(info.region.regionId);
   if (home === undefined || home.storeId === info.leader?.storeId) {
-    const hold = homes.holdOn(view, info);
+    const hold = homes.pinReason(view, info);
     return hold === undefined
       ? []
       : singleReason('fine', `stays on store ${info.leader?.storeId}, because ${LEADER_MOVE_CAUSE_MESSAGES[hold]}`);
@@ -50,7 +50,7 @@ export function explainClientDemand({ activities, homes }: ClusterView, storeId:
   const last = activities.recent.get(storeId)?.last;
   if (last === undefined || last.gatewayRequests === 0) return [];
   const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;
-  if (homes.mainNode === storeId)
+  if (homes.dominantClientNode === storeId)
     return singleReason('fine', `${rate}, most of the cluster's, so PD's leader belongs there`);
   return singleReason('fine', `${rate}; PD's leader follows only a steady load of three quarters of all requests`);
 }

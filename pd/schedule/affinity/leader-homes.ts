@@ -82,12 +82,12 @@ export class LeaderPreferences {
   }
 
   /** The node that makes most requests of the cluster. */
-  get mainNode(): StoreId | undefined {
+  get dominantClientNode(): StoreId | undefined {
     return [...this.#demandByStore].find(([, { isMain }]) => isMain)?.[0];
   }
 
   /** Returns the node that claims the region, and its requests per second. */
-  claimOn(regionId: RegionId): { readonly storeId: StoreId; readonly rate: number } | undefined {
+  demandFor(regionId: RegionId): { readonly storeId: StoreId; readonly rate: number } | undefined {
     for (const [storeId, { regions }] of this.#demandByStore) {
       const rate = regions.get(regionId);
       if (rate !== undefined) return { storeId, rate };
@@ -101,8 +101,8 @@ export class LeaderPreferences {
     yield* this.#colocationTargets.keys();
   }
 
-  homeOf(regionId: RegionId): PreferredStore | undefined {
-    const claim = this.claimOn(regionId);
+  preferredStoreOf(regionId: RegionId): PreferredStore | undefined {
+    const claim = this.demandFor(regionId);
     if (claim !== undefined) return { storeId: claim.storeId, affinity: 'clients' };
     const storeId = this.#colocationTargets.get(regionId);
     return storeId === undefined ? undefined : { storeId, affinity: 'commits' };
@@ -115,12 +115,12 @@ export class LeaderPreferences {
   }
 
   /** Returns why balancing must leave the leader where it is. A new PD leader cannot tell before the store reports. */
-  holdOn(view: ClusterView, { region: { regionId }, leader }: RegionInfo): Affinity | 'unreported' | undefined {
+  pinReason(view: ClusterView, { region: { regionId }, leader }: RegionInfo): Affinity | 'unreported' | undefined {
     const store = leader && view.stores.get(leader.storeId);
     if (store === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
     const { storeId } = store.store;
     if (store.heartbeat === undefined) return mayLead(view, store) ? 'unreported' : undefined;
-    if (view.activities.isUsedOn(storeId, regionId)) return 'clients';
+    if (view.activities.wasAccessedFromNode(storeId, regionId)) return 'clients';
     const group = this.#commitGroupStores.entries.get(regionId);
     return group?.storeId === storeId && view.nowMs - group.atMs < LEADER_COLOCATION_TTL_MS ? 'commits' : undefined;
   }

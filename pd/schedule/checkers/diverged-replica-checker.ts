@@ -7,7 +7,7 @@ import { isPeerHealthy, isVoterInNewConfig, type RegionInfo } from '../../cluste
 import type { ClusterView } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
-import { isMissing } from '../quorum.ts';
+import { isStoreUnavailable } from '../quorum.ts';
 import { isDiverged } from '../store-troubles.ts';
 
 /** Returns undefined unless the sound voters are a majority, both with and without the diverged replica. */
@@ -18,7 +18,7 @@ export function checkDivergedReplicas(view: ClusterView, info: RegionInfo): Oper
   const staying = peers.filter((peer) => peer !== diverged);
   const voters = staying.filter(isVoterInNewConfig);
   const sound = voters.filter(
-    (peer) => isPeerHealthy(info, peer) && !isMissing(view, peer.storeId) && !isDiverged(view, peer),
+    (peer) => isPeerHealthy(info, peer) && !isStoreUnavailable(view, peer.storeId) && !isDiverged(view, peer),
   );
   if (2 * sound.length <= peers.filter(isVoterInNewConfig).length) return undefined;
   const learners = staying.filter(({ role }) => role === 'learner');

@@ -106,5 +106,5 @@ export function hasRuleBoundaryBetween(
   { region: a }: RegionInfo,
   { region: b }: RegionInfo,
 ): boolean {
-  return rules.isBorder(a.range.start < b.range.start ? b.range.start : a.range.start);
+  return rules.isBoundary(a.range.start < b.range.start ? b.range.start : a.range.start);
 }

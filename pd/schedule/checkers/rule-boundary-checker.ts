@@ -10,7 +10,7 @@ import type { OperatorPlan } from '../operator.ts';
 const MAX_SPLIT_KEYS = 64;
 
 export function checkRuleBoundaries({ rules }: ClusterView, { region }: RegionInfo): OperatorPlan | undefined {
-  const keys = rules.bordersIn(region.range, MAX_SPLIT_KEYS);
+  const keys = rules.boundariesIn(region.range, MAX_SPLIT_KEYS);
   if (keys.length === 0) return undefined;
   const step = { kind: 'split' as const, keys, version: region.epoch.version };
   return { regionId: region.regionId, kind: 'replica', description: 'rule-split-region', steps: [step] };

@@ -106,7 +106,7 @@ class PeerAssignmentSearch {
       // Isolation depends only on which replicas are dropped, so it is not compared if none is.
       const nearness = free.length === 0 ? 0 : this.#colocationPenalty(sofar.fits);
       const found: PeerAssignment = { ...sofar, cost: [missing, leaving, misfits, nearness] };
-      if (this.#bestAssignment === undefined || isLess(found.cost, this.#bestAssignment.cost))
+      if (this.#bestAssignment === undefined || isLowerCost(found.cost, this.#bestAssignment.cost))
         this.#bestAssignment = found;
       this.#isDone = free.length === 0 && missing + leaving + misfits === 0;
       return;
@@ -116,7 +116,7 @@ class PeerAssignmentSearch {
     fitting.sort((a, b) => Number(this.#hasWrongRole(rule, a)) - Number(this.#hasWrongRole(rule, b)));
     for (const peers of combinations(fitting, Math.min(rule.count, fitting.length))) {
       if (this.#isDone || this.#assignmentsTried >= MAX_ASSIGNMENTS_TRIED) return;
-      const cost = add(sofar.cost, this.#cost(rule, peers));
+      const cost = addCosts(sofar.cost, this.#cost(rule, peers));
       if (this.#bestAssignment !== undefined && cost[0] > this.#bestAssignment.cost[0]) continue;
       const rest = free.filter((peer) => !peers.includes(peer));
       this.#extendAssignment(rest, { fits: [...sofar.fits, { rule, peers }], cost });
@@ -153,11 +153,11 @@ class PeerAssignmentSearch {
   }
 }
 
-function add(a: Cost, b: Cost): Cost {
+function addCosts(a: Cost, b: Cost): Cost {
   return [a[0] + b[0], a[1] + b[1], a[2] + b[2], a[3] + b[3]];
 }
 
-function isLess(a: Cost, b: Cost): boolean {
+function isLowerCost(a: Cost, b: Cost): boolean {
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return (a[at] ?? 0) < (b[at] ?? 0);
   return false;
 }

@@ -22,7 +22,7 @@ export class PlacementRuleIndex {
   readonly ranges: readonly RuleRange[];
 
   constructor(groups: RuleGroups, fallback: PlacementRule) {
-    this.ranges = buildRuleRanges(rulesInPriorityOrder(withDefault(groups, fallback)));
+    this.ranges = buildRuleRanges(rulesInPriorityOrder(groupsWithDefaultRule(groups, fallback)));
   }
 
   /** Returns the rules that apply at the start of the range, in order. */
@@ -36,7 +36,7 @@ export class PlacementRuleIndex {
   }
 
   /** Returns up to `limit` rule boundaries inside the range, in key order. A region must be split at them. */
-  bordersIn({ start, end }: KeyRange, limit: number): readonly Key[] {
+  boundariesIn({ start, end }: KeyRange, limit: number): readonly Key[] {
     const borders: Key[] = [];
     for (let at = this.#indexOf(start) + 1; at < this.ranges.length && borders.length < limit; at++) {
       const border = this.ranges[at]?.start;
@@ -47,7 +47,7 @@ export class PlacementRuleIndex {
   }
 
   /** Returns whether the applicable rules change at this key. */
-  isBorder(key: Key): boolean {
+  isBoundary(key: Key): boolean {
     return key !== MIN_KEY && this.ranges[this.#indexOf(key)]?.start === key;
   }
 
@@ -58,7 +58,7 @@ export class PlacementRuleIndex {
 }
 
 /** Returns the groups, starting with the default group. It has `fallback` unless the default rule was replaced. */
-export function withDefault(groups: RuleGroups, fallback: PlacementRule): readonly RuleGroup[] {
+export function groupsWithDefaultRule(groups: RuleGroups, fallback: PlacementRule): readonly RuleGroup[] {
   const own = groups.get(DEFAULT_GROUP) ?? { id: DEFAULT_GROUP, index: 0, override: false, rules: [] };
   const rules = own.rules.some(({ id }) => id === DEFAULT_RULE) ? own.rules : [fallback, ...own.rules];
   return [{ ...own, rules }, ...[...groups.values()].filter(({ id }) => id !== DEFAULT_GROUP)];

@@ -82,7 +82,7 @@ function candidatesOf(view: ClusterView, busy: HotStore): readonly Candidate[] {
   const threshold = view.config.hotRegionCacheHits;
   return [...view.hot.values()]
     .filter(({ stores, change }) => stores.includes(from) && change !== 'new-leader')
-    .filter(({ regionId }) => view.homes.claimOn(regionId)?.storeId !== from)
+    .filter(({ regionId }) => view.homes.demandFor(regionId)?.storeId !== from)
     .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
     .sort((a, b) => loadOnStore(b, from) - loadOnStore(a, from) || a.regionId - b.regionId)
     .slice(0, MAX_CANDIDATE_REGIONS)
@@ -94,7 +94,7 @@ function candidatesOf(view: ClusterView, busy: HotStore): readonly Candidate[] {
 
 function planStoreOffload(view: ClusterView, busy: HotStore): LoadMovePlan | undefined {
   // A scheduler that followed the fluctuations of the load would move leaders back and forth.
-  if (!isOverloaded(view, busy, busy.average * IMBALANCE_TOLERANCE + view.hot.noiseOf(busy.from))) return undefined;
+  if (!isOverloaded(view, busy, busy.average * IMBALANCE_TOLERANCE + view.hot.loadNoiseOf(busy.from))) return undefined;
   const candidates = candidatesOf(view, busy);
   for (const find of [bestTransfer, bestPeerMove]) {
     for (const candidate of candidates) {
@@ -156,7 +156,7 @@ function splitAt(view: ClusterView, busy: HotStore): OperatorPlan | undefined {
   const { loads, from } = busy;
   const { hotRegionSplitLoad } = view.config;
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
-  if (!isOverloaded(view, busy, busy.average * SPLIT_OVERLOAD_THRESHOLD + hot.noiseOf(from))) return undefined;
+  if (!isOverloaded(view, busy, busy.average * SPLIT_OVERLOAD_THRESHOLD + hot.loadNoiseOf(from))) return undefined;
   const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
   const idlest = leastLoaded(
     loads,

@@ -48,7 +48,7 @@ function* transferRound(view: ClusterView, exhausted: Set<StoreId>): Generator<O
   for (const to of able.reverse()) {
     if (areBalanced(view, middle, to)) break;
     if (exhausted.has(to)) continue;
-    const plan = firstTransfer(view, view.regions.peersInTurn(to, MAX_CANDIDATE_REGIONS));
+    const plan = firstTransfer(view, view.regions.nextPeersOn(to, MAX_CANDIDATE_REGIONS));
     if (plan === undefined) exhausted.add(to);
     else yield plan;
   }
@@ -59,7 +59,7 @@ function firstTransfer(view: ClusterView, candidates: Iterable<RegionInfo>): Ope
     const { regionId } = info.region;
     const from = info.leader?.storeId;
     if (from === undefined || !info.isHeard || view.operators.has(regionId)) continue;
-    if (isRecentlySplit(view, regionId) || view.homes.holdOn(view, info) !== undefined) continue;
+    if (isRecentlySplit(view, regionId) || view.homes.pinReason(view, info) !== undefined) continue;
     const to = bestFollower(view, info);
     if (to === undefined || areBalanced(view, from, to) || worsensHotLoad(view, { regionId, from, to })) continue;
     return { regionId, kind: 'leader', description: 'balance-leader', steps: [{ kind: 'transfer-leader', to }] };

@@ -29,7 +29,7 @@ export function* balanceRegion(view: ClusterView): Generator<OperatorPlan> {
     for (const source of stores.filter(mayLose)) {
       const [emptiest] = targets;
       if (emptiest === undefined || isBalanced(scoreOf(source), scoreOf(emptiest))) break;
-      const move = moveFrom(view, source, targets);
+      const move = findMoveFromStore(view, source, targets);
       if (move === undefined) continue;
       hasFound = true;
       yield move.plan;
@@ -57,11 +57,11 @@ interface Move {
   readonly target: StoreView;
 }
 
-function moveFrom(view: ClusterView, source: StoreView, targets: readonly StoreView[]): Move | undefined {
+function findMoveFromStore(view: ClusterView, source: StoreView, targets: readonly StoreView[]): Move | undefined {
   const { storeId } = source.store;
   const hasSpace = whyCannotTakePeer(view, source) !== 'low-space';
-  for (const info of view.regions.peersInTurn(storeId, MAX_CANDIDATE_REGIONS)) {
-    if (hasSpace && info.leader?.storeId === storeId && view.homes.holdOn(view, info) !== undefined) continue;
+  for (const info of view.regions.nextPeersOn(storeId, MAX_CANDIDATE_REGIONS)) {
+    if (hasSpace && info.leader?.storeId === storeId && view.homes.pinReason(view, info) !== undefined) continue;
     if (!isMovable(view, info)) continue;
     const target = chooseTargetStore(view, info, source, targets);
     if (target === undefined) continue;

@@ -36,7 +36,7 @@ export function* leaderAffinity(view: ClusterView): Generator<OperatorPlan> {
  * next leader knows neither the claims nor the operators.
  */
 export function preferredPdStore(view: ClusterView): StoreId | undefined {
-  const storeId = view.homes.mainNode;
+  const storeId = view.homes.dominantClientNode;
   if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
   if (whyStoreRejectsLeader(view, storeId) !== undefined || view.operators.running.length > 0) return undefined;
   for (const { info, home } of misplacedLeaders(view)) {
@@ -55,7 +55,7 @@ interface MisplacedLeader {
 function* misplacedLeaders({ homes, regions, config }: ClusterView): Generator<MisplacedLeader> {
   if (whyAffinityIsOff(config) !== undefined) return;
   for (const regionId of homes.regions()) {
-    const [info, home] = [regions.get(regionId), homes.homeOf(regionId)];
+    const [info, home] = [regions.get(regionId), homes.preferredStoreOf(regionId)];
     if (info?.leader === undefined || !info.isHeard || home === undefined) continue;
     if (info.leader.storeId !== home.storeId) yield { info, from: info.leader.storeId, home };
   }
@@ -91,7 +91,7 @@ function mayMoveReplicaTo(view: ClusterView, info: RegionInfo, to: StoreId): boo
   const { config, homes, stores } = view;
   const [from, store] = [info.leader?.storeId, stores.get(to)];
   if (from === undefined || store === undefined) return false;
-  if ((homes.claimOn(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
+  if ((homes.demandFor(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
   if (config.pausedSchedulers.includes('balance-region')) return false;
   if (
     view.operators.count('region') >= config.regionScheduleLimit ||

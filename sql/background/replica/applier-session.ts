@@ -9,11 +9,11 @@ import type { Transaction } from '../../../tikv-lite/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import { decodeRecord } from '../../schema/catalog/json-records.ts';
 import { firstPage } from '../../schema/catalog/range-scans.ts';
-import { movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
+import { progressAt, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
 import type { ClientSession } from '../../session/dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
-import { OWN_CONNECTION } from '../../session/monitoring/process-list.ts';
+import { INTERNAL_CONNECTION_ID } from '../../session/monitoring/process-list.ts';
 import { preparedXaKeyPrefix, preparedXaKeyRange } from '../../session/replication/channels/channel-records.ts';
 import type { Session } from '../../session/state/session.ts';
 import { requireVariable } from '../../session/variables/variable-definition.ts';
@@ -65,7 +65,7 @@ export class ApplierSession {
 
   /** `invoker` is the account that CURRENT_USER stands for. The session has all privileges in any case. */
   static async open(options: ApplierSessionOptions, invoker?: string): Promise<ApplierSession> {
-    const client = options.sessions.openInternal(OWN_CONNECTION, NO_CLIENT, invoker);
+    const client = options.sessions.openInternal(INTERNAL_CONNECTION_ID, NO_CLIENT, invoker);
     try {
       await resultOf(client, SESSION_SETTINGS_SQL);
     } catch (error) {
@@ -118,7 +118,7 @@ export class ApplierSession {
     const value = (await transaction.lockKeys([key], options)).values.get(key);
     const stored = value && decodeRecord<ReplicaProgress>(value);
     if (stored?.epoch !== before.epoch || stored.version !== before.version) throw sqlErrors.queryInterrupted();
-    const progress = movedTo(position, before.epoch, transaction);
+    const progress = progressAt(position, before.epoch, transaction);
     putProgress(transaction, this.#channel, progress);
     const [first, ...following] = logged;
     if (first !== undefined && state.changeNotes !== undefined) {
@@ -143,24 +143,27 @@ export class ApplierSession {
   }
 
   /** Records that an XA transaction exists. An earlier one of the same id, whose end was skipped, is forgotten. */
-  async beginPrepared(xid: string): Promise<void> {
-    await this.takePrepared(xid, async () => undefined);
-    await this.storePrepared(xid, new Uint8Array(0));
+  async beginPreparedXa(xid: string): Promise<void> {
+    await this.takePreparedXaEvents(xid, async () => undefined);
+    await this.storePreparedXaEvent(xid, new Uint8Array(0));
   }
 
   /** Stores an event of an XA transaction until that ends. */
-  async storePrepared(xid: string, event: Uint8Array, timeZone = ''): Promise<void> {
+  async storePreparedXaEvent(xid: string, event: Uint8Array, timeZone = ''): Promise<void> {
     const key =
       `${this.#xaPrefix(xid)}${String(this.#storedXaEventCount++).padStart(EVENT_NUMBER_DIGITS, '0')}${timeZone}` as Key;
     (await this.begin()).put(key, Buffer.concat([Buffer.of(1), event]));
   }
 
   /** Deletes the stored events of an XA transaction, and passes them to `apply` in order. Returns whether it existed. */
-  async takePrepared(xid: string, apply: (events: readonly StoredXaEvent[]) => Promise<void>): Promise<boolean> {
+  async takePreparedXaEvents(
+    xid: string,
+    apply: (events: readonly StoredXaEvent[]) => Promise<void>,
+  ): Promise<boolean> {
     const transaction = await this.begin();
     const zoneAt = this.#xaPrefix(xid).length + EVENT_NUMBER_DIGITS;
     let isKnown = false;
-    for await (const page of preparedPages(transaction, prefixRange(this.#xaPrefix(xid)))) {
+    for await (const page of scanPreparedXaPages(transaction, prefixRange(this.#xaPrefix(xid)))) {
       isKnown = true;
       const events = page.map(({ key, value }) => ({
         bytes: value.subarray(1),
@@ -181,7 +184,7 @@ export class ApplierSession {
 export async function discardPreparedXa(transaction: Transaction, channel: string): Promise<readonly string[]> {
   const xidAt = preparedXaKeyPrefix(channel).length;
   const xids = new Set<string>();
-  for await (const page of preparedPages(transaction, preparedXaKeyRange(channel))) {
+  for await (const page of scanPreparedXaPages(transaction, preparedXaKeyRange(channel))) {
     for (const { key } of page) {
       xids.add(key.slice(xidAt, key.indexOf('\0', xidAt)));
       transaction.delete(key);
@@ -191,7 +194,10 @@ export async function discardPreparedXa(transaction: Transaction, channel: strin
 }
 
 /** Each page has a scan of its own, so the caller may write in between. */
-async function* preparedPages(transaction: Transaction, range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+async function* scanPreparedXaPages(
+  transaction: Transaction,
+  range: KeyRange,
+): AsyncGenerator<readonly KvPair[], void> {
   for (let { start } = range; ; ) {
     const scanner = transaction.scan({ ...range, start }, { limit: XA_EVENTS_PER_PAGE });
     const page = await firstPage(scanner, XA_EVENTS_PER_PAGE);

@@ -8,7 +8,7 @@ import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier, unquoteName } from '../../../parser/index.ts';
 import { engineOf } from '../../execution/ddl/table-options.ts';
-import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { MIN_FORMAT_FOR_CHANNELS } from '../../schema/catalog/binlog-records.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
 import { resultOf } from '../../session/dispatch/internal-session.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../session/replication/limits.ts';
@@ -79,11 +79,11 @@ export class Applier {
     const session = await ApplierSession.open(this.#options);
     this.#rowSession = session;
     try {
-      while (!this.#position.isAtEnd()) {
+      while (!this.#position.isUntilConditionMet()) {
         this.#options.checkInterrupted?.();
         const first = await input.queue.peek();
         if (first === undefined || this.#isStopped) return 'drained';
-        if (this.#position.isAtEnd(first.transaction)) break;
+        if (this.#position.isUntilConditionMet(first.transaction)) break;
         this.applying = first.transaction;
         const delayMs = this.#remainingDelayMs(first);
         if (delayMs > 0) await delay?.sleep(delayMs);
@@ -143,7 +143,7 @@ export class Applier {
 
   #takeBatch(): readonly WholeTransactionChunk[] {
     const { until, input, server } = this.#options;
-    const logsBatches = (server.logSettings?.kinds.eventFormat ?? CHANNEL_FORMAT) >= CHANNEL_FORMAT;
+    const logsBatches = (server.logSettings?.kinds.eventFormat ?? MIN_FORMAT_FOR_CHANNELS) >= MIN_FORMAT_FOR_CHANNELS;
     // The UNTIL condition is checked between batches.
     const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
     const batch: WholeTransactionChunk[] = [];
@@ -178,7 +178,7 @@ export class Applier {
     const events: ReplayedRows[] = [];
     const logged: { readonly transaction: SourceTransaction; readonly firstEvent: number }[] = [];
     for (const { transaction, steps, end } of batch) {
-      const treatment = transaction === undefined ? 'ignore' : position.treatmentOf(transaction);
+      const treatment = transaction === undefined ? 'ignore' : position.actionFor(transaction);
       if (transaction !== undefined && treatment !== 'ignore') logged.push({ transaction, firstEvent: events.length });
       if (treatment === 'apply') for (const rows of this.#filterEvents(rowEventsOf(steps))) events.push(rows);
       position = position.after(transaction, end);
@@ -189,12 +189,14 @@ export class Applier {
     const orders: number[] = [];
     await session.begin();
     await session.replay(events, (index, transaction) => {
-      orders[index] = transaction.nextOrder();
+      orders[index] = transaction.nextWriteSequence();
     });
     await this.#commit(
       session,
       position,
-      logged.map(({ transaction, firstEvent }) => loggedAs(transaction, orders[firstEvent] ?? MAX_CHANGE_ORDER)),
+      logged.map(({ transaction, firstEvent }) =>
+        toBatchedTransaction(transaction, orders[firstEvent] ?? MAX_CHANGE_ORDER),
+      ),
     );
   }
 
@@ -221,10 +223,10 @@ export class Applier {
   /** Returns without a commit if the connection ends in the middle of the transaction. */
   async #applyChunks(session: ApplierSession, transaction: SourceTransaction): Promise<void> {
     const { queue } = this.#options.input;
-    const treatment = this.#position.treatmentOf(transaction);
+    const treatment = this.#position.actionFor(transaction);
     const run = { session, transaction, statements: 0, hasSavepoint: false };
     const { xid } = transaction;
-    if (xid !== undefined && treatment !== 'ignore') await session.beginPrepared(xid);
+    if (xid !== undefined && treatment !== 'ignore') await session.beginPreparedXa(xid);
     for (let chunk = await queue.peek(); chunk !== undefined && !this.#isStopped; chunk = await queue.peek()) {
       queue.shift();
       const { steps, end } = chunk;
@@ -239,12 +241,12 @@ export class Applier {
       if (end.outcome === 'rollback') await session.rollback();
       else if (xid !== undefined && end.outcome === 'commit' && treatment !== 'ignore')
         await this.#endXa(session, xid, true);
-      const logged = treatment === 'ignore' ? [] : [loggedAs(transaction, 0)];
+      const logged = treatment === 'ignore' ? [] : [toBatchedTransaction(transaction, 0)];
       return this.#commit(session, this.#position.after(transaction, end), logged);
     }
   }
 
-  async #applySteps(run: TransactionRun, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
+  async #applySteps(run: TransactionApplyState, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
     for (let at = 0; at < steps.length; ) {
       const step = steps[at] as SourceStep;
@@ -266,12 +268,13 @@ export class Applier {
   async #applyRows(session: ApplierSession, events: readonly ReplayedRows[], xid: string | undefined): Promise<void> {
     await session.begin();
     if (xid === undefined) return session.replay(this.#filterEvents(events));
-    for (const rows of events) await session.storePrepared(xid, this.#options.input.decoder.pack(rows), rows.timeZone);
+    for (const rows of events)
+      await session.storePreparedXaEvent(xid, this.#options.input.decoder.pack(rows), rows.timeZone);
   }
 
   async #endXa(session: ApplierSession, xid: string, commits: boolean): Promise<void> {
     const { decoder } = this.#options.input;
-    const isKnown = await session.takePrepared(xid, async (events) => {
+    const isKnown = await session.takePreparedXaEvents(xid, async (events) => {
       if (commits)
         await session.replay(this.#filterEvents(events.map(({ bytes, timeZone }) => decoder.unpack(bytes, timeZone))));
     });
@@ -279,7 +282,7 @@ export class Applier {
   }
 
   /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
-  async #applyStatement(run: TransactionRun, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
+  async #applyStatement(run: TransactionApplyState, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
     const { server, channel, isRestore, filter, input, warn } = this.#options;
     const statement = await ReplicatedStatement.prepare(session, source, { ...input.decoder.defaults, filter, warn });
@@ -287,7 +290,7 @@ export class Applier {
     if (session.session.transaction.isDirty)
       throw sqlErrors.unsupportedSourceEvent('DDL after row changes in one transaction');
     const whole = transaction.isStatement ? end : undefined;
-    if (++run.statements > this.#position.statementsDone(transaction)) {
+    if (++run.statements > this.#position.committedStatementCount(transaction)) {
       const position = whole ? this.#position.after(transaction, whole) : this.#position.afterStatement(transaction);
       const { epoch, version } = this.#progress;
       const step = {
@@ -312,7 +315,7 @@ export class Applier {
   }
 }
 
-interface TransactionRun {
+interface TransactionApplyState {
   readonly session: ApplierSession;
   readonly transaction: SourceTransaction;
   /** The number of DDL statements seen so far. */
@@ -331,7 +334,7 @@ function rowEventsOf(steps: readonly SourceStep[]): ReplayedRows[] {
   return events;
 }
 
-function loggedAs(transaction: SourceTransaction, order: number): BatchedTransaction {
+function toBatchedTransaction(transaction: SourceTransaction, order: number): BatchedTransaction {
   return { order, gtid: gtidText(transaction), serverId: transaction.serverId };
 }
 

@@ -45,7 +45,7 @@ export class ChannelPosition {
     return { ...this.#position, gtids: this.#gtids.toString() };
   }
 
-  treatmentOf({ gtid, serverId }: SourceTransaction): TransactionAction {
+  actionFor({ gtid, serverId }: SourceTransaction): TransactionAction {
     const { ignoredServerIds, executed } = this.#rules;
     if (gtid !== undefined && (this.#gtids.has(gtid.source, gtid.number) || executed.has(gtid.source, gtid.number))) {
       return 'ignore';
@@ -57,7 +57,7 @@ export class ChannelPosition {
   /** Returns the position after a transaction, or after events between transactions. */
   after(transaction: SourceTransaction | undefined, { file, position, eventCount }: TransactionEnd): ChannelPosition {
     const { skipEvents = 0 } = this.#position;
-    if (transaction === undefined || this.treatmentOf(transaction) === 'ignore') {
+    if (transaction === undefined || this.actionFor(transaction) === 'ignore') {
       return new ChannelPosition(this.#rules, { ...this.#position, file, position }, this.#gtids);
     }
     const { gtid } = transaction;
@@ -68,18 +68,18 @@ export class ChannelPosition {
   }
 
   /** Returns the number of the transaction's DDL statements that have committed ahead of its rows. */
-  statementsDone(transaction: SourceTransaction): number {
+  committedStatementCount(transaction: SourceTransaction): number {
     const { partial } = this.#position;
     return partial?.id === transactionId(transaction) ? partial.statements : 0;
   }
 
   afterStatement(transaction: SourceTransaction): ChannelPosition {
-    const partial = { id: transactionId(transaction), statements: this.statementsDone(transaction) + 1 };
+    const partial = { id: transactionId(transaction), statements: this.committedStatementCount(transaction) + 1 };
     return new ChannelPosition(this.#rules, { ...this.#position, partial }, this.#gtids);
   }
 
   /** Returns whether the condition of START REPLICA UNTIL holds before the transaction `next`. */
-  isAtEnd(next?: SourceTransaction): boolean {
+  isUntilConditionMet(next?: SourceTransaction): boolean {
     const { until } = this.#rules;
     if (until === undefined) return false;
     if (until.kind === 'Source') return isAtOrAfter(this.#position, until);

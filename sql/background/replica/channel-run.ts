@@ -3,7 +3,7 @@
  * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
  */
 
-import { type Logger, recoverWith, within } from '../../../base/index.ts';
+import { awaitWithTimeout, type Logger, recoverWith } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
@@ -124,7 +124,7 @@ export class RunningChannel {
     const woken = new Promise<void>((resolve) => {
       this.#wakeFromSleep = resolve;
     });
-    await within(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
+    await awaitWithTimeout(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
   }
 
   async #run(): Promise<void> {
@@ -149,7 +149,7 @@ export class RunningChannel {
     const executed = ((await binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(progress.gtids));
     if (!this.#isReceiving) return;
     const receiver = new Receiver(server, channel.source, openDecoder());
-    const warn = (message: string): void => this.#options.logger?.warn(this.#names, message);
+    const warn = (message: string): void => this.#options.logger?.warn(this.#logFields, message);
     const delayMs = channel.source.SOURCE_DELAY * 1000;
     const remainingMs = ({ seconds }: SourceTransaction): number =>
       seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs();
@@ -185,10 +185,10 @@ export class RunningChannel {
     this.#connectionError = undefined;
     // An error from before the connection, such as an unreachable binlog, has passed.
     if (this.#retriedTransaction === undefined) this.#retriedError = undefined;
-    this.#options.logger?.info(this.#names, 'connected to the replication source');
+    this.#options.logger?.info(this.#logFields, 'connected to the replication source');
     if (this.#receiver?.decoder.defaults.systemTimeZone === undefined) {
       this.#options.logger?.warn(
-        this.#names,
+        this.#logFields,
         "failed to identify the source's system time zone; replicated DDL and index expressions use this server's, until the global time_zone names the source's",
       );
     }
@@ -201,27 +201,27 @@ export class RunningChannel {
     this.#options.onApplied(this.#channel.name, transactions);
   }
 
-  get #names(): { readonly channel: string; readonly source: string } {
+  get #logFields(): { readonly channel: string; readonly source: string } {
     const { name, source } = this.#channel;
     return { channel: name, source: `${source.SOURCE_HOST}:${source.SOURCE_PORT}` };
   }
 
-  #errorOf(errno: number, message: string, gtid?: string): ChannelError {
+  #channelError(errno: number, message: string, gtid?: string): ChannelError {
     return { errno, message, gtid, atMs: this.#options.server.env.clock.nowMs() };
   }
 
   async #receiverFailed(failure: SqlError, wasConnected: boolean): Promise<void> {
     const { SOURCE_USER: user, SOURCE_RETRY_COUNT: limit, SOURCE_CONNECT_RETRY: seconds } = this.#channel.source;
     const { logger } = this.#options;
-    const fields = { ...this.#names, errno: failure.errno, reason: failure.message };
+    const fields = { ...this.#logFields, errno: failure.errno, reason: failure.message };
     if (wasConnected && !isFatal(failure)) {
       logger?.warn(fields, 'lost the connection to the replication source; will reconnect');
       return this.#sleep(RETRY_MS);
     }
     const message = isFatal(failure)
       ? failure.message
-      : `Error connecting to source '${user}@${this.#names.source}'. This was attempt ${++this.#failedConnectCount}/${limit}, with a delay of ${seconds} seconds between attempts. Message: ${failure.message}`;
-    const error = this.#errorOf(failure.errno, message);
+      : `Error connecting to source '${user}@${this.#logFields.source}'. This was attempt ${++this.#failedConnectCount}/${limit}, with a delay of ${seconds} seconds between attempts. Message: ${failure.message}`;
+    const error = this.#channelError(failure.errno, message);
     if (isFatal(failure) || (limit > 0 && this.#failedConnectCount >= limit)) {
       logger?.error(fields, 'failed to read from the replication source; the receiver stops until START REPLICA');
       await this.#editStoredChannel((stored) => ({
@@ -241,10 +241,10 @@ export class RunningChannel {
     const reason = sqlErrorOf(failure);
     const isOfTransaction = failure instanceof ApplyFailure;
     const error = isOfTransaction
-      ? this.#errorOf(reason.errno, failure.message, failure.gtid)
-      : this.#errorOf(reason.errno, reason.message);
+      ? this.#channelError(reason.errno, failure.message, failure.gtid)
+      : this.#channelError(reason.errno, reason.message);
     // The message may quote data, so it is not logged.
-    const fields = { ...this.#names, errno: error.errno, gtid: error.gtid };
+    const fields = { ...this.#logFields, errno: error.errno, gtid: error.gtid };
     const isInterrupted = reason.errno === sqlErrors.queryInterrupted().errno;
     const isExhausted =
       isLockConflict(reason) && ++this.#lockConflictCount > server.globals.number('replica_transaction_retries');

@@ -107,7 +107,7 @@ export class ChannelRunner implements LocalChannels {
     this.#channels = current;
     for (const name of this.applied.keys())
       if (!stored.some(({ channel }) => channel.name === name)) this.applied.delete(name);
-    for (const [name, run] of this.#runningChannels) await this.#publish(name, run.report);
+    for (const [name, run] of this.#runningChannels) await this.#publishReport(name, run.report);
   }
 
   #stopChannel(name: string, run: RunningChannel): void {
@@ -142,7 +142,7 @@ export class ChannelRunner implements LocalChannels {
   }
 
   /** A single server reads its reports from memory, so it stores only what outlasts a run: the source's identity. */
-  async #publish(name: string, current: ChannelReport): Promise<void> {
+  async #publishReport(name: string, current: ChannelReport): Promise<void> {
     const { storage, isShared } = this.#catalog;
     const { sourceId, sourceUuid } = current;
     if (!isShared && sourceId === 0) return;

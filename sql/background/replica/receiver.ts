@@ -3,7 +3,12 @@
 import { GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../session/replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../session/replication/source/request-binlog.ts';
-import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../session/replication/source/source-connection.ts';
+import {
+  CLIENT_ERROR,
+  connectionLostError,
+  isEof,
+  SourceConnection,
+} from '../../session/replication/source/source-connection.ts';
 import { readSourceDefaults } from '../../session/replication/source/source-defaults.ts';
 import { logIn } from '../../session/replication/source/source-login.ts';
 import type { ServerContext } from '../../session/state/server-context.ts';
@@ -96,7 +101,7 @@ export class Receiver {
     this.clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
   }
 
-  async #requireTags(): Promise<void> {
+  async #requireTaggedGtidSupport(): Promise<void> {
     const { logSettings, sharedPlanner } = this.#server;
     await logSettings?.refresh();
     this.#allowsTaggedGtids =
@@ -111,14 +116,14 @@ export class Receiver {
     const connection = this.#connection;
     while (!this.#isClosed) {
       const packet = connection.poll() ?? (await connection.read());
-      if (isEof(packet)) throw lost('the source ended the binlog stream');
+      if (isEof(packet)) throw connectionLostError('the source ended the binlog stream');
       if (!this.hasReceived) {
         [this.hasReceived, this.isConnected] = [true, !this.#isClosed];
         onConnected();
       }
       for (const chunk of this.decoder.decode(packet.subarray(1))) {
         if (!this.#allowsTaggedGtids && isTaggedSource(chunk.transaction?.gtid?.source ?? ''))
-          await this.#requireTags();
+          await this.#requireTaggedGtidSupport();
         const gtid = chunk.end && chunk.transaction?.gtid;
         if (gtid !== undefined) this.gtids = this.gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
         const room = this.queue.push(chunk);

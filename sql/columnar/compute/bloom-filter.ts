@@ -17,7 +17,7 @@ export function bloomFilterOf(keys: ComputedRows, memory: MemoryTracker): (colum
   const hash = new KeyHash(keys.shapes.map(widthOf));
   const words = new Int32Array(size / 32);
   const mask = words.length - 1;
-  const hashes = hash.ofRows(keys.columns, keys.count, memory);
+  const hashes = hash.hashRows(keys.columns, keys.count, memory);
   for (let row = 0; row < hashes.length; row++) words[(hashes[row]! >>> 5) & mask]! |= 1 << hashes[row]!;
   return (probed) => (writer, columns) => {
     const terms = probed.map((column) => columns[column]!());

@@ -21,10 +21,10 @@ import {
 } from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { ZONE_MAP_ROWS } from '../storage/limits.ts';
-import { numberFormOf } from '../storage/number-form.ts';
+import { numberEncodingOf } from '../storage/number-form.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { raisesNoWarnings } from './fixed.ts';
-import { comparableNumber, type OrderedForm, storedEncodingOf } from './form.ts';
+import { comparableNumber, type OrderedEncoding, storedEncodingOf } from './form.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
 export interface RangeEndpoint {
@@ -89,7 +89,7 @@ function impliedPredicates(
 ): readonly ZoneMapPredicate[] {
   return [...columnUids(condition)].flatMap((index): ZoneMapPredicate[] => {
     const column = columnAt(plan, index);
-    const form = column && numberFormOf(column.type);
+    const form = column && numberEncodingOf(column.type);
     if (column === undefined || form === undefined) return [];
     const boundOf = (value: Datum | undefined): RangeEndpoint | undefined => {
       const number = value === undefined ? undefined : comparableNumber(form, value);
@@ -128,7 +128,7 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
 function numericPredicateOf(
   { name, args }: Call,
   column: ColumnInfo,
-  form: OrderedForm,
+  form: OrderedEncoding,
   evaluation: EvaluationContext,
 ): ColumnPredicate | undefined {
   const [first, second] = args;

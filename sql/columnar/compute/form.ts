@@ -18,8 +18,8 @@ import {
 import {
   dateOrigin,
   fromNumber,
-  type NumberForm,
-  numberFormOf,
+  type NumberEncoding,
+  numberEncodingOf,
   toNumber,
   unitsPerDay,
 } from '../storage/number-form.ts';
@@ -34,16 +34,16 @@ export interface ValuePool {
 }
 
 /** A TIMESTAMP as it is stored, in UTC, for a session in another zone. It is converted only where its local time is read. */
-export interface UtcTimestampForm {
+export interface UtcTimestampEncoding {
   readonly kind: 'instant';
   readonly digits: number;
   readonly zone: TimeZone;
 }
 
 /** The forms whose numbers are ordered like their values. */
-export type OrderedForm = NumberForm | UtcTimestampForm;
+export type OrderedEncoding = NumberEncoding | UtcTimestampEncoding;
 
-export type Form = OrderedForm | { readonly kind: 'id'; readonly values: ValuePool };
+export type Form = OrderedEncoding | { readonly kind: 'id'; readonly values: ValuePool };
 
 export const NO_ID = -1;
 
@@ -62,21 +62,21 @@ export function encodingOfType(type: FieldType, list: () => ValueList): Form {
       ? { kind: 'decimal', scale: type.computedScale }
       : { kind: 'id', values: list() };
   }
-  return numberFormOf(type) ?? { kind: 'id', values: list() };
+  return numberEncodingOf(type) ?? { kind: 'id', values: list() };
 }
 
 /** Returns what the stored numbers of a column mean in a session's time zone. */
-export function storedEncodingOf(type: FieldType, zone: TimeZone): OrderedForm | undefined {
+export function storedEncodingOf(type: FieldType, zone: TimeZone): OrderedEncoding | undefined {
   const isUtc = zone.isFixed && zone.offsetSecondsAt(0) === 0;
-  return type.name === 'timestamp' && !isUtc ? { kind: 'instant', digits: type.scale, zone } : numberFormOf(type);
+  return type.name === 'timestamp' && !isUtc ? { kind: 'instant', digits: type.scale, zone } : numberEncodingOf(type);
 }
 
-function utcFormOf({ digits }: UtcTimestampForm): NumberForm {
+function utcEncodingOf({ digits }: UtcTimestampEncoding): NumberEncoding {
   return { kind: 'datetime', digits };
 }
 
 /** Returns undefined if no instant has this local time. */
-function utcOf({ zone }: UtcTimestampForm, local: DateTime): DateTime | undefined {
+function utcOf({ zone }: UtcTimestampEncoding, local: DateTime): DateTime | undefined {
   if (local.hasZeroPart) return local.isZero ? local : undefined;
   const utc = timestampToUtc(local, zone);
   return timestampFromUtc(utc, zone).equals(local) ? utc : undefined;
@@ -89,7 +89,7 @@ export function valueDecoderFor(form: Form): (number: number) => Datum {
     return (id) => (id < 0 ? null : values.at(id));
   }
   if (form.kind === 'instant') {
-    const toUtc = fromNumber(utcFormOf(form));
+    const toUtc = fromNumber(utcEncodingOf(form));
     return (number) => (Number.isNaN(number) ? null : timestampFromUtc(toUtc(number) as DateTime, form.zone));
   }
   const toValue = fromNumber(form);
@@ -117,11 +117,11 @@ export function hasEncoding(form: Form, value: Datum): boolean {
   return encodeAsNumber(form, value) !== undefined;
 }
 
-function encodeAsNumber(form: OrderedForm, value: Datum): number | undefined {
+function encodeAsNumber(form: OrderedEncoding, value: Datum): number | undefined {
   if (form.kind !== 'instant')
     return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
   const utc = utcOf(form, value as DateTime);
-  return utc && toNumber(utcFormOf(form), utc);
+  return utc && toNumber(utcEncodingOf(form), utc);
 }
 
 function atScale(value: Decimal, scale: number): Decimal {
@@ -171,14 +171,17 @@ export class ValueList implements ValuePool {
  * Returns a value that compares with numbers of `form` as `value` does. A TIMESTAMP in the second occurrence of a period
  * equals no local time, and sorts just before the period's end.
  */
-export function toNumericOperand(value: Datum, type: FieldType, form: OrderedForm): Datum {
+export function toNumericOperand(value: Datum, type: FieldType, form: OrderedEncoding): Datum {
   if (form.kind === 'instant') return value;
   if (value === null || type.name !== 'timestamp' || (value as DateTime).repeatSeconds === 0) return value;
-  return (value as DateTime).repeatEnd().plus(0, -0.5) ?? value;
+  return (value as DateTime).endOfRepeatedPeriod().plus(0, -0.5) ?? value;
 }
 
 /** Returns the greatest integer of an exact form that is not above the value, which must not be NULL. */
-export function flooredInteger(form: NumberForm, value: Datum): { readonly floor: bigint; readonly isExact: boolean } {
+export function flooredInteger(
+  form: NumberEncoding,
+  value: Datum,
+): { readonly floor: bigint; readonly isExact: boolean } {
   if (form.kind === 'date' || form.kind === 'datetime') {
     const { date, micros } = value as DateTime;
     if (form.kind === 'date') return { floor: BigInt(date), isExact: micros === 0 };
@@ -198,11 +201,11 @@ export function flooredInteger(form: NumberForm, value: Datum): { readonly floor
  * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
  * two neighbours, or undefined if there is none. Beyond the safe integers, the result is rounded.
  */
-export function comparableNumber(form: OrderedForm, value: Datum): number | undefined {
+export function comparableNumber(form: OrderedEncoding, value: Datum): number | undefined {
   if (value === null) return Number.NaN;
   if (form.kind === 'instant') {
     const utc = utcOf(form, value as DateTime);
-    return utc && comparableNumber(utcFormOf(form), utc);
+    return utc && comparableNumber(utcEncodingOf(form), utc);
   }
   if (form.kind === 'real' || typeof value === 'number') return Number(value);
   const { floor, isExact } = flooredInteger(form, value);

@@ -50,7 +50,7 @@ export function compileFused(plan: PhysicalPlan, parts: FusedCompileOptions): Op
 
 /** The output buffer of one call of a loop is not charged to the statement, and may not grow beyond this. */
 const MAX_OUTPUT_BYTES = 1 << 30;
-const UNTRACKED: MemoryTracker = { consume: () => undefined, release: () => undefined };
+const NO_OP_MEMORY_TRACKER: MemoryTracker = { consume: () => undefined, release: () => undefined };
 
 class FusedQuery implements Operator {
   readonly output: readonly FieldType[];
@@ -110,7 +110,7 @@ class FusedQuery implements Operator {
     await this.close();
     const instead = this.#fallbackFactory()(this.#statement.context);
     this.#fallback = instead;
-    const statistics = this.#statement.watch?.countFor(this.#plan);
+    const statistics = this.#statement.watch?.ensureStatistics(this.#plan);
     if (statistics !== undefined) statistics.isColumnar = this.#plan.kind === 'scan';
     await instead.open();
     return instead;
@@ -131,13 +131,13 @@ class FusedQuery implements Operator {
     const builder = builderFor(attempt, { root: this.#plan, operatorStream });
     const plan = this.#plan;
     if ((plan.kind === 'aggregate' || plan.kind === 'distinct') && fallbackOf(this.#statement, plan) === 'partitions') {
-      if (this.#statement.watch !== undefined) this.#statement.watch.countFor(plan).isColumnar = true;
+      if (this.#statement.watch !== undefined) this.#statement.watch.ensureStatistics(plan).isColumnar = true;
       yield* spilledGroups(builder, plan);
       return;
     }
     const stream = await builder.stream(plan, { isOutput: true });
     const state = new KernelState(attempt.memory);
-    const output = new RowsSink(newNumericRowBuffer, new ScopedMemoryTracker(UNTRACKED, MAX_OUTPUT_BYTES));
+    const output = new RowsSink(newNumericRowBuffer, new ScopedMemoryTracker(NO_OP_MEMORY_TRACKER, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
     try {
       for await (const _ of runPipeline(stream, output.sink, builder.pacing, state)) {

@@ -13,7 +13,13 @@ import {
 } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
 import { encodingOfType, NO_ID, ValueList } from './form.ts';
-import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
+import {
+  Accumulators,
+  ExpressionKeyedCache,
+  type GroupedRow,
+  type GroupResult,
+  withNullGuard,
+} from './groups/accumulators.ts';
 import { compileGroupConcat } from './groups/concatenation.ts';
 import { compileBitAggregate, compileMinMax, percentileOf } from './groups/extremes.ts';
 import { KeyIndex } from './groups/key-index.ts';
@@ -24,7 +30,7 @@ import { ScopedMemoryTracker } from './pipeline/held-memory.ts';
 import type { ComputedRows } from './source.ts';
 import { newSlotScope, type Sink } from './stream.ts';
 import { type CompiledTerm, NULL_TERM, TermWriter } from './term.ts';
-import { hasAllDigits, INT } from './terms/term-code.ts';
+import { hasDeclaredScale, INT } from './terms/term-code.ts';
 import { limbMagnitude, type WideNumberTerm } from './wide/limb-code.ts';
 import type { RunningMinMax } from './zone-map-filter.ts';
 
@@ -76,7 +82,7 @@ export class CompiledHashAggregation {
   /** The table of an aggregation without keys. */
   #ungroupedTable: KeyTable | undefined;
   /** The accumulators and the set of each list of DISTINCT arguments. The empty list stands for all rows. */
-  readonly #accumulatorsByArguments = new ByExpressions();
+  readonly #accumulatorsByArguments = new ExpressionKeyedCache();
   /** The dependent keys, followed by the aggregates. Undefined until a loop has been generated. */
   #results: readonly AggregateResult[] | undefined;
   readonly #slotScope = newSlotScope();
@@ -99,7 +105,7 @@ export class CompiledHashAggregation {
     return (writer, columns) => {
       const { groupBy, aggregates, determined = [] } = this.#plan;
       const terms = new TermWriter(writer, columns, this.#evaluation, this.#slotScope);
-      const values = this.#keys.map((key) => (hasAllDigits(key) ? terms.termOrWide(key) : terms.value(key)));
+      const values = this.#keys.map((key) => (hasDeclaredScale(key) ? terms.termOrWide(key) : terms.value(key)));
       const keys = values.length === 0 ? undefined : this.#index.encode(writer, values, true);
       const group = keys && writer.name();
       const table = this.#index.table ?? this.#ensureUngroupedTable();
@@ -110,15 +116,15 @@ export class CompiledHashAggregation {
         memory: this.#memory,
         evaluation: this.#evaluation,
         group,
-        operands: new ByExpressions(),
+        operands: new ExpressionKeyedCache(),
       };
       const sets: { readonly args: readonly Expression[]; readonly states: Accumulators }[] = [];
-      const known = new ByExpressions();
+      const known = new ExpressionKeyedCache();
       const statesFor = (args: readonly Expression[]): Accumulators =>
         known.get('states', args, () => {
           const states = new Accumulators(
             row,
-            this.#accumulatorsByArguments.get('states', args, () => new ByExpressions()),
+            this.#accumulatorsByArguments.get('states', args, () => new ExpressionKeyedCache()),
           );
           sets.push({ args, states });
           return states;
@@ -170,7 +176,7 @@ export class CompiledHashAggregation {
       () => new KeyIndex(types, this.#plan.child.estimatedRows, this.#distinctMemory),
     );
     const keys = index.encode(writer, [...operands.map(asNonNullOperand), ...groups], false);
-    return unlessNull(operands, `{ ${index.lookup(writer, keys, writer.name(), states.updates.join('\n'))} }`);
+    return withNullGuard(operands, `{ ${index.lookup(writer, keys, writer.name(), states.updates.join('\n'))} }`);
   }
 
   /** Returns the groups as rows, with the keys followed by the aggregates. Yields whenever the caller may pause. */

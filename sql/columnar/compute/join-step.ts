@@ -78,8 +78,8 @@ export class HashJoinBuildSide {
     const table = defined(this.table, 'a runtime filter has keys');
     const index = table.finish();
     return (writer, columns) => {
-      const keys = keyColumns.map((column, k) => this.keys[k]!.sought(writer, columns[column]!()));
-      writer.line(`if (!(${firstRow(writer, table.hash, keys, index)} >= 0)) continue;`);
+      const keys = keyColumns.map((column, k) => this.keys[k]!.encodeProbeKey(writer, columns[column]!()));
+      writer.line(`if (!(${firstCandidateRowCode(writer, table.hash, keys, index)} >= 0)) continue;`);
       return columns;
     };
   }
@@ -96,7 +96,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
         return this.plan.nullSafe[k] === true ? nullSafeKeyTerm(writer, term) : term;
       });
       const kept = [...keys.map(asNonNull), ...keptColumns(columns, this.wanted).map((column) => column())];
-      const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
+      const table = writer.constant(this, 'table', () => this.build.getOrCreateRowBuffer(kept.map(shapeOf)));
       for (const key of keys) {
         if (key.nullable) writer.line(`if (${isNull(key)}) { ${table}.hasNull = true; continue; }`);
       }
@@ -141,16 +141,16 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
     const index = table.finish();
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
     const keys = leftKeys.map((key, k) => {
-      const term = this.keys[k]!.sought(writer, terms.term(key));
+      const term = this.keys[k]!.encodeProbeKey(writer, terms.term(key));
       return this.plan.nullSafe[k] === true ? nullSafeKeyTerm(writer, term) : term;
     });
     const rows = writer.constant(this, 'rows', () => table);
     const column = (c: number): string => {
       const name = `${rows}_${c}`;
-      writer.headOnce(name, `const ${name} = ${rows}.columns[${c}];`);
+      writer.addPrologueLineOnce(name, `const ${name} = ${rows}.columns[${c}];`);
       return name;
     };
-    const found = firstRow(writer, table.hash, keys, index);
+    const found = firstCandidateRowCode(writer, table.hash, keys, index);
     const isKey = (row: string): readonly string[] =>
       index.isExact ? [] : keys.map(({ code }, k) => `${column(k)}[${row}] === ${code}`);
     const following = index.next === undefined ? undefined : writer.constant(index, 'next', () => index.next);
@@ -207,7 +207,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
 }
 
 /** Returns code for the first row that may match the keys, or −1 if there is none. */
-export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly CompiledTerm[], index: JoinIndex): string {
+export function firstCandidateRowCode(writer: KernelWriter, hash: KeyHash, keys: readonly CompiledTerm[], index: JoinIndex): string {
   const { heads, first, shift, isExact } = index;
   const table = writer.constant(index, 'heads', () => heads);
   if (first !== undefined) {

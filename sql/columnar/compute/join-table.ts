@@ -85,7 +85,7 @@ export class JoinTable extends NumericRowBuffer {
   }
 
   /** Replaces the rows by those of a part. */
-  refill(blocks: Iterable<ComputedRows>): void {
+  replaceRows(blocks: Iterable<ComputedRows>): void {
     this.count = 0;
     this.index = undefined;
     for (const { columns, count } of blocks) {
@@ -148,7 +148,7 @@ export class JoinTable extends NumericRowBuffer {
     let size = MIN_BUCKETS;
     while (size < this.count * 2) size *= 2;
     return {
-      ...linkBucketChains(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),
+      ...linkBucketChains(new Int32Array(size), this.hash.hashRows(this.columns, this.count, this.memory), size - 1),
       ...HASHED_INDEX_FIELDS,
     };
   }

@@ -82,12 +82,12 @@ export class KernelWriter {
   /** Declares the slot as a constant before the loop, and returns its name. */
   constant(owner: unknown, purpose: string, make: () => unknown): string {
     const slot = this.state.slot(owner, purpose, make);
-    this.headOnce(`s${slot}`, `const s${slot} = S[${slot}];`);
+    this.addPrologueLineOnce(`s${slot}`, `const s${slot} = S[${slot}];`);
     return `s${slot}`;
   }
 
   /** Adds a line before the loop, at most once per name. */
-  headOnce(name: string, line: string): void {
+  addPrologueLineOnce(name: string, line: string): void {
     if (this.#usedNames.has(name)) return;
     this.#usedNames.add(name);
     this.#prologueLines.push(line);

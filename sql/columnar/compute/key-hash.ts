@@ -39,7 +39,7 @@ export class KeyHash {
   }
 
   /** Returns the hashes of the first `count` rows, whose first columns are the keys. */
-  ofRows(columns: readonly NumberColumn[], count: number, memory: MemoryTracker): Int32Array {
+  hashRows(columns: readonly NumberColumn[], count: number, memory: MemoryTracker): Int32Array {
     const hashes = new Int32Array(count);
     const state = new KernelState(memory);
     const writer = new KernelWriter(state);

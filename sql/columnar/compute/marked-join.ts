@@ -4,7 +4,7 @@
  */
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../planning/plan/physical-plan.ts';
-import { firstRow, HashJoinBuildSide } from './join-step.ts';
+import { firstCandidateRowCode, HashJoinBuildSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Step, Stream } from './stream.ts';
 import { type Columns, isNull, TermWriter } from './term.ts';
@@ -49,14 +49,14 @@ export class SwappedSemiJoin extends HashJoinBuildSide {
     return (writer, columns) => {
       const { rightKeys, conditions } = this.plan;
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
-      const keys = rightKeys.map((key, k) => this.keys[k]!.sought(writer, terms.term(key)));
+      const keys = rightKeys.map((key, k) => this.keys[k]!.encodeProbeKey(writer, terms.term(key)));
       for (const key of keys) if (key.nullable) writer.line(`if (${isNull(key)}) continue;`);
       const marks = writer.constant(this, 'marks', () => this.#leftRowMatched);
       const next = writer.constant(this, 'next', () => index.next);
       const arrays = table.columns.map((values, c) => writer.constant(this, `column ${c}`, () => values));
       const row = writer.name();
       const after = index.next === undefined ? '-1' : `${next}[${row}] - 1`;
-      writer.block(`for (let ${row} = ${firstRow(writer, table.hash, keys, index)}; ${row} >= 0; ${row} = ${after})`);
+      writer.block(`for (let ${row} = ${firstCandidateRowCode(writer, table.hash, keys, index)}; ${row} >= 0; ${row} = ${after})`);
       writer.line(`if (${marks}[${row}] === 1) continue;`);
       if (!index.isExact) {
         writer.line(`if (!(${keys.map(({ code }, k) => `${arrays[k]}[${row}] === ${code}`).join(' && ')})) continue;`);

@@ -25,7 +25,7 @@ export class RowsSink<Rows extends NumericRowBuffer = NumericRowBuffer> {
     this.#memory = memory;
   }
 
-  rowsFor(shapes: readonly ColumnShape[]): Rows {
+  getOrCreateRowBuffer(shapes: readonly ColumnShape[]): Rows {
     this.rows ??= this.#createRowBuffer(shapes, this.#memory);
     assert(this.rows.shapes.length === shapes.length, 'all loops of a pipeline write the same columns');
     return this.rows;
@@ -41,7 +41,7 @@ export class RowsSink<Rows extends NumericRowBuffer = NumericRowBuffer> {
   }
 
   write(writer: KernelWriter, terms: readonly CompiledTerm[]): void {
-    const rows = writer.constant(this, 'rows', () => this.rowsFor(terms.map(shapeOf)));
+    const rows = writer.constant(this, 'rows', () => this.getOrCreateRowBuffer(terms.map(shapeOf)));
     const [count, capacity] = [writer.name(), writer.name()];
     writer.head(`let ${count} = ${rows}.count, ${capacity} = ${rows}.capacity;`);
     const columns = terms.map(() => writer.name());

@@ -43,7 +43,7 @@ export class RuntimeFilter {
       if (predicate.kind === 'range') this.#addRange(predicate);
       else if (predicate.kind === 'text') this.#addStringFilter(predicate);
       else if (predicate.kind === 'other than') this.#addLookupFilter(predicate.column, [predicate.number], 1, 0);
-      else this.keepOnly(predicate.column, predicate.members, predicate.members.length);
+      else this.addKeyFilter(predicate.column, predicate.members, predicate.members.length);
     }
   }
 
@@ -51,7 +51,7 @@ export class RuntimeFilter {
    * Adds a filter for rows whose value in the column is among the first `count` of `numbers`. Rows with NULL may be
    * dropped too.
    */
-  keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
+  addKeyFilter(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
     this.#addLookupFilter(column, numbers, count, 1);
   }
 

@@ -6,7 +6,7 @@
 import { assert, lowerBound } from '../../../base/index.ts';
 import type { ColumnInfo, TimeZone } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { numberFormOf, toNumber } from '../storage/number-form.ts';
+import { numberEncodingOf, toNumber } from '../storage/number-form.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
 import { type ColumnReader, IDS_PER_BLOCK, valuesReader } from './column-reader.ts';
@@ -70,7 +70,7 @@ export class RowsSource implements Source {
   columns(writer: KernelWriter): Columns {
     return this.#rows.shapes.map((shape, c) =>
       lazyColumn(writer, shape, () => {
-        writer.headOnce(`c${c}`, `const c${c} = C[${c}];`);
+        writer.addPrologueLineOnce(`c${c}`, `const c${c} = C[${c}];`);
         return `c${c}[i]`;
       }),
     );
@@ -115,7 +115,7 @@ export class ColumnSource implements Source {
   }
 
   /** Makes the scan begin with these blocks. */
-  readFirst(numbers: readonly number[]): void {
+  prioritizeBlocks(numbers: readonly number[]): void {
     this.#blockReadOrder = [...new Set([...numbers, ...this.#blockReadOrder])];
   }
 
@@ -153,7 +153,7 @@ export class ColumnSource implements Source {
   columns(writer: KernelWriter, layout: string): Columns {
     const loadings = layout.split(',');
     const array = (at: number): string => {
-      writer.headOnce(`c${at}`, `const c${at} = C[${at}];`);
+      writer.addPrologueLineOnce(`c${at}`, `const c${at} = C[${at}];`);
       return `c${at}`;
     };
     return this.#columns.map((column, c) => {
@@ -169,7 +169,7 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
   const isMissing = present.length < parts.length;
   const missing = isMissing ? (column.originDefault ?? null) : undefined;
   const numbers = present.filter((part) => part.kind === 'numbers');
-  const [stored, form] = [numberFormOf(column.type), storedEncodingOf(column.type, zone)];
+  const [stored, form] = [numberEncodingOf(column.type), storedEncodingOf(column.type, zone)];
   const missingNumber = missing === undefined || missing === null ? Number.NaN : stored && toNumber(stored, missing);
   if (form !== undefined && missingNumber !== undefined && numbers.length === present.length)
     return numericColumnReader(column, form, numbers, isMissing ? missingNumber : undefined);

@@ -12,19 +12,19 @@ import {
   NO_ROW,
 } from '../../../engine/index.ts';
 import { isExecutionConstant } from '../../planning/plan/expressions.ts';
-import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
+import { numberEncodingOf, toInteger, toNumber } from '../storage/number-form.ts';
 import { encodingOfType, type Form, NO_ID, ValueList, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import { memoKeyOf } from './memo/memo-key.ts';
-import { boxedTerm, hasMemoTable, interpretedWideNumber } from './terms/boxed.ts';
+import { hasMemoTable, interpretedTerm, interpretedWideNumber } from './terms/boxed.ts';
 import { CONDITIONAL_FUNCTIONS, compileConditional } from './terms/choices.ts';
 import { comparisonValue, condition, isCondition } from './terms/conditions.ts';
 import { numericCall } from './terms/numbers.ts';
 import {
   type Columns,
   type CompiledTerm,
-  compiledOf,
-  hasAllDigits,
+  cachedCompiledExpression,
+  hasDeclaredScale,
   INT,
   NULL_TERM,
   type TermContext,
@@ -39,11 +39,11 @@ import { TextClasses } from './value-classes.ts';
 import {
   appendToListTerm,
   emitSetupStatements,
+  integerToWideNumber,
   normalizeLimbs,
   shapeOfWide,
+  termToWideNumber,
   type WideNumberTerm,
-  wideOfInteger,
-  wideOfTerm,
 } from './wide/limb-code.ts';
 import { compileWideNumberCall } from './wide/wide-calls.ts';
 import { WideNumberList } from './wide/wide-pool.ts';
@@ -90,7 +90,7 @@ export class TermWriter implements TermContext {
       () => new WideNumberList(shapeOfWide(wide), this.writer.state.memory),
     );
     const term = this.#bindToVariable(appendToListTerm(this.writer, wide, values));
-    values.setLoaded(
+    values.recordLoadedLimbs(
       this.writer,
       term.code,
       wide.limbs.map(({ code }) => code),
@@ -102,35 +102,36 @@ export class TermWriter implements TermContext {
   termOrWide(expression: Expression): CompiledTerm | WideNumberTerm {
     const term = this.tryTerm(expression);
     if (term !== undefined) return this.#bindToVariable(term);
-    const form = this.formOf(expression);
+    const form = this.encodingOf(expression);
     const wide =
       this.tryWide(expression) ??
       (form.kind !== 'id' && this.#mayBeLarge(expression) ? interpretedWideNumber(this, expression) : undefined);
     return wide === undefined
-      ? this.#bindToVariable(boxedTerm(this, expression, form))
+      ? this.#bindToVariable(interpretedTerm(this, expression, form))
       : emitSetupStatements(this.writer, wide);
   }
 
   /** Compiles an integer or a decimal of any size, as limbs. */
   wide(expression: Expression): WideNumberTerm {
     const isSmall = (): boolean =>
-      this.formOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
-    const wide = this.tryWide(expression) ?? (isSmall() ? wideOfTerm(this.writer, this.term(expression)) : undefined);
+      this.encodingOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
+    const wide =
+      this.tryWide(expression) ?? (isSmall() ? termToWideNumber(this.writer, this.term(expression)) : undefined);
     return emitSetupStatements(this.writer, wide ?? interpretedWideNumber(this, expression));
   }
 
   /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
   value(expression: Expression): CompiledTerm {
-    if (hasAllDigits(expression)) return this.term(expression);
-    return this.#bindToVariable(boxedTerm(this, expression, { kind: 'id', values: this.list(expression) }));
+    if (hasDeclaredScale(expression)) return this.term(expression);
+    return this.#bindToVariable(interpretedTerm(this, expression, { kind: 'id', values: this.list(expression) }));
   }
 
   /** Like `term`, for final output, which may be any value of the type. */
   output(expression: Expression): CompiledTerm {
-    const term = hasAllDigits(expression) ? this.tryTerm(expression) : undefined;
+    const term = hasDeclaredScale(expression) ? this.tryTerm(expression) : undefined;
     if (term !== undefined) return this.#bindToVariable(term);
     const values = this.list(expression, !hasMemoTable(this, expression));
-    return this.#bindToVariable(boxedTerm(this, expression, { kind: 'id', values }));
+    return this.#bindToVariable(interpretedTerm(this, expression, { kind: 'id', values }));
   }
 
   #bindToVariable(term: CompiledTerm): CompiledTerm {
@@ -146,7 +147,7 @@ export class TermWriter implements TermContext {
     if (typeClass === 'datetime') return scale > 4;
     if ((typeClass !== 'int' && typeClass !== 'decimal') || (length > 0 && length <= SAFE_INTEGER_DIGITS)) return false;
     if (typeClass === 'int' ? unsigned : scale > SAFE_INTEGER_DIGITS / 2) return true;
-    return compiledOf(expression).columns.some((index) => {
+    return cachedCompiledExpression(expression).columns.some((index) => {
       const { form } = this.columns[index]!();
       return form.kind === 'id' || form.kind === 'real';
     });
@@ -160,15 +161,15 @@ export class TermWriter implements TermContext {
     return this.writer.constant(owner, `${purpose} ${this.#slotScope}`, make);
   }
 
-  fixedValue(expression: Expression): Datum {
+  constantValue(expression: Expression): Datum {
     if (expression.kind === 'constant') return expression.value;
     return (
-      this.quietValue(expression) ??
-      this.shared(expression, 'fixed', () => compiledOf(expression).evaluateRow(NO_ROW, this.evaluation))
+      this.constantValueIfWarningFree(expression) ??
+      this.shared(expression, 'fixed', () => cachedCompiledExpression(expression).evaluateRow(NO_ROW, this.evaluation))
     );
   }
 
-  quietValue(expression: Expression): Datum | undefined {
+  constantValueIfWarningFree(expression: Expression): Datum | undefined {
     if (expression.kind === 'constant') return expression.value;
     if (!isExecutionConstant(expression)) return undefined;
     return this.shared(expression, 'quiet', () => evaluateIfWarningFree(expression, this.evaluation));
@@ -178,7 +179,7 @@ export class TermWriter implements TermContext {
     return condition(this, expression, wanted);
   }
 
-  formOf(expression: Expression): Form {
+  encodingOf(expression: Expression): Form {
     if (canUseTextBuilder(this, expression)) {
       const values = this.shared(expression, 'texts', () => new TextClasses(expression.type, this.writer.state.memory));
       return { kind: 'id', values };
@@ -211,7 +212,7 @@ export class TermWriter implements TermContext {
   tryTerm(expression: Expression): CompiledTerm | undefined {
     if (expression.kind === 'column') return this.columns[expression.index]!();
     return this.#compileOnce(this.#terms, expression, () => {
-      if (this.quietValue(expression) !== undefined) return this.#constantTerm(expression);
+      if (this.constantValueIfWarningFree(expression) !== undefined) return this.#constantTerm(expression);
       return expression.kind === 'call' ? this.#compileCall(expression) : undefined;
     });
   }
@@ -226,7 +227,7 @@ export class TermWriter implements TermContext {
       const most = isShortInteger || isShortDecimal ? 10 ** (length + 1) : undefined;
       const isNumber = most !== undefined || typeClass === 'real' || (typeClass === 'datetime' && scale <= 4);
       if (!isNumber || memoKeyOf(this, expression) === undefined) return undefined;
-      return boxedTerm(this, expression, this.formOf(expression), most);
+      return interpretedTerm(this, expression, this.encodingOf(expression), most);
     });
   }
 
@@ -234,8 +235,8 @@ export class TermWriter implements TermContext {
     if (!['int', 'decimal', 'datetime', 'set'].includes(expression.type.class)) return undefined;
     return this.#compileOnce(this.#compiledWideNumbers, expression, () => {
       const term = this.operand(expression);
-      if (term !== undefined) return wideOfTerm(this.writer, term);
-      if (this.quietValue(expression) !== undefined) return this.#compileWideConstant(expression);
+      if (term !== undefined) return termToWideNumber(this.writer, term);
+      if (this.constantValueIfWarningFree(expression) !== undefined) return this.#compileWideConstant(expression);
       if (expression.kind !== 'call') return undefined;
       const isParsed = expression.name === 'cast as' && ['string', 'json'].includes(expression.args[0]!.type.class);
       return isParsed && expression.type.class !== 'datetime'
@@ -264,14 +265,14 @@ export class TermWriter implements TermContext {
   }
 
   /** Returns the form of a constant. A decimal keeps the scale of its value, which may differ from that of its type. */
-  #formOfValue({ type }: Expression, value: Datum): ReturnType<typeof numberFormOf> {
+  #encodingOfValue({ type }: Expression, value: Datum): ReturnType<typeof numberEncodingOf> {
     const isDecimal = type.class === 'decimal' && value !== null;
-    return isDecimal ? { kind: 'decimal', scale: (value as { scale: number }).scale } : numberFormOf(type);
+    return isDecimal ? { kind: 'decimal', scale: (value as { scale: number }).scale } : numberEncodingOf(type);
   }
 
   #constantTerm(expression: Expression): CompiledTerm | undefined {
-    const value = this.fixedValue(expression);
-    const form = this.#formOfValue(expression, value);
+    const value = this.constantValue(expression);
+    const form = this.#encodingOfValue(expression, value);
     if (form === undefined) {
       const values = this.shared(expression, 'constant', (): ValuePool => {
         const isText = typeof value === 'string' || value instanceof Uint8Array;
@@ -288,11 +289,13 @@ export class TermWriter implements TermContext {
   }
 
   #compileWideConstant(expression: Expression): WideNumberTerm | undefined {
-    const value = this.fixedValue(expression);
-    const form = this.#formOfValue(expression, value);
+    const value = this.constantValue(expression);
+    const form = this.#encodingOfValue(expression, value);
     const integer = form && value !== null ? toInteger(form, value) : undefined;
     if (form === undefined || integer === undefined) return undefined;
-    return wideOfInteger(BigInt(integer), form, (limb, k) => this.constant(expression, `own limb ${k}`, () => limb));
+    return integerToWideNumber(BigInt(integer), form, (limb, k) =>
+      this.constant(expression, `own limb ${k}`, () => limb),
+    );
   }
 }
 

@@ -16,7 +16,7 @@ import { IDS_PER_BLOCK } from './column-reader.ts';
 import { NO_ID, Unsupported, type ValuePool } from './form.ts';
 import { HashSlots, NOT_FOUND } from './groups/key-table.ts';
 import { TextHasher, type TextOrder, textOrderOf } from './text/text-order.ts';
-import { haveSameBytes, TextCursor, TextList, type TextRun } from './text/text-pool.ts';
+import { haveSameBytes, type StringChunk, TextCursor, TextList } from './text/text-pool.ts';
 
 /** Returns whether the type needs classes. Values of the other types are compared as numbers if they fit in one. */
 export function needsEquivalenceClasses({ class: typeClass }: FieldType): boolean {
@@ -32,7 +32,7 @@ export type ClassLookupMode = 'class' | 'known class' | 'copy';
 export interface EquivalenceClasses {
   over(pool: ValuePool, lookup: ClassLookupMode): ClassCache;
   /** Returns the lookup for values that are encoded as numbers. */
-  ofNumbers(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number;
+  numberClassifier(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number;
 }
 
 export function newEquivalenceClasses(type: FieldType, memory: MemoryTracker): EquivalenceClasses {
@@ -95,7 +95,7 @@ export class TextClasses extends TextList implements EquivalenceClasses {
   }
 
   /** Returns the id of the run's first string, and copies it if it is new. */
-  copyOf(run: TextRun): number {
+  copyOf(run: StringChunk): number {
     return this.#findClass(run, 0, this.#order.hash(run, 0), 'copy');
   }
 
@@ -123,7 +123,7 @@ export class TextClasses extends TextList implements EquivalenceClasses {
    * Reads the memory that the lookups of the next entries will need (group prefetching). A lookup has three cache misses,
    * each of which waits for the one before it. In these passes, the misses of different entries overlap.
    */
-  #prefetch(run: TextRun, from: number, hasher: TextHasher): void {
+  #prefetch(run: StringChunk, from: number, hasher: TextHasher): void {
     const { slots, shift, mask } = this.#index;
     const count = Math.min(PREFETCH_BATCH_SIZE, run.count - from);
     const found = this.#prefetched;
@@ -149,11 +149,11 @@ export class TextClasses extends TextList implements EquivalenceClasses {
   }
 
   /** A string is a number only in a column that has nothing but NULL. */
-  ofNumbers(): (number: number) => number {
+  numberClassifier(): (number: number) => number {
     return () => NO_ID;
   }
 
-  #findClass(run: TextRun, entry: number, hash: number, lookup: ClassLookupMode): number {
+  #findClass(run: StringChunk, entry: number, hash: number, lookup: ClassLookupMode): number {
     const { slots, shift, mask } = this.#index;
     let equal = NO_ID;
     let slot = (hash >>> shift) << 1;
@@ -197,11 +197,11 @@ class GenericEquivalenceClasses implements EquivalenceClasses {
   over(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
     return new ClassCache(
       pool,
-      this.ofNumbers((id) => pool.at(id), lookup),
+      this.numberClassifier((id) => pool.at(id), lookup),
     );
   }
 
-  ofNumbers(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number {
+  numberClassifier(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number {
     return (number) => {
       const key = this.#keyOf(box(number));
       const known = this.#classes.get(key);

@@ -49,13 +49,13 @@ export class ZoneMapFilter {
   }
 
   /** Also skips the packs in which the column has none of the first `count` of `numbers`. */
-  keepOnly(column: ColumnInfo, numbers: NumberColumn, count: number): void {
+  addKeyFilter(column: ColumnInfo, numbers: NumberColumn, count: number): void {
     const { least, greatest } = boundsIn(numbers, count);
     this.#keys.push({ column, numbers, count, least, greatest });
   }
 
   /** Also skips the packs that can change none of the extremes. */
-  keepBeyond(extremes: readonly RunningMinMax[], columnOf: (index: number) => ColumnInfo | undefined): void {
+  pruneByMinMax(extremes: readonly RunningMinMax[], columnOf: (index: number) => ColumnInfo | undefined): void {
     this.#runningMinMaxes = extremes.map((extreme) => ({ ...extreme, column: columnOf(extreme.index) }));
   }
 

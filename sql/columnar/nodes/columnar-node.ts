@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles, tryOr } from '../../../base/index.ts';
 import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../../tikv-lite/index.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import { unpack } from '../../offload/packing.ts';
 import type { WorkerQueryTask } from '../../offload/task.ts';
 import { Catalog } from '../../schema/catalog/catalog.ts';
 import { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts';
 import { NODE_POLL_MS } from '../limits.ts';
-import { fragmentStarter, type NodeTransport, type PartRequest } from './node-links.ts';
+import { type FragmentRequest, fragmentStarter, type NodeTransport } from './node-links.ts';
 import type { NodeStatus } from './node-status.ts';
 import { type FragmentConsumer, ServedPlanFragment } from './served-part.ts';
 import { FragmentResultCache, type StartFragment } from './shared-parts.ts';
@@ -114,26 +114,26 @@ export class ColumnarNode {
   }
 
   /** Starts a plan fragment, and returns a function that cancels it. */
-  run(request: PartRequest, consumer: FragmentConsumer): () => void {
+  run(request: FragmentRequest, consumer: FragmentConsumer): () => void {
     const start: StartFragment = (own) => this.#startFragment(request, own);
     if (request.build !== this.#options.build || !isSharedFragment(request)) return start(consumer);
     const key = createHash('sha256').update(request.nodes.join()).update(request.query).digest('base64');
     return this.#fragmentResults.run(key, start, consumer);
   }
 
-  #startFragment(request: PartRequest, consumer: FragmentConsumer): () => void {
+  #startFragment(request: FragmentRequest, consumer: FragmentConsumer): () => void {
     let isStopped = false;
     let part: ServedPlanFragment | undefined;
     const start = async (): Promise<void> => {
       const { links, build } = this.#options;
-      if (request.build !== build) throw new ColumnsUnavailable('a columnar node runs a different version');
+      if (request.build !== build) throw new ColumnarUnavailableError('a columnar node runs a different version');
       if (request.nodes.join() !== this.#nodes.join() || this.#replicas === undefined) {
-        throw new ColumnsUnavailable('the columnar nodes have changed');
+        throw new ColumnarUnavailableError('the columnar nodes have changed');
       }
       const host = await this.#replicas.reach(request.tables, request.ts, {
         limitMs: request.patienceMs,
         checkInterrupted: () => {
-          if (isStopped) throw new ColumnsUnavailable('the query was cancelled');
+          if (isStopped) throw new ColumnarUnavailableError('the query was cancelled');
         },
       });
       if (isStopped) return;
@@ -157,7 +157,7 @@ export class ColumnarNode {
 }
 
 /** Returns false for a request that cannot be decoded, which then fails when it runs. */
-function isSharedFragment({ query }: PartRequest): boolean {
+function isSharedFragment({ query }: FragmentRequest): boolean {
   const body = Buffer.from(query.buffer, query.byteOffset, query.length);
   const unpackTask = (): WorkerQueryTask => unpack(body.subarray(4 + body.readUInt32LE(0)));
   return tryOr(false, () => unpackTask().spread?.part?.isRepeated === true);

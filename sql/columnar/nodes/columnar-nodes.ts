@@ -6,7 +6,7 @@
 import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { COLUMNAR_NODES_TOPIC, type PdAdmin } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import { QueryWorkerPool, type QueryWorkerSettings } from '../../offload/helper-pool.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
@@ -120,7 +120,7 @@ export class ColumnarNodes {
       spread: { nodes: nodes.length },
       reach: async (tables, _, { limitMs }) => {
         if (!tables.every((id) => this.isReady(id)))
-          throw new ColumnsUnavailable('a columnar node has no available replica');
+          throw new ColumnarUnavailableError('a columnar node has no available replica');
         const { links, build } = this.#options;
         return {
           host: this.#workerPool.host(false),

@@ -41,7 +41,7 @@ class NodePlanner extends ExchangePlanner {
   protected readonly partitionsDistinctValues = false;
   readonly #nodeCount: number;
   /** Memoizes results, so that a subplan with several references stays shared. */
-  readonly #gathered = new Map<PhysicalPlan, GatheredSubplan>();
+  readonly #gatheredSubplanCache = new Map<PhysicalPlan, GatheredSubplan>();
 
   constructor(nodes: number) {
     super();
@@ -49,7 +49,7 @@ class NodePlanner extends ExchangePlanner {
   }
 
   gather(plan: PhysicalPlan): GatheredSubplan {
-    return memoized(this.#gathered, plan, () => this.#choosePlacement(plan));
+    return memoized(this.#gatheredSubplanCache, plan, () => this.#choosePlacement(plan));
   }
 
   #choosePlacement(plan: PhysicalPlan): GatheredSubplan {

@@ -51,7 +51,7 @@ export class FragmentRowSender implements RowsSink<Batch> {
     const { length, columns } = this.#bufferedRows;
     if (length < ROWS_PER_MESSAGE && length * columns.length < VALUES_PER_MESSAGE) return;
     this.flush();
-    await this.#flowControlWindow.untilRoom();
+    await this.#flowControlWindow.waitForCapacity();
   }
 
   #rowsForRequester(batch: Batch): Batch {

@@ -25,7 +25,13 @@ import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
 import { chooseMerge, chooseOldFormatBlock, mergeBlocks, type SealedBlock } from './compaction.ts';
-import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, HISTORY_RETENTION_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
+import {
+  ROWS_PER_APPEND,
+  COMPACTION_MS,
+  HISTORY_RETENTION_MS,
+  MAX_REMOVAL_LIST_BYTES,
+  MIN_ROWS_TO_SEAL_AFTER_LOAD,
+} from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { DeletedRowTracker, INFINITE_TIME } from './removals.ts';
 import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
@@ -45,7 +51,7 @@ export class ReplicaOutdated extends Error {
 export interface ResidentMemory {
   /** The open block and the pending changes, which `flush` moves to files. */
   readonly buffers: number;
-  /** The times of recent removals, which `forgetHistory` frees. */
+  /** The times of recent removals, which `pruneHistory` frees. */
   readonly history: number;
   readonly dictionaries: number;
   /** The footers of segments, and the bitmaps of their removed rows. */
@@ -71,7 +77,7 @@ export class ColumnTable {
   #columns: readonly ColumnInfo[] = [];
   #decode: PackedRowsToColumns = () => undefined;
   readonly #dictionaries: TableDictionaries;
-  readonly #pending: PendingChanges;
+  readonly #pendingChanges: PendingChanges;
   #sealedBlocks: IdentifiedSealedBlock[] = [];
   #openBlock: ({ readonly block: OpenBlock } & BlockIdentity) | undefined;
   /** A copy of the open block's rows as a segment, for the manifest. */
@@ -90,7 +96,7 @@ export class ColumnTable {
     this.baseTs = baseTs;
     this.#resolvedTs = baseTs;
     this.#dictionaries = new TableDictionaries(storage);
-    this.#pending = new PendingChanges(storage);
+    this.#pendingChanges = new PendingChanges(storage);
     this.vectorIndexes = new TableIndexes(storage);
     this.define(table);
   }
@@ -131,11 +137,11 @@ export class ColumnTable {
   get memory(): ResidentMemory {
     let [footers, history] = [0, 0];
     for (const { segment, removals } of this.#sealedBlocks) {
-      footers += segment.residentBytes + removals.bytes - removals.listBytes;
+      footers += segment.residentBytes + removals.bytes - removals.recentRemovalBytes;
       for (const index of this.vectorIndexes.of(segment)) footers += index.residentBytes;
-      history += removals.listBytes;
+      history += removals.recentRemovalBytes;
     }
-    const buffers = (this.#openBlock?.block.bytes ?? 0) + this.#pending.bytes;
+    const buffers = (this.#openBlock?.block.bytes ?? 0) + this.#pendingChanges.bytes;
     return { buffers, history, dictionaries: this.#dictionaries.bytes, footers };
   }
 
@@ -210,7 +216,7 @@ export class ColumnTable {
 
   /** Returns the number of rows to append next. */
   #nextAppendRowCount(): number {
-    return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#openBlock?.block.length ?? 0));
+    return Math.min(ROWS_PER_APPEND, this.#storage.blockRows - (this.#openBlock?.block.length ?? 0));
   }
 
   #append(rows: PackedRows, times?: Float64Array): OpenBlock {
@@ -278,7 +284,7 @@ export class ColumnTable {
 
   /** Frees memory by moving the open block or the pending changes to a file, whichever is larger. */
   flush(): void {
-    if (this.#pending.bytes > (this.#openBlock?.block.bytes ?? 0)) this.#pending.spill();
+    if (this.#pendingChanges.bytes > (this.#openBlock?.block.bytes ?? 0)) this.#pendingChanges.spill();
     else this.#sealOpenBlock();
   }
 
@@ -288,7 +294,7 @@ export class ColumnTable {
   change(batch: ChangeBatch): void {
     const times = new Float64Array(batch.rows.count);
     for (let at = 0; at < times.length; at++) times[at] = this.#offsetFromBaseTs(batch.commitTs(at));
-    this.#pending.add(batch.rows, times);
+    this.#pendingChanges.add(batch.rows, times);
   }
 
   #offsetFromBaseTs(ts: Ts): number {
@@ -301,11 +307,11 @@ export class ColumnTable {
     const time = this.#offsetFromBaseTs(ts);
     if (!Number.isSafeInteger(time)) throw new ReplicaOutdated('the base timestamp of the replica is too old');
     // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
-    if (this.#lastLoadedKey !== undefined && (this.#openBlock?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS)
+    if (this.#lastLoadedKey !== undefined && (this.#openBlock?.block.length ?? 0) >= MIN_ROWS_TO_SEAL_AFTER_LOAD)
       this.#sealOpenBlock();
     this.#lastLoadedKey = undefined;
     let applied = this.#offsetFromBaseTs(this.#resolvedTs) + 1;
-    for (const changes of this.#pending.take(time)) {
+    for (const changes of this.#pendingChanges.take(time)) {
       if (changes.length === 0) continue;
       assert(changes[0]!.time >= applied, 'changes are applied in commit order, after the last resolved timestamp');
       applied = changes.at(-1)!.time;
@@ -407,10 +413,10 @@ export class ColumnTable {
   }
 
   /** Drops the removal times that are older than `keptMs`, from the blocks in which they take more than `leastBytes`. */
-  forgetHistory(keptMs: number, leastBytes = 0): void {
+  pruneHistory(keptMs: number, leastBytes = 0): void {
     const oldest = this.#timeBefore(keptMs);
     for (const { removals } of this.#sealedBlocks) {
-      if (removals.listBytes > leastBytes && removals.fold(oldest)) this.#oldestReadableTime = oldest;
+      if (removals.recentRemovalBytes > leastBytes && removals.forgetTimesUpTo(oldest)) this.#oldestReadableTime = oldest;
     }
   }
 
@@ -419,7 +425,7 @@ export class ColumnTable {
     const compacted = this.#lastCompactionCheck;
     if (compacted?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, COMPACTION_MS) < compacted.ts)
       return false;
-    this.forgetHistory(HISTORY_RETENTION_MS, FOLDED_BYTES);
+    this.pruneHistory(HISTORY_RETENTION_MS, MAX_REMOVAL_LIST_BYTES);
     const oldest = this.#timeBefore(HISTORY_RETENTION_MS);
     const mergeable = chooseMerge(this.#sealedBlocks, oldest, this.#storage);
     const blocks = mergeable.length > 0 ? mergeable : chooseOldFormatBlock(this.#sealedBlocks, this.#columns);

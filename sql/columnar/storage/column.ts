@@ -12,8 +12,8 @@ import {
   fromInteger,
   fromNumber,
   hasUnsignedLimbs,
-  type NumberForm,
-  numberFormOf,
+  type NumberEncoding,
+  numberEncodingOf,
   toInteger,
   toNumber,
 } from './number-form.ts';
@@ -28,7 +28,7 @@ export type ColumnChunk =
 
 export interface NumericChunk {
   readonly kind: 'numbers';
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
   readonly values: Int32Array | Float64Array;
   /** 1 for NULL. Undefined if no row is NULL. */
   readonly nulls: Uint8Array | undefined;
@@ -42,7 +42,7 @@ export interface NumericChunk {
 /** Numbers of which at least one is not a safe integer. */
 export interface WideNumberChunk {
   readonly kind: 'wide';
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
   /** The least significant limb of all rows, then the next one, and so on. Each has `limbs.length / limbCount` elements. */
   readonly limbs: Int32Array;
   readonly limbCount: number;
@@ -95,7 +95,7 @@ export class Column {
   constructor(type: FieldType, dictionary: Dictionary) {
     this.type = type;
     this.#dictionary = dictionary;
-    const form = numberFormOf(type);
+    const form = numberEncodingOf(type);
     if (form !== undefined) {
       const values =
         form.kind === 'real' ? new Float64Array(INITIAL_ROW_CAPACITY) : new Int32Array(INITIAL_ROW_CAPACITY);
@@ -307,7 +307,7 @@ function emptyLocalDictionaryChunk(encoding: TextEntries['encoding']): LocalDict
   return { kind: 'texts', codes: new Int32Array(INITIAL_ROW_CAPACITY), hasNulls: false, ...entries };
 }
 
-function emptyWideNumberChunk(form: NumberForm, isUnsigned: boolean): WideNumberChunk {
+function emptyWideNumberChunk(form: NumberEncoding, isUnsigned: boolean): WideNumberChunk {
   const bounds = { least: Infinity, greatest: -Infinity, packs: emptyZoneMap() };
   const limbs = new Int32Array(2 * INITIAL_ROW_CAPACITY);
   return { kind: 'wide', form, limbs, limbCount: 2, isUnsigned, nulls: undefined, ...bounds };

@@ -7,7 +7,7 @@ import { assert, type ColumnId } from '../../../base/index.ts';
 import type { ColumnInfo, Datum } from '../../../engine/index.ts';
 import { Column, valuesIn } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
-import { BLOCK_ROWS, MAX_DEAD_ROW_RATIO, MERGED_BLOCKS, SMALL_BLOCK_RATIO } from './limits.ts';
+import { BLOCK_ROWS, MAX_DEAD_ROW_RATIO, MIN_BLOCKS_PER_MERGE, SMALL_BLOCK_RATIO } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
 import { DeletedRowTracker, forEachRemoval, visibleRows } from './removals.ts';
 import { KeyList, NO_ROW } from './row-keys.ts';
@@ -36,7 +36,7 @@ export function chooseMerge<Block extends SealedBlock>(
   for (const block of blocks) {
     const { length, largestColumnBytes } = block.segment;
     const { removals } = block;
-    const dead = removals.count > length * MAX_DEAD_ROW_RATIO ? removals.countBy(oldest) : 0;
+    const dead = removals.count > length * MAX_DEAD_ROW_RATIO ? removals.countRemovedUpTo(oldest) : 0;
     const isWasteful = dead > length * MAX_DEAD_ROW_RATIO;
     const fullness = Math.max(length / blockRows, largestColumnBytes / partBytes);
     if (isWasteful) wasteful.push({ block, fullness: fullness * (1 - dead / length) });
@@ -45,7 +45,8 @@ export function chooseMerge<Block extends SealedBlock>(
   if (wasteful.length > 0) return candidatesFittingOneBlock(wasteful, 0).blocks;
   for (const [start, first] of small.entries()) {
     const { blocks: run, fullness } = candidatesFittingOneBlock(small, start);
-    if (fullness >= SMALL_BLOCK_RATIO || (run.length >= MERGED_BLOCKS && 2 * first.fullness <= fullness)) return run;
+    if (fullness >= SMALL_BLOCK_RATIO || (run.length >= MIN_BLOCKS_PER_MERGE && 2 * first.fullness <= fullness))
+      return run;
   }
   return [];
 }
@@ -94,7 +95,10 @@ export function mergeBlocks(
     .map((block) => ({ ...block, kept: visibleRows(block.segment.length, undefined, block.removals.snapshot, oldest) }))
     .filter(({ kept }) => kept.length > 0);
   const length = sources.reduce((sum, { kept }) => sum + kept.length, 0);
-  const needed = blocks.reduce((sum, { segment, removals }) => sum + segment.length - removals.countBy(oldest), 0);
+  const needed = blocks.reduce(
+    (sum, { segment, removals }) => sum + segment.length - removals.countRemovedUpTo(oldest),
+    0,
+  );
   assert(length === needed, 'a merge drops exactly the rows that no reader can see');
   assert(length <= BLOCK_ROWS, 'the merged rows fit into one block');
   if (length === 0) return undefined;
@@ -104,7 +108,7 @@ export function mergeBlocks(
   for (const { id, type, originDefault = null } of columns) {
     const column = new Column(type, dictionaryOf(id));
     for (const { segment, kept } of sources) {
-      const stored = segment.readOnce(id);
+      const stored = segment.readWithoutCaching(id);
       // JSON documents are copied as bytes, which take far less memory than their objects.
       const part = stored?.kind === 'texts' ? { ...stored, isJson: false } : stored;
       column.append(part ? valuesIn(part, kept, 0, 0) : new Array<Datum>(kept.length).fill(originDefault));

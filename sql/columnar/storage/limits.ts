@@ -4,10 +4,10 @@
 export const BLOCK_ROWS = 65_536;
 
 /** The rows that are decoded and appended at a time. A block's size is checked after each such step. */
-export const APPENDED_ROWS = 4096;
+export const ROWS_PER_APPEND = 4096;
 
 /** The last block of the initial load is sealed at once if it has this many rows. */
-export const SEALED_AFTER_LOAD_ROWS = 4096;
+export const MIN_ROWS_TO_SEAL_AFTER_LOAD = 4096;
 
 /** The keys per page of a segment's key index. A lookup decodes one page. */
 export const KEY_PAGE_ROWS = 1024;
@@ -28,10 +28,10 @@ export const COMPACTION_MS = 1000;
 export const MAX_DEAD_ROW_RATIO = 0.3;
 
 /** A block's removal times are dropped after HISTORY_RETENTION_MS once they take more memory than this. */
-export const FOLDED_BYTES = 16_384;
+export const MAX_REMOVAL_LIST_BYTES = 16_384;
 
 /** A sealed block that is less full than this is merged with others. */
 export const SMALL_BLOCK_RATIO = 0.5;
 
 /** Small blocks that would still be small together are merged only if there are this many. */
-export const MERGED_BLOCKS = 4;
+export const MIN_BLOCKS_PER_MERGE = 4;

@@ -12,7 +12,7 @@ import {
   MICROS_PER_SECOND,
 } from '../../../engine/index.ts';
 
-export type NumberForm =
+export type NumberEncoding =
   | { readonly kind: 'int' }
   | { readonly kind: 'real' }
   /** The coefficient at this scale. */
@@ -28,12 +28,12 @@ const MAX_SAFE_FRACTION_DIGITS = 4;
 const PACKED_YEAR_2000 = 2000 * 13 * 32;
 const SECONDS_PER_DAY = 86_400;
 
-const INT: NumberForm = { kind: 'int' };
-const REAL: NumberForm = { kind: 'real' };
-const DATE: NumberForm = { kind: 'date' };
+const INT: NumberEncoding = { kind: 'int' };
+const REAL: NumberEncoding = { kind: 'real' };
+const DATE: NumberEncoding = { kind: 'date' };
 
 /** Returns undefined for types that have no numeric encoding. */
-export function numberFormOf(type: FieldType): NumberForm | undefined {
+export function numberEncodingOf(type: FieldType): NumberEncoding | undefined {
   switch (type.class) {
     case 'int':
     case 'enum':
@@ -62,7 +62,7 @@ export function dateOrigin(digits: number): number {
 }
 
 /** Returns undefined if the encoding cannot hold the value exactly. The value must not be NULL. */
-export function toNumber(form: NumberForm, value: Datum): number | undefined {
+export function toNumber(form: NumberEncoding, value: Datum): number | undefined {
   switch (form.kind) {
     case 'int':
     case 'real':
@@ -88,7 +88,7 @@ export function toNumber(form: NumberForm, value: Datum): number | undefined {
 }
 
 /** Returns the decoder of an encoding. */
-export function fromNumber(form: NumberForm): (number: number) => Datum {
+export function fromNumber(form: NumberEncoding): (number: number) => Datum {
   switch (form.kind) {
     case 'int':
     case 'real':
@@ -112,7 +112,7 @@ export function fromNumber(form: NumberForm): (number: number) => Datum {
 }
 
 /** Like `toNumber` without a limit on the size. DOUBLE has no such encoding. */
-export function toInteger(form: NumberForm, value: Datum): number | bigint | undefined {
+export function toInteger(form: NumberEncoding, value: Datum): number | bigint | undefined {
   switch (form.kind) {
     case 'real':
       return undefined;
@@ -133,7 +133,7 @@ export function toInteger(form: NumberForm, value: Datum): number | bigint | und
 }
 
 /** Reverses `toInteger`. The argument of the returned function is a number if it is a safe integer. */
-export function fromInteger(form: NumberForm): (integer: number | bigint) => Datum {
+export function fromInteger(form: NumberEncoding): (integer: number | bigint) => Datum {
   if (form.kind === 'decimal') return (integer) => new Decimal(integer, form.scale);
   if (form.kind === 'int' || form.kind === 'real') return (integer) => integer;
   const toValue = fromNumber(form);
@@ -149,5 +149,5 @@ export function fromInteger(form: NumberForm): (integer: number | bigint) => Dat
 
 /** Returns whether the most significant limb of the type's wide values has no sign. */
 export function hasUnsignedLimbs(type: FieldType): boolean {
-  return numberFormOf(type)?.kind === 'int' && (type.unsigned || type.class === 'set');
+  return numberEncodingOf(type)?.kind === 'int' && (type.unsigned || type.class === 'set');
 }

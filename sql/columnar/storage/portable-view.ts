@@ -64,7 +64,7 @@ export class ItemsSentToThread {
 }
 
 /** Returns the data with which the thread of `sent` can read these columns of the view. */
-export function portableView(view: ReplicaView, columns: ReadColumns, sent = new ItemsSentToThread()): CrossThreadView {
+export function toCrossThreadView(view: ReplicaView, columns: ReadColumns, sent = new ItemsSentToThread()): CrossThreadView {
   const closed = [...sent.replicas.keys()].filter((replica) => replica.isClosed && replica !== view.replica);
   for (const replica of closed) sent.replicas.delete(replica);
   const known: ReplicaSentToThread = sent.replicas.get(view.replica) ?? { blocks: new Map(), texts: new Map() };
@@ -151,7 +151,7 @@ export class ViewReceiver {
     const blocks = new Map(portable.blocks.map((block) => [block.id, receivedBlock(replica, block)]));
     for (const [id, block] of replica.blocks) if (blocks.get(id)?.contents !== block.contents) this.#evict(block);
     replica.blocks = blocks;
-    this.#options.cache.setResident(this.#residentBytes());
+    this.#options.cache.setNonCacheBytes(this.#residentBytes());
     return new ReplicaView(replica.access, portable.time, [...blocks.values()], this.#options.cache);
   }
 

@@ -22,7 +22,7 @@ export interface RemovedRows {
   readonly lastTime: number;
 }
 
-const NONE: RemovedRows = {
+const NO_REMOVED_ROWS: RemovedRows = {
   ...{ folded: new Uint8Array(0), places: new Int32Array(0), times: new Float64Array(0), ends: new Int32Array(0) },
   ...{ count: 0, lastTime: 0 },
 };
@@ -75,14 +75,14 @@ export class DeletedRowTracker {
   /** The earliest time in the list. */
   #firstRemovalTime = INFINITE_TIME;
   /** One bit for each removed row, folded or not. */
-  #removedBitmap: Uint8Array = NONE.folded;
-  #oldRemovalsBitmap = NONE.folded;
-  #recentlyRemovedRows = NONE.places;
-  #removalTimes = NONE.times;
-  #sameTimeGroupEnds = NONE.ends;
+  #removedBitmap: Uint8Array = NO_REMOVED_ROWS.folded;
+  #oldRemovalsBitmap = NO_REMOVED_ROWS.folded;
+  #recentlyRemovedRows = NO_REMOVED_ROWS.places;
+  #removalTimes = NO_REMOVED_ROWS.times;
+  #sameTimeGroupEnds = NO_REMOVED_ROWS.ends;
   #recentRemovalCount = 0;
   #sameTimeGroupCount = 0;
-  #snapshot: RemovedRows | undefined = NONE;
+  #snapshot: RemovedRows | undefined = NO_REMOVED_ROWS;
 
   static of(saved: RemovedRows): DeletedRowTracker {
     const removals = new DeletedRowTracker();
@@ -96,11 +96,11 @@ export class DeletedRowTracker {
   }
 
   get bytes(): number {
-    return this.#removedBitmap.length + this.#oldRemovalsBitmap.length + this.listBytes;
+    return this.#removedBitmap.length + this.#oldRemovalsBitmap.length + this.recentRemovalBytes;
   }
 
   /** The memory that folding everything would free. */
-  get listBytes(): number {
+  get recentRemovalBytes(): number {
     return this.#recentlyRemovedRows.byteLength + this.#removalTimes.byteLength + this.#sameTimeGroupEnds.byteLength;
   }
 
@@ -144,7 +144,7 @@ export class DeletedRowTracker {
   }
 
   /** Returns the number of rows removed at or before `time`, which must not be before a folded removal. */
-  countBy(time: number): number {
+  countRemovedUpTo(time: number): number {
     if (this.#lastRemovalTime <= time) return this.count;
     if (this.#firstRemovalTime > time) return this.count - this.#recentRemovalCount;
     let count = this.count;
@@ -156,11 +156,12 @@ export class DeletedRowTracker {
   }
 
   /** Forgets the times up to `time`, if they are at least half of those listed. Returns whether it did. */
-  fold(time: number): boolean {
-    if (this.#recentRemovalCount === 0 || this.count - this.countBy(time) > this.#recentRemovalCount / 2) return false;
+  forgetTimesUpTo(time: number): boolean {
+    if (this.#recentRemovalCount === 0 || this.count - this.countRemovedUpTo(time) > this.#recentRemovalCount / 2)
+      return false;
     const before = this.snapshot;
     this.#oldRemovalsBitmap = new Uint8Array(this.#oldRemovalsBitmap);
-    [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [NONE.places, NONE.times, NONE.ends];
+    [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [NO_REMOVED_ROWS.places, NO_REMOVED_ROWS.times, NO_REMOVED_ROWS.ends];
     this.#recentRemovalCount = 0;
     this.#sameTimeGroupCount = 0;
     this.#firstRemovalTime = INFINITE_TIME;

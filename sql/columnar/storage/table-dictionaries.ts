@@ -27,7 +27,7 @@ export class BoundedDictionary extends Dictionary {
 export class TableDictionaries {
   readonly #storage: TableStorage;
   readonly #dictionaries = new Map<ColumnId, BoundedDictionary>();
-  readonly #saved = new Map<ColumnId, SavedDictionary>();
+  readonly #savedDictionaries = new Map<ColumnId, SavedDictionary>();
 
   constructor(storage: TableStorage) {
     this.#storage = storage;
@@ -55,7 +55,7 @@ export class TableDictionaries {
   /** Returns the files of all dictionaries. Those that have grown get a new one. */
   save(): readonly SavedDictionary[] {
     for (const [column, dictionary] of this.#dictionaries) {
-      const before = this.#saved.get(column);
+      const before = this.#savedDictionaries.get(column);
       if (dictionary.count === (before?.count ?? 0)) continue;
       const texts = dictionary.textsFrom(0);
       const chunks = new ChunkWriter();
@@ -63,15 +63,15 @@ export class TableDictionaries {
       const file = chunks.finish();
       this.#storage.keep(file);
       if (before !== undefined) this.#storage.retire(before.file);
-      this.#saved.set(column, { column, count: texts.length, file, extent });
+      this.#savedDictionaries.set(column, { column, count: texts.length, file, extent });
     }
-    return [...this.#saved.values()];
+    return [...this.#savedDictionaries.values()];
   }
 
   /** Throws SegmentDamaged. */
   restore(saved: SavedDictionary): void {
     const packed = decodeArray(readChunk(saved.file, saved.extent, this.#storage)) as Buffer;
     this.of(saved.column).restore(this.#storage.values.unpack(packed) as string[]);
-    this.#saved.set(saved.column, saved);
+    this.#savedDictionaries.set(saved.column, saved);
   }
 }

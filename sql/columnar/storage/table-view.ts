@@ -115,7 +115,7 @@ export class ReplicaView implements TableView {
   readonly blocks: readonly BlockView[];
   readonly reads: ColumnReadCounts = { hits: 0, misses: 0, bytes: 0 };
   readonly #cache: DecodedChunkCache;
-  #current: CurrentBlock | undefined;
+  #currentBlock: CurrentBlock | undefined;
 
   constructor(replica: ViewedReplica, time: number, states: readonly BlockState[], cache: DecodedChunkCache) {
     this.replica = replica;
@@ -127,8 +127,8 @@ export class ReplicaView implements TableView {
 
   /** Makes the block the current one. */
   enter(state: BlockState): CurrentBlock {
-    if (this.#current?.state !== state) this.#current = { state, parts: new Map() };
-    return this.#current;
+    if (this.#currentBlock?.state !== state) this.#currentBlock = { state, parts: new Map() };
+    return this.#currentBlock;
   }
 
   rowsOf(state: BlockState): Int32Array | undefined {

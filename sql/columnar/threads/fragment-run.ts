@@ -44,7 +44,7 @@ export interface SharedFragmentData {
   readonly stop: Int32Array;
 }
 
-export interface ShareResult {
+export interface ThreadTaskResult {
   readonly rows: readonly SentBatch[];
   readonly effects: Pick<TaskResult, 'warnings' | 'warningCount'>;
   /** The statistics of each node, for EXPLAIN ANALYZE. */
@@ -85,7 +85,7 @@ export async function runThreadTask(
   data: SharedFragmentData,
   share: ThreadShare,
   { env, memory, sizes, viewAt, isInterrupted }: ThreadTaskOptions,
-): Promise<ShareResult> {
+): Promise<ThreadTaskResult> {
   const { nodes, task, isWatched, memoryBytes } = work;
   const { run, state } = new WorkerTaskExecution(task, {
     ...{ env, memory, memoryBytes },
@@ -104,7 +104,7 @@ export async function runThreadTask(
       compileWith(compiler, () => new CompiledQuery(prepared, 'read', true)),
     );
     const rows = await collectRows(await query.open(run), run.memory);
-    const statistics = watch === undefined ? [] : nodes.map((node) => plainCopy(watch.figuresOf(node)));
+    const statistics = watch === undefined ? [] : nodes.map((node) => cloneableStatistics(watch.statisticsOf(node)));
     return { rows, effects: { warnings: state.warnings, warningCount: state.warningCount }, statistics };
   } catch (error) {
     Atomics.store(data.stop, 0, 1);
@@ -114,7 +114,7 @@ export async function runThreadTask(
   }
 }
 
-function plainCopy(statistics: OperatorStatistics | undefined): OperatorStatistics | undefined {
+function cloneableStatistics(statistics: OperatorStatistics | undefined): OperatorStatistics | undefined {
   const packs = statistics?.packs;
   return statistics && { ...statistics, ...(packs && { packs: { packs: packs.packs, skipped: packs.skipped } }) };
 }

@@ -20,7 +20,7 @@ import { sharedMemory } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
 import { type ScanViewLookup, scanViewLookupAt } from '../worker/scanned-tables.ts';
-import { type FragmentWork, runThreadTask, type SharedFragmentData, type ShareResult } from './fragment-run.ts';
+import { type FragmentWork, runThreadTask, type SharedFragmentData, type ThreadTaskResult } from './fragment-run.ts';
 import { ParallelPlanner, placeholder } from './parallel-plan.ts';
 import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
 import { columnIdAt, maxDistinctValues, type RangePartitions, rangePartitionsOf } from './split-view.ts';
@@ -106,7 +106,7 @@ export class ParallelQuery implements ParallelExecutor {
     for (const [at, { role, original }] of nodes.entries()) {
       if (role === 'input') inputs.set(at, await collectRows(run.factoryOf(original)(context), memory));
     }
-    let results: readonly ShareResult[];
+    let results: readonly ThreadTaskResult[];
     try {
       results = await this.#runThreadTasks(nodes, inputs, threads, run);
     } catch (error) {
@@ -131,7 +131,7 @@ export class ParallelQuery implements ParallelExecutor {
     inputs: SharedFragmentData['inputs'],
     threads: number,
     { context, watch }: ParallelExecutionContext,
-  ): Promise<readonly ShareResult[]> {
+  ): Promise<readonly ThreadTaskResult[]> {
     const { pool, statement, sizes, viewAt } = this.#options;
     const { env, memory } = statement;
     const others = pool.idle(threads - 1);
@@ -210,16 +210,20 @@ export class ParallelQuery implements ParallelExecutor {
 }
 
 /** A thread lists at most max_error_count warnings, and only counts the others. */
-function reportWarnings({ warnings, warningCount }: ShareResult['effects'], evaluation: EvaluationContext): void {
+function reportWarnings({ warnings, warningCount }: ThreadTaskResult['effects'], evaluation: EvaluationContext): void {
   for (let n = 0; n < warningCount; n++) evaluation.warn(warnings[n] ?? warnings.at(-1) ?? PLACEHOLDER_WARNING);
 }
 
 /** Adds the threads' statistics to those of the original plan. The caller counts the rows of the top operator. */
-function addStatistics(watch: OperatorProfiler, nodes: readonly FragmentNode[], results: readonly ShareResult[]): void {
+function addStatistics(
+  watch: OperatorProfiler,
+  nodes: readonly FragmentNode[],
+  results: readonly ThreadTaskResult[],
+): void {
   for (const [at, { original, role }] of nodes.entries()) {
     const shares = results.flatMap(({ statistics }) => statistics[at] ?? []);
     if (role === 'input' || shares.length === 0) continue;
-    const total = watch.countFor(original);
+    const total = watch.ensureStatistics(original);
     const { loops, rows, firstMs, totalMs } = total;
     const worst = shares.find(({ fallback, spills }) => fallback !== undefined || spills !== undefined) ?? shares[0]!;
     const interpreted = new Map(total.interpreted);

@@ -8,7 +8,7 @@ import { type CrossThreadView, ViewReceiver } from '../storage/portable-view.ts'
 import { type CacheBudget, DecodedChunkCache } from '../storage/segments/part-cache.ts';
 import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
 import { VALUE_CODEC } from '../worker/replica.ts';
-import { type FragmentWork, runThreadTask, type SharedFragmentData, type ShareResult } from './fragment-run.ts';
+import { type FragmentWork, runThreadTask, type SharedFragmentData, type ThreadTaskResult } from './fragment-run.ts';
 import type { ThreadShare } from './split-view.ts';
 
 /** How often an idle thread gives back cache memory that other threads need. */
@@ -34,7 +34,7 @@ export interface ThreadTaskRequest {
 
 export type ThreadMessage =
   | { readonly kind: 'ready' }
-  | { readonly kind: 'done'; readonly result: ShareResult }
+  | { readonly kind: 'done'; readonly result: ThreadTaskResult }
   | { readonly kind: 'failed'; readonly failure: Uint8Array }
   | { readonly kind: 'damaged'; readonly replica: number; readonly reason: string };
 

@@ -7,7 +7,7 @@ import type { ColumnId } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { TextHasher, textOrderOf } from '../compute/text/text-order.ts';
-import { TextRun } from '../compute/text/text-pool.ts';
+import { StringChunk } from '../compute/text/text-pool.ts';
 import { type ColumnChunk, NO_TEXT, type NumericChunk } from '../storage/column.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockRowFilter, BlockView, TableView } from '../storage/table-view.ts';
@@ -177,7 +177,12 @@ function selectRowsForThread(
   return found;
 }
 
-function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: ThreadShare, chosen: Int32Array): number {
+function refineSelectionForThread(
+  keys: Int32Array,
+  selection: Int32Array,
+  { index, count }: ThreadShare,
+  chosen: Int32Array,
+): number {
   let found = 0;
   for (let at = 0; at < selection.length; at++) {
     chosen[found] = selection[at]!;
@@ -210,7 +215,7 @@ class HashPartitionSelector {
     const found =
       selection === undefined
         ? selectRowsForThread(keys, from, to, share, chosen)
-        : keepOwn(keys, selection, share, chosen);
+        : refineSelectionForThread(keys, selection, share, chosen);
     return chosen.subarray(0, found);
   }
 
@@ -229,7 +234,7 @@ class HashPartitionSelector {
     }
     const entries = part.kind === 'codes' ? part.dictionary.entries : part;
     if (this.#hashes?.entries !== entries) {
-      const run = new TextRun(0, entries, true);
+      const run = new StringChunk(0, entries, true);
       const values = new Int32Array(entries.count - NO_TEXT);
       for (let entry = 0; entry < entries.count; entry++) values[entry - NO_TEXT] = this.#hasher!.hash(run, entry);
       this.#hashes = { entries, values };

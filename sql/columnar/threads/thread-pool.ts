@@ -6,11 +6,11 @@
 import { join } from 'node:path';
 import { assert, type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
 import { deserializeError } from '../../offload/failure.ts';
-import { ItemsSentToThread, portableView, type ReadColumns } from '../storage/portable-view.ts';
+import { ItemsSentToThread, toCrossThreadView, type ReadColumns } from '../storage/portable-view.ts';
 import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
-import type { ShareResult } from './fragment-run.ts';
+import type { ThreadTaskResult } from './fragment-run.ts';
 import type { ThreadMessage, ThreadSettings, ThreadTaskRequest } from './query-thread.ts';
 
 /** The threads stop after this time without a query, which frees their heaps and caches. */
@@ -48,8 +48,8 @@ export interface TableRead {
 
 export class QueryThread {
   readonly #thread: Thread;
-  readonly #sent = new ItemsSentToThread();
-  #pending: { resolve(result: ShareResult): void; reject(error: Error): void } | undefined;
+  readonly #itemsSentToThread = new ItemsSentToThread();
+  #pendingRequest: { resolve(result: ThreadTaskResult): void; reject(error: Error): void } | undefined;
   /** Resolves when the thread has loaded its code, or has ended. */
   readonly started: Promise<void>;
   readonly ended: Promise<void>;
@@ -76,22 +76,22 @@ export class QueryThread {
     this.started = Promise.race([ready, this.ended]);
   }
 
-  #takePendingRequest(): { resolve(result: ShareResult): void; reject(error: Error): void } | undefined {
-    const pending = this.#pending;
-    this.#pending = undefined;
+  #takePendingRequest(): { resolve(result: ThreadTaskResult): void; reject(error: Error): void } | undefined {
+    const pending = this.#pendingRequest;
+    this.#pendingRequest = undefined;
     this.isIdle = true;
     return pending;
   }
 
   /** Runs a share of a fragment. The thread must be idle. */
-  run(request: Omit<ThreadTaskRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ShareResult> {
-    assert(this.#pending === undefined, 'a thread runs one share at a time');
+  run(request: Omit<ThreadTaskRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ThreadTaskResult> {
+    assert(this.#pendingRequest === undefined, 'a thread runs one share at a time');
     this.isIdle = false;
     return new Promise((resolve, reject) => {
-      this.#pending = { resolve, reject };
+      this.#pendingRequest = { resolve, reject };
       try {
         const views = [...tables].map(
-          ([id, { view, columns }]) => [id, portableView(view, columns, this.#sent)] as const,
+          ([id, { view, columns }]) => [id, toCrossThreadView(view, columns, this.#itemsSentToThread)] as const,
         );
         this.#thread.send({ ...request, views: new Map(views) } satisfies ThreadTaskRequest);
       } catch (error) {

@@ -13,17 +13,17 @@ export const ROWS_PER_YIELD = 1024;
 export type RowFilter = (rows: readonly number[]) => readonly number[];
 
 /** Charges memory that is held until the search ends. */
-export type Hold = (bytes: number) => void;
+export type ChargeMemory = (bytes: number) => void;
 
 export type BlockFilterFactory = (
   view: ReplicaView,
   block: BlockView,
-  hold: Hold,
+  hold: ChargeMemory,
   evaluation: EvaluationContext,
 ) => Steps<RowFilter>;
 
 /** Returns undefined if all rows of the block are visible. */
-export function visibilityFilter({ rows: visible }: BlockView, hold: Hold): RowFilter | undefined {
+export function visibilityFilter({ rows: visible }: BlockView, hold: ChargeMemory): RowFilter | undefined {
   if (visible === undefined) return undefined;
   hold(visible.byteLength);
   return (rows) => allRows(rows.length).filter((at) => contains(visible, rows[at]!));

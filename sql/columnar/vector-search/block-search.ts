@@ -109,7 +109,7 @@ export class BlockSearch {
     const signs = index.signs(directory, cluster);
     const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
     const scan = new ClusterScan(point, centroid, distance, signs);
-    const near = scan.nearPositions(reach, deviations);
+    const near = scan.candidatesWithinRadius(reach, deviations);
     if (near.length === 0) return;
     const passing = this.#filter?.(near.map((position) => scan.rowAt(position))).map((at) => near[at]!) ?? near;
     if (passing.length === 0) return;

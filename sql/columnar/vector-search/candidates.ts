@@ -1,7 +1,7 @@
 /** The rows that may be among the nearest ones. Each has a least and a greatest possible distance. */
 
 import { Heap } from '../../../base/index.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
 
 export interface Candidate {
@@ -39,7 +39,7 @@ export class Candidates {
   remaining(): Candidate[] {
     const remaining = this.#list.filter(({ least }) => least <= this.radius);
     if (remaining.length > MAX_VECTOR_CANDIDATES)
-      throw new ColumnsUnavailable('too many rows have nearly the same distance');
+      throw new ColumnarUnavailableError('too many rows have nearly the same distance');
     return remaining;
   }
 }

@@ -5,13 +5,13 @@
  */
 
 import { defined, memoized, type Steps, type TableId } from '../../../base/index.ts';
-import { type EvaluationContext, recordPrefix, storedIds } from '../../../engine/index.ts';
-import { compilePartitions } from '../../execution/executor/partition-pruning.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { type EvaluationContext, physicalTableIds, recordPrefix } from '../../../engine/index.ts';
+import { compilePartitionPruner } from '../../execution/executor/partition-pruning.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { ReplicaView, TableView } from '../storage/table-view.ts';
 import { euclideanNorm, IndexVectorSpace } from '../storage/vector-index/index-space.ts';
-import { type BlockFilterFactory, compileBlockFilter, type Hold, visibilityFilter } from './block-filter.ts';
+import { type BlockFilterFactory, type ChargeMemory, compileBlockFilter, visibilityFilter } from './block-filter.ts';
 import { BlockSearch, type Search } from './block-search.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { SearchArguments } from './search-messages.ts';
@@ -83,12 +83,12 @@ function* searchSteps(
   probe: VectorProbe,
   given: SearchArguments,
   context: SearchContext,
-  hold: Hold,
+  hold: ChargeMemory,
 ): Steps<Candidate[]> {
   const { space, openFilter } = memoized(compiledProbes, probe, compile);
   const { table, partitions } = probe.filter;
   const point = space.pointOf(given.vector);
-  if (typeof point === 'string') throw new ColumnsUnavailable('the vector index cannot represent the query');
+  if (typeof point === 'string') throw new ColumnarUnavailableError('the vector index cannot represent the query');
   const effort = given.effort / DEFAULT_EFFORT;
   const candidates = new Candidates(given.count);
   const search: Search = {
@@ -102,14 +102,14 @@ function* searchSteps(
     candidates,
   };
   const evaluation = (): EvaluationContext => defined(context.evaluation, 'a search with conditions has a session');
-  const ids = storedIds(table);
+  const ids = physicalTableIds(table);
   const chosen =
-    partitions === undefined ? ids : compilePartitions(table, partitions)(evaluation()).map((at) => ids[at]!);
+    partitions === undefined ? ids : compilePartitionPruner(table, partitions)(evaluation()).map((at) => ids[at]!);
   const blocks: BlockSearch[] = [];
   for (const id of chosen) {
     const view = context.viewAt(id);
     if (view === undefined || table.columns.some((column) => view.hasDropped?.(column.id)))
-      throw new ColumnsUnavailable(`the columnar replica of table ${table.name} cannot serve the snapshot`);
+      throw new ColumnarUnavailableError(`the columnar replica of table ${table.name} cannot serve the snapshot`);
     const keyPrefix = recordPrefix(id);
     for (const [at, block] of view.blocks.entries()) {
       const filter =

@@ -5,10 +5,10 @@
 
 import { memoized } from '../../../base/index.ts';
 import type { Batch } from '../../../engine/index.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import { encodeUint32 } from '../../offload/link.ts';
 import { packSubplan } from '../../offload/portable-query.ts';
-import { relayPacked } from '../../offload/relay.ts';
+import { packedQueryFactory } from '../../offload/relay.ts';
 import { requestSearch } from '../../offload/search-request.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
@@ -38,7 +38,7 @@ export async function searchReplicas(
       return [candidateBatch(decodeCandidates(await requestSearch(host, body, waitLimit.checkInterrupted)), output)];
     }
     const statement = { run, session, deadlineMs: Number.POSITIVE_INFINITY };
-    const relay = relayPacked(query, output, statement, {
+    const relay = packedQueryFactory(query, output, statement, {
       parameters,
       rowFormat: undefined,
       columnsAt: ts,
@@ -52,7 +52,7 @@ export async function searchReplicas(
     );
     return batches;
   } catch (error) {
-    if (error instanceof ColumnsUnavailable) return undefined;
+    if (error instanceof ColumnarUnavailableError) return undefined;
     throw error;
   }
 }

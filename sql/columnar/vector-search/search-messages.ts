@@ -2,7 +2,7 @@
 
 import { readBinary, type Ts } from '../../../base/index.ts';
 import { type Batch, batchOf, type Datum, type FieldType } from '../../../engine/index.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { Candidate } from './candidates.ts';
@@ -27,7 +27,7 @@ export function argumentsOf(
   statement: Pick<StatementContext, 'variable'>,
 ): SearchArguments {
   const vector = parameters[probe.querySlot] as Uint8Array | null;
-  if (vector === null) throw new ColumnsUnavailable('the query vector is NULL');
+  if (vector === null) throw new ColumnarUnavailableError('the query vector is NULL');
   const effort = Number(statement.variable('shoal_vector_search_effort').value);
   return { vector, count: parameters[probe.countSlot] as number, effort };
 }

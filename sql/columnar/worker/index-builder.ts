@@ -38,7 +38,7 @@ export class IndexBuilder {
         reportIfBug(error);
         replica.damaged(String(error));
       }
-      if (this.#memory.isBehind(replica)) await replica.files?.idle();
+      if (this.#memory.needsBackpressure(replica)) await replica.files?.idle();
       this.check(replica);
     }
     this.running = undefined;

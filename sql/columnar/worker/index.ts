@@ -2,4 +2,4 @@
  * The exports that a helper process imports. A helper is a child process that runs expensive queries or holds columnar
  * replicas.
  */
-export { runHelper } from './run-helper.ts';
+export { runQueryWorker } from './run-helper.ts';

@@ -17,12 +17,12 @@ class MergedDictionary extends Dictionary {
   }
 
   /** Returns the merged code for each code that `source` had when it was last merged. */
-  translationOf(source: Dictionary): number[] {
+  codeMappingOf(source: Dictionary): number[] {
     return this.#codeMappings.get(source) ?? [];
   }
 
   merge(source: Dictionary): void {
-    const codes = this.translationOf(source);
+    const codes = this.codeMappingOf(source);
     this.#codeMappings.set(source, codes);
     while (codes.length < source.count) codes.push(this.codeOf(source.textAt(codes.length))!);
   }
@@ -79,7 +79,7 @@ export function combinePartitionViews(views: readonly TableView[]): TableView {
       const dictionary = part?.kind === 'codes' ? dictionaryOf(column) : undefined;
       if (part?.kind !== 'codes' || dictionary === undefined) return part;
       return memoized(translations, part, () => {
-        const codes = remapDictionaryCodes(part.codes, block.length, dictionary.translationOf(part.dictionary));
+        const codes = remapDictionaryCodes(part.codes, block.length, dictionary.codeMappingOf(part.dictionary));
         return { ...part, dictionary, codes };
       });
     },

@@ -32,7 +32,7 @@ export function columnarCompiler(options: CompilerOptions): PlanCompiler {
   const compiler: PlanCompiler = (plan, compileOperators) => {
     if (plan.kind === 'exchange') return options.exchange(plan);
     const isScan = plan.kind === 'scan' && plan.isColumnar === true;
-    const statistics = currentProfiler()?.countFor(plan);
+    const statistics = currentProfiler()?.ensureStatistics(plan);
     if (statistics !== undefined && isScan) statistics.isColumnar = true;
     else if (statistics !== undefined && !isWorthFusing(plan) && localScansOf(plan).length > 0)
       statistics.fallback = whyNotFused(plan) ?? 'its input comes from the row engine';

@@ -21,7 +21,7 @@ export class DeferredFileDeletions {
   }
 
   /** Runs `action` once all queries that are running now have ended. */
-  afterRunning(action: () => void): void {
+  afterRunningQueries(action: () => void): void {
     if (this.#runningQueries.size === 0) action();
     else this.#deferredActions.push({ last: this.#lastQueryNumber, action });
   }

@@ -31,7 +31,7 @@ export class ReplicaFiles {
   #hasRemovedStaleFiles = false;
   #lastFileNumber = 0;
   /** The files that wait to be written, in order. */
-  readonly #unwritten = new Set<SegmentFile>();
+  readonly #unwrittenFiles = new Set<SegmentFile>();
   /** The paths that a manifest on the disk may list. */
   #pathsInManifest = new Set<string>();
   /** The paths to delete once no manifest lists them. */
@@ -98,7 +98,7 @@ export class ReplicaFiles {
   }
 
   keep(file: SegmentFile): void {
-    this.#unwritten.add(file);
+    this.#unwrittenFiles.add(file);
     this.unwrittenBytes += file.size;
     this.flush();
   }
@@ -106,7 +106,7 @@ export class ReplicaFiles {
   /** Deletes a file that no query reads any more. */
   discard(file: SegmentFile): void {
     void this.#enqueue(async () => {
-      if (this.#unwritten.delete(file)) this.unwrittenBytes -= file.size;
+      if (this.#unwrittenFiles.delete(file)) this.unwrittenBytes -= file.size;
       if (file.path === undefined) return;
       if (this.#pathsInManifest.has(file.path)) this.#pathsToDelete.add(file.path);
       else await this.#disk.remove(file.path);
@@ -115,18 +115,18 @@ export class ReplicaFiles {
 
   /** Starts writing the files that are only in memory. */
   flush(): void {
-    if (this.#isFlushQueued || this.#unwritten.size === 0) return;
+    if (this.#isFlushQueued || this.#unwrittenFiles.size === 0) return;
     this.#isFlushQueued = true;
     void this.#enqueue(() => {
       this.#isFlushQueued = false;
-      return this.#writeFiles([...this.#unwritten]);
+      return this.#writeFiles([...this.#unwrittenFiles]);
     });
   }
 
   async #writeFiles(files: readonly SegmentFile[]): Promise<void> {
     await this.#removeStaleFiles();
     for (const file of files) {
-      if (!this.#unwritten.has(file)) continue;
+      if (!this.#unwrittenFiles.has(file)) continue;
       const path = join(this.#directory, `${++this.#lastFileNumber}${SUFFIX}`);
       try {
         await this.#write(path, file.bytes!);
@@ -136,7 +136,7 @@ export class ReplicaFiles {
       }
       file.path = path;
       file.bytes = undefined;
-      this.#unwritten.delete(file);
+      this.#unwrittenFiles.delete(file);
       this.unwrittenBytes -= file.size;
     }
     this.failure = undefined;

@@ -86,7 +86,7 @@ export class ReplicaMemory {
   }
 
   /** Whether the replica should take no more rows until its files are written. */
-  isBehind(replica: Replica): boolean {
+  needsBackpressure(replica: Replica): boolean {
     const limitBytes = Math.min(MAX_UNWRITTEN_BYTES, this.#limitBytes * UNWRITTEN_SEGMENT_QUOTA_FRACTION);
     return this.#total.unwritten > limitBytes && (this.#usages.get(replica)?.unwritten ?? 0) > 0;
   }
@@ -99,19 +99,19 @@ export class ReplicaMemory {
     for (const kind of MEMORY_CATEGORIES) this.#total[kind] += now[kind] - before[kind];
     if (isGone) this.#usages.delete(replica);
     else this.#usages.set(replica, now);
-    this.cache.setResident(this.residentBytes);
+    this.cache.setNonCacheBytes(this.residentBytes);
   }
 
   /** Brings the memory within its shares after a replica has changed. Replicas that cannot continue are marked as failed. */
   balance(changed: Replica): void {
     this.measure(changed);
     if (this.#total.history > this.#limitBytes * MVCC_HISTORY_QUOTA_FRACTION) {
-      changed.table.forgetHistory(REDUCED_HISTORY_RETENTION_MS);
+      changed.table.pruneHistory(REDUCED_HISTORY_RETENTION_MS);
       this.measure(changed);
     }
-    while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE) this.#flush(this.#largest(({ buffers }) => buffers));
+    while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE) this.#flush(this.#largestReplicaBy(({ buffers }) => buffers));
     while (unevictableBytes(this.#total) > this.#limitBytes) {
-      const replica = this.#largest(unevictableBytes);
+      const replica = this.#largestReplicaBy(unevictableBytes);
       const cause = replica.files?.failure === undefined ? '' : `, and cannot be written (${replica.files.failure})`;
       replica.damaged(`the columnar replicas take more than ${this.#limitBytes / MEGABYTE} MB${cause}`);
       this.measure(replica);
@@ -128,7 +128,7 @@ export class ReplicaMemory {
     this.measure(replica);
   }
 
-  #largest(bytesOf: (usage: Usage) => number): Replica {
+  #largestReplicaBy(bytesOf: (usage: Usage) => number): Replica {
     return [...this.#usages].reduce((one, other) => (bytesOf(other[1]) > bytesOf(one[1]) ? other : one))[0];
   }
 }

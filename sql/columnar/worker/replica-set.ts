@@ -6,11 +6,11 @@ import type { TableInfo } from '../../../engine/index.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
 import {
+  applyResolvedTsBroadcast,
   decodeCommand,
   directoryOfTable,
   encodeReplicaAck,
   type ReplicaCommand,
-  resolveAll,
 } from '../replica-frames.ts';
 import { filterChangesByShard, filterRowsByShard, type Shard } from '../shard.ts';
 import { decodeChanges } from '../storage/change-batch.ts';
@@ -96,7 +96,7 @@ export class ReplicaSet {
   }
 
   /** Marks a replica for rebuilding, because another thread could not read one of its files. */
-  reportDamage(number: number, reason: string): void {
+  reportCorruption(number: number, reason: string): void {
     this.#replicas.get(number)?.replica.damaged(reason);
   }
 
@@ -113,7 +113,8 @@ export class ReplicaSet {
     const bytes = body.length;
     try {
       const { order, rest } = decodeCommand(body);
-      if (order === 'resolve-all') return resolveAll(body, (each, resolve) => this.receive(each, resolve));
+      if (order === 'resolve-all')
+        return applyResolvedTsBroadcast(body, (each, resolve) => this.receive(each, resolve));
       if (order === 'resume') {
         const answer = this.#resumeFromDisk(number, unpack<TableInfo>(rest), bytes);
         this.#pendingRestores.set(number, answer);
@@ -124,7 +125,7 @@ export class ReplicaSet {
       else this.#applyCommand(number, order, rest);
       const replica = this.#replicas.get(number)?.replica;
       if (replica?.failure !== undefined) throw replica.failure;
-      if (replica === undefined || !this.memory.isBehind(replica)) return this.#encodeAck(replica, bytes);
+      if (replica === undefined || !this.memory.needsBackpressure(replica)) return this.#encodeAck(replica, bytes);
       return replica.files!.idle().then(() => {
         this.memory.measure(replica);
         return this.#encodeAck(replica, bytes);
@@ -260,6 +261,6 @@ export class ReplicaSet {
       await home.files?.remove(isUnused);
       if (isUnused()) this.#fileOwnershipByTable.delete(tableId);
     };
-    this.holds.afterRunning(() => void remove());
+    this.holds.afterRunningQueries(() => void remove());
   }
 }

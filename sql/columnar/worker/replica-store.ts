@@ -47,7 +47,7 @@ export class ReplicaStore {
       threading &&
       new ThreadPool({
         ...{ ...threading, sizes: this.#sizes, budget: this.replicas.memory.cache.budget },
-        damaged: (replica, reason) => this.replicas.reportDamage(replica, reason),
+        damaged: (replica, reason) => this.replicas.reportCorruption(replica, reason),
       });
   }
 

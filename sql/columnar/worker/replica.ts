@@ -104,7 +104,7 @@ export class Replica implements TableStorage {
     this.#segmentFiles.delete(file);
     this.fileBytes -= file.size;
     const { files } = this;
-    if (files !== undefined) this.#context.holds.afterRunning(() => files.discard(file));
+    if (files !== undefined) this.#context.holds.afterRunningQueries(() => files.discard(file));
   }
 
   damaged(reason: string): void {

@@ -24,7 +24,7 @@ export interface WorkerTestSettings extends BatchSizes {
 }
 
 /** Called once, by a process or thread that a server started, and by the query threads that those start. */
-export function runHelper({ eagerThreads, ...sizes }: WorkerTestSettings = {}): void {
+export function runQueryWorker({ eagerThreads, ...sizes }: WorkerTestSettings = {}): void {
   const start = parentThreadLink();
   if (start !== undefined && process.argv[2] === QUERY_THREAD) {
     runQueryThread(realEnv, start);

@@ -1,9 +1,9 @@
 /** The views that one query reads. The view of a partitioned table has the blocks of the partitions left by pruning. */
 
 import { memoized, type TableId, type Ts } from '../../../base/index.ts';
-import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
-import { compilePartitions, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { type EvaluationContext, physicalTableIds } from '../../../engine/index.ts';
+import { compilePartitionPruner, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
+import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { combinePartitionViews } from './joined-view.ts';
@@ -22,23 +22,24 @@ export function scanViewLookupAt(viewAt: (id: TableId) => TableView | undefined,
     const { table, partitions } = scan;
     const physical = (id: TableId): TableView => {
       const view = views.get(id) ?? viewAt(id);
-      if (view === undefined) throw new ColumnsUnavailable(`no columnar replica of table ${table.name} as of ${ts}`);
+      if (view === undefined)
+        throw new ColumnarUnavailableError(`no columnar replica of table ${table.name} as of ${ts}`);
       views.set(id, view);
       const dropped = scan.offsets
         .map((offset) => table.columns[offset])
         .find((one) => one && view.hasDropped?.(one.id));
       if (dropped !== undefined) {
-        throw new ColumnsUnavailable(
+        throw new ColumnarUnavailableError(
           `the columnar replica of table ${table.name} no longer has column ${dropped.name}`,
         );
       }
       return view;
     };
     if (table.partitioning === undefined) return physical(table.id);
-    const ids = storedIds(table);
+    const ids = physicalTableIds(table);
     let chosen = partitions?.named;
     if (partitions !== undefined && evaluation !== undefined) {
-      chosen = memoized(choices, scan, () => compilePartitions(table, partitions))(evaluation);
+      chosen = memoized(choices, scan, () => compilePartitionPruner(table, partitions))(evaluation);
     }
     return combinePartitionViews((chosen?.map((at) => ids[at] as TableId) ?? ids).map(physical));
   };

@@ -20,8 +20,14 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
-import { type BuiltColumn, buildColumn, checkName, defaultValue, forbidsLiteralDefault } from './column-definition.ts';
-import { checkNoDependents, columnsOfText } from './column-dependents.ts';
+import {
+  type BuiltColumn,
+  buildColumn,
+  checkColumnName,
+  defaultValue,
+  forbidsLiteralDefault,
+} from './column-definition.ts';
+import { checkNoDependents, referencedColumnNamesInSql } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, columnCollation } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
@@ -50,7 +56,7 @@ export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTable
     const column = changeColumn(draft, action);
     if (column !== undefined) built.set(action, column);
   }
-  draft.followNames();
+  draft.renameForeignKeyColumns();
   for (const action of actions) {
     if (action.kind === 'add-column') {
       const column = addColumn(draft, action);
@@ -60,7 +66,7 @@ export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTable
     }
   }
   checkColumnDependents(draft);
-  draft.settleIndexParts();
+  draft.updateIndexParts();
   draft.columns = draft.columns.map((column) =>
     column.isIndexExpression === true ? refreshHiddenColumnType(draft.context, column, draft.columns) : column,
   );
@@ -154,7 +160,7 @@ function changeColumn(draft: TableDraft, action: ddl.AlterTableAction): BuiltCol
     case 'change-column':
       return redefineColumn(draft, action);
     case 'rename-column':
-      checkName(action.to.name);
+      checkColumnName(action.to.name);
       draft.replace({ ...draft.original(action.from.name), name: action.to.name });
       return undefined;
     case 'set-default': {
@@ -227,7 +233,9 @@ function checkColumnDependents(draft: TableDraft): void {
     if (now !== undefined && now.name.toLowerCase() === column.name.toLowerCase()) continue;
     checkNoDependents(remaining, column, now === undefined);
     if (now === undefined) {
-      draft.checks = draft.checks.filter(({ text }) => !columnsOfText(text).has(column.name.toLowerCase()));
+      draft.checks = draft.checks.filter(
+        ({ text }) => !referencedColumnNamesInSql(text).has(column.name.toLowerCase()),
+      );
     }
   }
 }
@@ -377,7 +385,7 @@ function addKeys(
 
 function addIndex(draft: TableDraft, request: IndexRequest): void {
   if (request.type === 'primary') makeNotNull(draft, request.parts);
-  const serving = request.implied === true ? draft.servingIndex(request) : undefined;
+  const serving = request.implied === true ? draft.findIndexForForeignKey(request) : undefined;
   const isTwin = serving?.info.implied === true && serving.parts.length === request.parts.length;
   if (serving !== undefined && !isTwin) return;
   // The implicit index of another foreign key is reused for the new one, including its entries.

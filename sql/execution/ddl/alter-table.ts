@@ -28,7 +28,7 @@ import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
-import { restartAutoIncrement } from './auto-increment.ts';
+import { resetAutoIncrement } from './auto-increment.ts';
 import { backfillIndexes, backfillInOneTransaction, copyRowsInKeyOrder, copyTable } from './backfill.ts';
 import { checkRenamedForeignKeyColumns } from './compatibility/foreign-key-columns.ts';
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
@@ -41,10 +41,10 @@ import { addedColumns, checkAlgorithm, validateForMysqlReplicas } from './compat
 import { changeSchema, type DdlContext, qualify, type TableChange } from './ddl-context.ts';
 import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
-import { onlineChange } from './online-change.ts';
+import { prepareOnlineChange } from './online-change.ts';
 import { carryOverIdCounters, shadowTable } from './online-copy.ts';
-import { addedIndexes, dropIndexes, mayDropOnline, requireUnchanged, SMALL_ROWS } from './online-index.ts';
-import { errorOf, OnlineJob, tableBeforeJob } from './online-job.ts';
+import { addedIndexes, dropIndexes, MIN_ROWS_FOR_ONLINE_DDL, mayDropOnline, requireUnchanged } from './online-index.ts';
+import { OnlineJob, tableBeforeJob, toJobError } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
@@ -62,7 +62,7 @@ import {
   checkRequiredPrimaryKey,
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
-import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
+import { checkNewName, clearIdCaches, renameTables } from './table-statements.ts';
 import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
 import { checkVectorIndexes } from './vector-index.ts';
 
@@ -70,11 +70,11 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const place = qualify(context, node.table);
   const { database, name } = place;
   const current = currentTable(context, database, name);
-  const resumed = resumedJob(context, current, node);
+  const resumed = adoptResumedJob(context, current, node);
   const { withoutWriters = (change) => change() } = context;
   const { unfinished } = context.catalog;
   // An unfinished index without a job is left over from a crash if the table can be locked.
-  if (resumed === undefined && (await unfinished.hasLeftovers(current.id))) {
+  if (resumed === undefined && (await unfinished.needsCleanup(current.id))) {
     await withoutWriters(() => unfinished.settle(current.id));
   }
   const before = resumed === undefined ? currentTable(context, database, name) : tableBeforeJob(resumed);
@@ -115,14 +115,14 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const log: BinlogStatementUpdater = (rows) =>
     logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows });
   log();
-  if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
+  if (resumed?.logged !== undefined) context.job?.setBinlogRewrite(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;
   const rows = await applyTableChange(applying, change, log, order).catch(rethrowMappingJobLost);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
-  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
+  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) clearIdCaches(context, before);
   const options = node.actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   if (options.some(({ kind }) => kind === 'auto-increment')) {
-    await restartAutoIncrement(context, currentTable(context, database, name));
+    await resetAutoIncrement(context, currentTable(context, database, name));
   }
   if (target !== undefined) await renameTables(context, [{ from: place, to: target }]);
   return rows;
@@ -175,7 +175,7 @@ async function changePartitions(context: DdlContext, target: WrittenTable, { act
  * If this statement is the replay of the table's orphaned job, adopts and returns that job. Throws TableIsChanging if
  * the table has any other job.
  */
-function resumedJob(
+function adoptResumedJob(
   { catalog, job }: DdlContext,
   { job: id }: TableInfo,
   { actions }: ddl.AlterTable,
@@ -186,7 +186,7 @@ function resumedJob(
   // The other table may have changed since its rows were copied, so the job is left to be rolled back.
   if (actions.some(({ kind }) => kind === 'exchange-partition')) throw sqlErrors.cancelledDdlJob();
   catalog.resumed.delete(id);
-  job.adopt(found);
+  job.adoptOrphanedJob(found);
   return found;
 }
 
@@ -200,7 +200,7 @@ async function applyTableChange(
   const { database, before, after } = change;
   const { job, withoutWriters = (alone) => alone() } = context;
   const mustCopy = order !== undefined || context.copiesAsMysql === true;
-  const online = mustCopy ? undefined : await onlineChange(context, change);
+  const online = mustCopy ? undefined : await prepareOnlineChange(context, change);
   if (job !== undefined && online !== undefined) {
     const rows = await new OnlineJob({ ...context, job }, database, before, online).run();
     return online.work.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
@@ -280,7 +280,7 @@ async function alterInPlace(context: DdlContext, change: TableChange): Promise<n
 async function addIndexes(context: DdlContext, change: TableChange, added: readonly IndexInfo[]): Promise<void> {
   const { database, before, after } = change;
   // A small table is indexed in the same transaction as the schema change.
-  if (await hasFewerRowsThan(context, before, SMALL_ROWS)) {
+  if (await hasFewerRowsThan(context, before, MIN_ROWS_FOR_ONLINE_DDL)) {
     return changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, change);
@@ -303,7 +303,7 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
     context.job?.reach({ state: 'synced', schemaState: 'public' });
     await changeSchema(context, (schema) => replaceTable(context, schema, { database, before: writeOnly, after }));
   } catch (error) {
-    context.job?.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(error) });
+    context.job?.reach({ state: 'rollback done', schemaState: 'none', error: toJobError(error) });
     await changeSchema(context, (schema) => {
       // The index ids are not reused, because their entries are deleted later.
       const restored = { ...before, nextIndexId: after.nextIndexId };
@@ -349,7 +349,7 @@ async function alterByCopy(
       schema.discardTable(before);
     });
     context.catalog.statistics.add(after.id, rows);
-    forgetAllocators(context, before);
+    clearIdCaches(context, before);
     return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
     await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });

@@ -7,7 +7,7 @@ import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { scanRows } from './scan-rows.ts';
 
 /** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
-export class RowNumbering {
+export class AutoIncrementAssigner {
   /** Undefined if the table has no new AUTO_INCREMENT column. */
   readonly column: ColumnInfo | undefined;
   readonly #noAutoValueOnZero: boolean;
@@ -51,7 +51,7 @@ export class RowNumbering {
 }
 
 /** Applies AUTO_INCREMENT = n. The next value is n, or one more than the table's largest value if that is greater. */
-export async function restartAutoIncrement(context: DdlContext, table: TableInfo): Promise<void> {
+export async function resetAutoIncrement(context: DdlContext, table: TableInfo): Promise<void> {
   const column = table.columns.find(({ autoIncrement }) => autoIncrement);
   if (column === undefined) return;
   const asked = BigInt(Math.max(table.autoIncrementStart, 1)) - 1n;

@@ -118,7 +118,7 @@ export function copyTable({ catalog: { storage, ids }, statement }: DdlContext, 
   const ranges = index === undefined ? ('id' in rows ? recordRanges(from) : rows) : [prefixRange(index.prefix)];
   return forEachBatch(storage, ranges, async (transaction, page) => {
     const keys = index && page.map(({ key, value }) => source.recordKey(index.decodeHandle(key, value)));
-    for (const { key, value } of keys === undefined ? page : await recordsAt(transaction, keys)) {
+    for (const { key, value } of keys === undefined ? page : await readRecordsByKey(transaction, keys)) {
       const oldHandle = source.handleOf(key);
       number++;
       const values = map(decoder.decode(oldHandle, value, zone), number);
@@ -170,7 +170,7 @@ export async function copyRowsInKeyOrder(
     const ts = await storage.currentTs();
     const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
     try {
-      for (const { key, value } of await recordsAt(transaction, page)) {
+      for (const { key, value } of await readRecordsByKey(transaction, page)) {
         const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
         await target.copy(transaction, { handle: target.codec.handle(values, BigInt(number), zone), values }, zone);
       }
@@ -184,7 +184,7 @@ export async function copyRowsInKeyOrder(
 }
 
 /** Returns the records in the order of `keys`. */
-async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promise<readonly KvPair[]> {
+async function readRecordsByKey(transaction: Transaction, keys: readonly Key[]): Promise<readonly KvPair[]> {
   const found = await transaction.batchGet(keys);
   return keys.map((key) => {
     const value = found.get(key);
@@ -205,7 +205,7 @@ function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone:
       const handle = codec.handleOf(key);
       const row = { handle, values: decoder.decode(handle, value, zone) };
       for (const index of added) await writer.addEntry(transaction, index, row, zone);
-      for (const index of texts) writer.addWords(transaction, index, row, zone);
+      for (const index of texts) writer.addFulltextEntries(transaction, index, row, zone);
     }
   };
 }

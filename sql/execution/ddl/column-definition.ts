@@ -59,7 +59,7 @@ export function buildColumn(
   place: ColumnBuildContext,
 ): BuiltColumn {
   const name = definition.name.name;
-  checkName(name);
+  checkColumnName(name);
   const primaryKey = optionOf(definition, 'primary-key');
   const autoIncrement =
     optionOf(definition, 'auto-increment') !== undefined || optionOf(definition, 'serial-default') !== undefined;
@@ -79,7 +79,7 @@ export function buildColumn(
     { collation, byLanguage: context.features.has('language-collations') },
     tolerate,
   );
-  const plain = nullability(definition, given, primaryKey !== undefined || autoIncrement);
+  const plain = withNullability(definition, given, primaryKey !== undefined || autoIncrement);
   const type = withVectorFormat(
     withSrid(definition, plain),
     context.features.has('vector-formats') ? 'undecided' : undefined,
@@ -158,7 +158,7 @@ function withSrid(definition: ddl.ColumnDefinition, type: FieldType): FieldType 
   return { ...type, geometry: { ...type.geometry, srid: option.srid } };
 }
 
-const NOT_GENERATED: Readonly<Partial<Record<ddl.ColumnOption['kind'], string>>> = {
+const CLAUSES_FORBIDDEN_IF_GENERATED: Readonly<Partial<Record<ddl.ColumnOption['kind'], string>>> = {
   default: 'DEFAULT',
   'on-update-now': 'ON UPDATE',
   'auto-increment': 'AUTO_INCREMENT',
@@ -167,7 +167,7 @@ const NOT_GENERATED: Readonly<Partial<Record<ddl.ColumnOption['kind'], string>>>
 
 function checkGeneratedOptions(definition: ddl.ColumnDefinition): void {
   for (const { kind } of definition.options) {
-    const clause = NOT_GENERATED[kind];
+    const clause = CLAUSES_FORBIDDEN_IF_GENERATED[kind];
     if (clause !== undefined) throw sqlErrors.wrongUsage(clause, 'generated column');
   }
 }
@@ -176,12 +176,12 @@ function isDatetimeOrTimestamp({ name }: FieldType): boolean {
   return name === 'datetime' || name === 'timestamp';
 }
 
-export function checkName(name: string, wrongName: (name: string) => SqlError = sqlErrors.wrongColumnName): void {
+export function checkColumnName(name: string, wrongName: (name: string) => SqlError = sqlErrors.wrongColumnName): void {
   if (name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
   if (name === '' || name.endsWith(' ')) throw wrongName(name);
 }
 
-function nullability(definition: ddl.ColumnDefinition, type: FieldType, implied: boolean): FieldType {
+function withNullability(definition: ddl.ColumnDefinition, type: FieldType, implied: boolean): FieldType {
   const last = definition.options.findLast((option) => option.kind === 'null' || option.kind === 'not-null');
   if (last?.kind === 'not-null' || implied) return { ...type, nullable: false };
   return { ...type, nullable: true };

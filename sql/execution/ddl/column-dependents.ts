@@ -4,13 +4,13 @@ import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/inde
 import { type Expression, nodesOfKind, parseExpression } from '../../../parser/index.ts';
 
 /** Returns the lower-case names of the columns that an expression references. */
-export function columnsOf(expression: Expression): ReadonlySet<string> {
+export function referencedColumnNames(expression: Expression): ReadonlySet<string> {
   return new Set(nodesOfKind(expression, 'column').map(({ name }) => name.name.toLowerCase()));
 }
 
-/** Like `columnsOf`, for an expression stored as SQL text. */
-export function columnsOfText(text: string): ReadonlySet<string> {
-  return columnsOf(parseExpression(text));
+/** Like `referencedColumnNames`, for an expression stored as SQL text. */
+export function referencedColumnNamesInSql(text: string): ReadonlySet<string> {
+  return referencedColumnNames(parseExpression(text));
 }
 
 /**
@@ -20,18 +20,18 @@ export function columnsOfText(text: string): ReadonlySet<string> {
 export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDropped: boolean): void {
   const name = column.name.toLowerCase();
   for (const check of table.checks) {
-    const needed = columnsOfText(check.text);
+    const needed = referencedColumnNamesInSql(check.text);
     if (!needed.has(name) || (isDropped && needed.size === 1)) continue;
     throw sqlErrors.dependentByCheckConstraint(check.name, column.name);
   }
   for (const other of table.columns) {
     if (other.id === column.id) continue;
-    if (other.generated !== undefined && columnsOfText(other.generated.text).has(name)) {
+    if (other.generated !== undefined && referencedColumnNamesInSql(other.generated.text).has(name)) {
       throw other.isIndexExpression === true
         ? sqlErrors.dependentByFunctionalIndex(column.name)
         : sqlErrors.dependentByGeneratedColumn(column.name);
     }
-    if (other.default.kind === 'expression' && columnsOfText(other.default.text).has(name)) {
+    if (other.default.kind === 'expression' && referencedColumnNamesInSql(other.default.text).has(name)) {
       throw sqlErrors.dependentByDefaultGeneratedValue(column.name, table.name);
     }
   }
@@ -43,6 +43,6 @@ export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo
     columns.find((column) => column.name.toLowerCase() === name)?.id;
   const isVerified = ({ name, text }: TableInfo['checks'][number]): boolean =>
     before.checks.some((old) => old.enforced && old.name === name && old.text === text) &&
-    [...columnsOfText(text)].every((column) => idOf(before, column) === idOf(after, column));
+    [...referencedColumnNamesInSql(text)].every((column) => idOf(before, column) === idOf(after, column));
   return after.checks.filter((check) => check.enforced && !isVerified(check));
 }

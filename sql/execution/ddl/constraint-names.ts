@@ -12,7 +12,7 @@ export class ConstraintNames {
 
   private constructor(prefix: string, existing: readonly { readonly name: string }[]) {
     this.#prefix = prefix;
-    this.#lastSuffixNumber = existing.reduce((last, { name }) => Math.max(last, numberAfter(prefix, name) ?? 0), 0);
+    this.#lastSuffixNumber = existing.reduce((last, { name }) => Math.max(last, numericSuffixOf(prefix, name) ?? 0), 0);
   }
 
   static forForeignKeys(table: string, existing: readonly ForeignKeyInfo[]): ConstraintNames {
@@ -28,7 +28,7 @@ export class ConstraintNames {
   }
 }
 
-function numberAfter(prefix: string, name: string): number | undefined {
+function numericSuffixOf(prefix: string, name: string): number | undefined {
   if (!name.toLowerCase().startsWith(prefix.toLowerCase())) return undefined;
   const digits = name.slice(prefix.length);
   return /^[1-9]\d*$/.test(digits) ? Number(digits) : undefined;
@@ -37,7 +37,7 @@ function numberAfter(prefix: string, name: string): number | undefined {
 /** Renames a table, and the constraints whose names were generated from its old name. */
 export function renamedTable(table: TableInfo, to: string): TableInfo {
   const renamed = (name: string, infix: string): string => {
-    const number = numberAfter(table.name + infix, name);
+    const number = numericSuffixOf(table.name + infix, name);
     return number === undefined ? name : `${to}${infix}${number}`;
   };
   return {

@@ -15,7 +15,7 @@ import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSourceColumnAttributes } from './query-column.ts';
 import { createAndPopulateTable, createTable, dropTables, type PopulateTableResult } from './table-statements.ts';
-import { decidingVectorFormats } from './vector-formats.ts';
+import { writeAndStoreVectorFormats } from './vector-formats.ts';
 
 /** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
 export type RowCopier = (
@@ -69,7 +69,7 @@ export async function createTableAsSelect(
   try {
     const { catalog, statement } = context;
     const target = { database, table: catalog.snapshot().table(database, table.name) ?? table };
-    return await decidingVectorFormats(
+    return await writeAndStoreVectorFormats(
       statement,
       [target],
       () => catalog,
@@ -111,7 +111,7 @@ async function canPublishWithRows({ catalog, job }: DdlContext, node: ddl.Create
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
 async function dropCreatedTable(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
-  const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
+  const job = context.job?.forFollowUp({ type: 'drop table', query: `DROP TABLE ${name}` });
   const tables = [table];
   await dropTables(
     { ...context, job },
@@ -138,7 +138,7 @@ const MAX_INT_DIGITS = 11;
 /** The same limit for literals, whose length includes a sign that they do not have. */
 const MAX_INT_LITERAL_DIGITS = 9;
 
-const emptyType: Omit<ast.DataType, 'name'> = {
+const defaultTypeAttributes: Omit<ast.DataType, 'name'> = {
   length: 0,
   scale: undefined,
   unsigned: false,
@@ -152,11 +152,11 @@ const emptyType: Omit<ast.DataType, 'name'> = {
 function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
   const isNumber = type.class === 'int' || type.class === 'decimal' || type.class === 'real';
-  if (type.name === 'null') return { ...emptyType, name: 'binary' };
-  if (type.vector !== undefined) return { ...emptyType, name: 'vector', length: type.vector.dimension };
+  if (type.name === 'null') return { ...defaultTypeAttributes, name: 'binary' };
+  if (type.vector !== undefined) return { ...defaultTypeAttributes, name: 'vector', length: type.vector.dimension };
   if (type.geometry !== undefined) {
     const { kind } = type.geometry;
-    return { ...emptyType, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };
+    return { ...defaultTypeAttributes, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };
   }
   const isShort = type.name === 'bigint' && type.length > 0 && type.length <= maxIntDigits;
   const isFixedReal = type.class === 'real' && type.scale < 31;

@@ -13,9 +13,15 @@ import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
-import { changeSchema, charsetCollation, type DdlContext, databaseFor, throwOrAddNote } from './ddl-context.ts';
+import {
+  changeSchema,
+  charsetCollation,
+  type DdlContext,
+  requireWritableDatabase,
+  throwOrAddNote,
+} from './ddl-context.ts';
 import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
-import { chosenPolicy } from './placement-options.ts';
+import { resolvePlacementPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
 
 export async function createDatabase(context: DdlContext, node: ddl.CreateDatabase): Promise<number> {
@@ -23,7 +29,7 @@ export async function createDatabase(context: DdlContext, node: ddl.CreateDataba
   checkDatabaseName(name);
   logDatabaseChange(context);
   const collation = databaseCollation(context, node.options, serverCollation(context));
-  const chosen = node.options.placementPolicy && chosenPolicy(context, node.options.placementPolicy);
+  const chosen = node.options.placementPolicy && resolvePlacementPolicy(context, node.options.placementPolicy);
   await changeSchema(context, (schema) => {
     if (schema.snapshot.hasDatabase(name)) {
       throwOrAddNote(node.ifNotExists, context, sqlErrors.dbCreateExists(name));
@@ -61,9 +67,9 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
   logDatabaseChange(context);
   const { placementPolicy } = node.options;
-  const chosen = placementPolicy && chosenPolicy(context, placementPolicy);
+  const chosen = placementPolicy && resolvePlacementPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {
-    const { info } = databaseFor(schema, context, name);
+    const { info } = requireWritableDatabase(schema, context, name);
     const collation = databaseCollation(context, node.options, findCollation(info.collation) ?? defaultCollation);
     const policy = chosen === undefined ? info.placement : chosen.policy;
     const placement = policy && { id: policy.id, name: policy.name };
@@ -77,7 +83,7 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
 async function setColumnarReplicas(context: DdlContext, name: string, count: number): Promise<number> {
   checkReplicaCount(count);
   await changeSchema(context, async (schema) => {
-    const { info, tables } = databaseFor(schema, context, name);
+    const { info, tables } = requireWritableDatabase(schema, context, name);
     const differing = [...tables.values()].filter(
       (table) => table.view === undefined && columnarReplicasOf(table) !== count,
     );
@@ -99,7 +105,7 @@ export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase):
       throwOrAddNote(node.ifExists, context, sqlErrors.dbDropExists(name));
       return 0;
     }
-    const { info, tables } = databaseFor(schema, context, name);
+    const { info, tables } = requireWritableDatabase(schema, context, name);
     await schema.dropDatabase(info);
     await recycleDatabase(context.catalog, schema, info, tables.values());
     return tables.size;

@@ -90,7 +90,11 @@ export function qualify(context: DdlContext, table: ast.TableName): QualifiedNam
 }
 
 /** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
-export function databaseFor(schema: Pick<SchemaEdit, 'snapshot'>, context: DdlContext, name: string): CatalogDatabase {
+export function requireWritableDatabase(
+  schema: Pick<SchemaEdit, 'snapshot'>,
+  context: DdlContext,
+  name: string,
+): CatalogDatabase {
   const found = schema.snapshot.database(name);
   if (found !== undefined) return found;
   if (schema.snapshot.hasDatabase(name))

@@ -149,7 +149,7 @@ async function withTableLocks<T>(
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;
-      await catalog.untilJobEnds(error.jobId, () => {
+      await catalog.waitForJobEnd(error.jobId, () => {
         context.evaluation.checkInterrupted();
         if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       });

@@ -3,7 +3,7 @@
 import type { ColumnInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { BuiltColumn } from './column-definition.ts';
-import { type ForeignKeyRequest, impliedIndex } from './foreign-key.ts';
+import { type ForeignKeyRequest, implicitIndexRequest } from './foreign-key.ts';
 import type { IndexRequest } from './index-definition.ts';
 
 export interface CheckConstraintSpec {
@@ -41,6 +41,6 @@ export class DeclaredKeys {
 
   #addForeignKey(request: ForeignKeyRequest): void {
     this.foreignKeys.push(request);
-    this.indexes.push(impliedIndex(request));
+    this.indexes.push(implicitIndexRequest(request));
   }
 }

@@ -8,7 +8,7 @@ import {
   MICROS_PER_SECOND,
   resolveCast,
   sqlErrors,
-  textFunction,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
@@ -32,14 +32,14 @@ function evaluateUnixSeconds(context: DdlContext, node: ast.Expression, part: st
   }
   if (part === 'ENDS') throw sqlErrors.eventEndsBeforeStarts();
   const given = evaluateConstant(context, expression);
-  throw sqlErrors.wrongValue(part, given === null ? 'NULL' : textFunction(expression.type)(given));
+  throw sqlErrors.wrongValue(part, given === null ? 'NULL' : valueFormatterOf(expression.type)(given));
 }
 
 /** Throws 1542. */
 function intervalValueText(context: DdlContext, node: ast.Expression, unit: ast.IntervalUnit): string {
   const expression = bindScheduleExpression(context, node);
   const value = evaluateConstant(context, expression);
-  const text = value === null ? '' : String(textFunction(expression.type)(value));
+  const text = value === null ? '' : String(valueFormatterOf(expression.type)(value));
   const isCompound = unit.includes('_');
   const number = Number(isCompound ? text.replace(/[^1-9]/g, '') : text);
   if (text === '' || !(number > 0) || text.startsWith('-') || (!isCompound && number > 999_999_999)) {

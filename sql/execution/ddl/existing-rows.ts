@@ -35,7 +35,7 @@ export async function checkExistingRows(context: DdlContext, change: TableChange
   const keys = checksForeignKeys(context.statement) ? newForeignKeys(table, before) : [];
   const tests = [
     ...newCheckValidators(context, before, table),
-    ...keys.map((key) => referenceTest(context, database, table, key)),
+    ...keys.map((key) => foreignKeyValidator(context, database, table, key)),
   ];
   if (tests.length === 0) return 0;
   let count = 0;
@@ -46,9 +46,9 @@ export async function checkExistingRows(context: DdlContext, change: TableChange
   return count;
 }
 
-type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;
+type RowValidator = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;
 
-function newCheckValidators(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
+function newCheckValidators(context: DdlContext, before: TableInfo, table: TableInfo): RowValidator[] {
   const { evaluation } = context.statement;
   const added = new Set(unverifiedChecks(before, table).map(({ name }) => name));
   const { checks } = tableRules(table, rowBinder(context.environment));
@@ -60,7 +60,12 @@ function newCheckValidators(context: DdlContext, before: TableInfo, table: Table
     });
 }
 
-function referenceTest(context: DdlContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {
+function foreignKeyValidator(
+  context: DdlContext,
+  database: string,
+  table: TableInfo,
+  key: ForeignKeyInfo,
+): RowValidator {
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = namedOffsets(table, key.columns);

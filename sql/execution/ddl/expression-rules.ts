@@ -13,7 +13,7 @@ import {
 } from '../../../parser/index.ts';
 import { isCondition } from '../../planning/binder/expression-text.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
-import { columnsOf } from './column-dependents.ts';
+import { referencedColumnNames } from './column-dependents.ts';
 
 export interface ExpressionOwner {
   readonly kind: 'generated column' | 'default' | 'check' | 'functional index';
@@ -81,7 +81,7 @@ export function checkExpression(owner: ExpressionOwner, expression: Expression, 
   if (owner.kind === 'check' && !isCondition(expression)) throw sqlErrors.nonBooleanExprForCheckConstraint(owner.name);
   if (expression.kind === 'row') throw errors.row(owner.name);
   checkSubexpressions(owner, errors, expression);
-  for (const name of columnsOf(expression)) checkColumn(owner, errors, name, columns);
+  for (const name of referencedColumnNames(expression)) checkColumn(owner, errors, name, columns);
 }
 
 function checkSubexpressions(owner: ExpressionOwner, errors: OwnerErrors, tree: unknown): void {

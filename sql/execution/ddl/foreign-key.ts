@@ -49,7 +49,7 @@ export function withReferencedColumns(key: ForeignKeyInfo, parent: TableInfo | u
 /* ------------------------------------------------------------------ the index in the child */
 
 /** Returns the implicit index of a foreign key. It is named after the constraint, or else after its first column. */
-export function impliedIndex({ name, indexName, columns }: ForeignKeyRequest): IndexRequest {
+export function implicitIndexRequest({ name, indexName, columns }: ForeignKeyRequest): IndexRequest {
   return {
     type: 'index',
     name: name ?? indexName,

@@ -41,9 +41,9 @@ import {
   nullRow,
   type Operator,
   type PackedRows,
+  physicalTableIds,
   Sort,
   spatialKeyOf,
-  storedIds,
   type TableInfo,
   tableIdOfKey,
   yieldOrInterrupt,
@@ -83,7 +83,7 @@ export async function loadIndexes(
 ): Promise<number> {
   let rows = 0;
   const reached: IndexLoad['reached'] = (inRange, position) => load.reached?.(rows + inRange, position);
-  for (const [at, range] of recordRangesFrom(storedIds(table), from).entries()) {
+  for (const [at, range] of recordRangesFrom(physicalTableIds(table), from).entries()) {
     load.evaluation.checkInterrupted();
     if (at > 0) await reached(0, range.start);
     rows += await loadRange({ ...load, reached }, table, indexes, range);
@@ -281,16 +281,16 @@ class EntryWriter {
   readonly codec: IndexCodec;
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
-  readonly #bulk: BulkWrite;
+  readonly #bulkWrite: BulkWrite;
   /** The partition id with which the handles of a global index end. */
   readonly #partitionIdSuffix: string;
   /** A reusable row in which only the indexed columns are set. */
   readonly #scratchRow: Datum[];
   readonly #columnOffsets: readonly number[];
-  #pending: EntryBatch;
+  #pendingBatch: EntryBatch;
   #lastKey = '' as Key;
   #rows = 0;
-  readonly #inFlight: Promise<void>[] = [];
+  readonly #inFlightWrites: Promise<void>[] = [];
 
   constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite, handleSuffix: string) {
     this.#partitionIdSuffix = handleSuffix;
@@ -298,10 +298,10 @@ class EntryWriter {
     this.#writer = writer;
     // The geometries of a spatial index have already been replaced by their keys.
     this.codec = codec.index.kind === 'spatial' ? new IndexCodec(writer.table, codec.index) : codec;
-    this.#bulk = bulk;
+    this.#bulkWrite = bulk;
     this.#columnOffsets = this.codec.columnOffsets;
     this.#scratchRow = nullRow(writer.table.columns.length);
-    this.#pending = this.#newBatch();
+    this.#pendingBatch = this.#newBatch();
   }
 
   #newBatch(): EntryBatch {
@@ -310,7 +310,7 @@ class EntryWriter {
 
   /** Adds rows of `RangeLoader.#scan`, which must arrive in index order. */
   async add(batch: Batch): Promise<void> {
-    const even = this.codec.encodeEvenly(batch);
+    const even = this.codec.encodeFixedWidth(batch);
     if (even !== undefined) {
       await this.#flushEntryBatch();
       return this.#trackInFlightWrite(this.#ingestFixedWidth(even));
@@ -324,7 +324,7 @@ class EntryWriter {
     const { timeZone } = this.#load.evaluation;
     const handles = columns[columns.length - 1]!.values;
     const { codec } = this;
-    const pending = this.#pending;
+    const pending = this.#pendingBatch;
     const values = this.#scratchRow;
     const offsets = this.#columnOffsets;
     const end = Math.min(length, from + BATCH_ENTRIES - pending.pairs.length);
@@ -345,30 +345,30 @@ class EntryWriter {
 
   /** Checks a unique key. With a prefix index, equal keys may not be adjacent. */
   #checkUnique(key: Key, handle: Handle): void {
-    const { handles } = this.#pending;
+    const { handles } = this.#pendingBatch;
     if (key === this.#lastKey || handles?.has(key) === true)
       throw this.#writer.dupEntry({ handle, values: this.#scratchRow.slice() }, this.codec);
     handles?.set(key, handle);
   }
 
   async #flushEntryBatch(): Promise<void> {
-    const pending = this.#pending;
+    const pending = this.#pendingBatch;
     if (pending.pairs.length === 0) return;
-    this.#pending = this.#newBatch();
+    this.#pendingBatch = this.#newBatch();
     await this.#trackInFlightWrite(this.#ingest(pending));
   }
 
   async #trackInFlightWrite(written: Promise<void>): Promise<void> {
     // A failure is reported when the promise is awaited later.
     written.catch(reportIfBug);
-    this.#inFlight.push(written);
-    if (this.#inFlight.length >= MAX_IN_FLIGHT_WRITES) await this.#inFlight.shift();
+    this.#inFlightWrites.push(written);
+    if (this.#inFlightWrites.length >= MAX_IN_FLIGHT_WRITES) await this.#inFlightWrites.shift();
     await this.#load.reached?.(this.#rows);
     await this.#load.evaluation.yieldIfDue?.();
   }
 
   async #ingestFixedWidth(pairs: FixedWidthPairs): Promise<void> {
-    const rejected = await this.#bulk.write(pairs, false);
+    const rejected = await this.#bulkWrite.write(pairs, false);
     if (rejected.length > 0) await this.#retryRejectedEntries(pairs.toPairs(), rejected);
     this.#rows += pairs.count;
   }
@@ -377,8 +377,8 @@ class EntryWriter {
     if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
     const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
     const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
-    if (others.length > 0) await this.#retryRejectedEntries(others, await this.#bulk.write(others, false));
-    if (distinct.length > 0) await this.#retryRejectedEntries(distinct, await this.#bulk.write(distinct, true));
+    if (others.length > 0) await this.#retryRejectedEntries(others, await this.#bulkWrite.write(others, false));
+    if (distinct.length > 0) await this.#retryRejectedEntries(distinct, await this.#bulkWrite.write(distinct, true));
     this.#rows += pairs.length;
   }
 
@@ -394,12 +394,12 @@ class EntryWriter {
 
   async finish(): Promise<void> {
     await this.#flushEntryBatch();
-    await Promise.all(this.#inFlight);
+    await Promise.all(this.#inFlightWrites);
   }
 
   /** Resolves when all writes in flight have succeeded or failed. */
   async settled(): Promise<void> {
-    await Promise.allSettled(this.#inFlight);
+    await Promise.allSettled(this.#inFlightWrites);
   }
 }
 

@@ -5,11 +5,11 @@
 
 import { lacksSpatialEntries } from '../../../engine/index.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
-import { RowNumbering } from './auto-increment.ts';
+import { AutoIncrementAssigner } from './auto-increment.ts';
 import { newForeignKeys } from './compatibility/table-checks.ts';
 import type { DdlContext, TableChange } from './ddl-context.ts';
-import { onlineCopy, tableCopyPlan } from './online-copy.ts';
-import { addedIndexes, addIndexChange, changesIndexesOnly, SMALL_ROWS } from './online-index.ts';
+import { prepareOnlineCopy, tableCopyPlan } from './online-copy.ts';
+import { addedIndexes, addIndexChange, changesIndexesOnly, MIN_ROWS_FOR_ONLINE_DDL } from './online-index.ts';
 import type { OnlineChange } from './online-job.ts';
 import { hasFewerRowsThan } from './scan-rows.ts';
 import { needsTableCopy } from './stored-form.ts';
@@ -18,23 +18,25 @@ import { needsTableCopy } from './stored-form.ts';
  * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
  * rows at once.
  */
-export async function onlineChange(context: DdlContext, change: TableChange): Promise<OnlineChange | undefined> {
+export async function prepareOnlineChange(context: DdlContext, change: TableChange): Promise<OnlineChange | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
   const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
   if (job === undefined || (isPartitioned && !context.features.has('global-indexes'))) return undefined;
   const underWay = job.job?.work;
-  const kind = underWay?.kind ?? kindOf(context, change);
+  const kind = underWay?.kind ?? onlineChangeKind(context, change);
   if (kind === undefined) return undefined;
   const isWorthIt =
     underWay !== undefined ||
-    (!(await hasFewerRowsThan(context, before, SMALL_ROWS)) &&
+    (!(await hasFewerRowsThan(context, before, MIN_ROWS_FOR_ONLINE_DDL)) &&
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
-  return kind === 'index' ? addIndexChange(context, change) : onlineCopy(context, tableCopyPlan(context, change));
+  return kind === 'index'
+    ? addIndexChange(context, change)
+    : prepareOnlineCopy(context, tableCopyPlan(context, change));
 }
 
-function kindOf(context: DdlContext, { before, after }: TableChange): JobWork['kind'] | undefined {
+function onlineChangeKind(context: DdlContext, { before, after }: TableChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
   if (changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
@@ -45,6 +47,6 @@ function kindOf(context: DdlContext, { before, after }: TableChange): JobWork['k
   if (!needsTableCopy(before, after) && !addsIndexes) return undefined;
   // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
   const isReferring = newForeignKeys(after, before).length > 0;
-  const { column } = new RowNumbering(context, before, after);
+  const { column } = new AutoIncrementAssigner(context, before, after);
   return isReferring || column !== undefined ? undefined : 'copy';
 }

@@ -1,7 +1,7 @@
 /** Online ALTER TABLE by copying to a shadow table while writes continue. */
 
 import { defined, type TableId } from '../../../base/index.ts';
-import { rangeIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { keyRangeTableIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import { hasExtendedSchema } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
@@ -14,7 +14,7 @@ import { replaceTable } from './reference-check.ts';
 import { rowMapping } from './row-mapping.ts';
 import { preservesRowKeys } from './stored-form.ts';
 import { type CopiedRows, TableCopier } from './table-copier.ts';
-import { forgetAllocators } from './table-statements.ts';
+import { clearIdCaches } from './table-statements.ts';
 
 /** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
 const CATCH_UP_THRESHOLD = 64;
@@ -76,7 +76,7 @@ function allocateCopyRanges(catalog: Catalog, { before, shadow }: CopyPlan): Pro
 }
 
 /** Prepares a new copy, or the one that the statement's job has already begun. */
-export async function onlineCopy(context: DdlContext, plan: CopyPlan): Promise<OnlineChange> {
+export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Promise<OnlineChange> {
   const { catalog } = context;
   const underWay = context.job?.job?.work;
   const work = underWay ?? (await allocateCopyRanges(catalog, plan));
@@ -106,11 +106,11 @@ export async function onlineCopy(context: DdlContext, plan: CopyPlan): Promise<O
         await change(async (schema) => {
           replace(schema, noted, after);
           if (hasNewId) await carryOverIdCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
-          const kept = new Set(rangeIds(after));
-          for (const id of [...rangeIds(before), notesId, handlesId])
-            if (id !== undefined && !kept.has(id)) schema.discard(tableRange(id));
+          const kept = new Set(keyRangeTableIds(after));
+          for (const id of [...keyRangeTableIds(before), notesId, handlesId])
+            if (id !== undefined && !kept.has(id)) schema.discardRange(tableRange(id));
         });
-        if (hasNewId) forgetAllocators(context, before);
+        if (hasNewId) clearIdCaches(context, before);
       });
       if (hasNewId) catalog.statistics.add(after.id, copier?.rows ?? 0);
     },

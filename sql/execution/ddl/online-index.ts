@@ -78,7 +78,7 @@ export function addIndexChange(context: DdlContext, { database, before, after }:
 }
 
 /** Tables with fewer rows are altered quickly, so the online protocol is not worthwhile. */
-export const SMALL_ROWS = 1000;
+export const MIN_ROWS_FOR_ONLINE_DDL = 1000;
 
 /**
  * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time
@@ -102,7 +102,7 @@ export async function dropIndexes(context: DdlContext, change: TableChange): Pro
     ids.has(index.id) ? { ...index, state: 'write-only' as const } : index,
   );
   await changeSchema(context, async (schema) => {
-    await catalog.enterTable(schema, before.id, statement.ownLocks?.name);
+    await catalog.checkTableUnlocked(schema, before.id, statement.ownLocks?.name);
     requireUnchanged(schema, before);
     replaceTable(context, schema, { database, before, after: { ...before, indexes } });
   });

@@ -14,7 +14,7 @@ import {
 } from '../../../engine/index.ts';
 import { type Catalog, NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
-import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
+import { JobOwnershipLostError, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { lockTimeoutMs } from '../executor/table-guard.ts';
@@ -76,7 +76,7 @@ export class OnlineJob {
       });
       return rowCount;
     } catch (error) {
-      if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#rollBack(error);
+      if (!(error instanceof JobOwnershipLostError) && !this.#catalog.isClosing) await this.#rollBack(error);
       throw error;
     }
   }
@@ -90,7 +90,7 @@ export class OnlineJob {
       reportIfBug(error);
       // Another gateway may resume the abandoned job and complete it, so the client must not be told that it failed.
       this.#catalog.abandoned.add(job.job.id);
-      throw new JobLost(`job ${job.job.id} could not be rolled back (${errorOf(cause).message})`);
+      throw new JobOwnershipLostError(`job ${job.job.id} could not be rolled back (${toJobError(cause).message})`);
     }
   }
 
@@ -102,10 +102,10 @@ export class OnlineJob {
       if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#originalTable.name);
       if (job.job === undefined) {
         if (!isSameTable(current, this.#originalTable)) throw new TableIsChanging(NO_JOB);
-        await this.#catalog.enterTable(schema, current.id, this.#context.statement.ownLocks?.name);
+        await this.#catalog.checkTableUnlocked(schema, current.id, this.#context.statement.ownLocks?.name);
       }
       const info = schema.databases().get(this.#database)?.info;
-      if (info !== undefined) schema.putTable(info, { ...this.#change.during(state), job: job.idFor(schema) });
+      if (info !== undefined) schema.putTable(info, { ...this.#change.during(state), job: job.ensureJobId(schema) });
     }, job);
     await this.#waitForSchemaSync();
   }
@@ -115,7 +115,7 @@ export class OnlineJob {
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
     const timeoutMs = lockTimeoutMs(statement);
-    return this.#catalog.untilWritersFollow(this.#originalTable.id, () => {
+    return this.#catalog.untilOldWritersEnd(this.#originalTable.id, () => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
       return this.#reportIfDue({});
@@ -152,7 +152,7 @@ export function newJobWork(kind: JobWork['kind'], before: TableInfo): JobWork {
 }
 
 /** Converts a failure to the form stored in the job record. */
-export function errorOf(cause: unknown): { readonly errno: number; readonly message: string } {
+export function toJobError(cause: unknown): { readonly errno: number; readonly message: string } {
   const { errno, message } = cause instanceof SqlError ? cause : sqlErrors.unknownError(String(cause));
   return { errno, message };
 }
@@ -161,7 +161,7 @@ export function errorOf(cause: unknown): { readonly errno: number; readonly mess
 export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
   const { job } = note;
   if (job === undefined) return;
-  note.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(cause) });
+  note.reach({ state: 'rollback done', schemaState: 'none', error: toJobError(cause) });
   await catalog.change((schema) => {
     const database = [...schema.databases().values()].find(({ tables }) =>
       [...tables.values()].some((table) => table.job === job.id),
@@ -171,7 +171,7 @@ export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: un
     const before = tableBeforeJob(job);
     // Ids are not reused, because other gateways may briefly still write under them.
     schema.putTable(database.info, { ...before, nextIndexId: current.nextIndexId, nextColumnId: current.nextColumnId });
-    for (const range of orphanedKeyRanges(job, before, current)) schema.discard(range);
+    for (const range of orphanedKeyRanges(job, before, current)) schema.discardRange(range);
   }, note);
   // The table was dropped or never had the job, so only the job record is updated.
   if (note.job?.state !== 'rollback done') await note.report(catalog.storage, {});

@@ -18,7 +18,10 @@ export async function withPolicies(context: DdlContext): Promise<DdlContext> {
 }
 
 /** Returns undefined if the option is to be ignored. Throws 8239 for an unknown policy. */
-export function chosenPolicy(context: DdlContext, reference: ddl.PlacementPolicyReference): ChosenPolicy | undefined {
+export function resolvePlacementPolicy(
+  context: DdlContext,
+  reference: ddl.PlacementPolicyReference,
+): ChosenPolicy | undefined {
   const { statement, policies = new Map(), catalog } = context;
   const { name, isInComment } = reference;
   if (isPlacementIgnored(context)) {
@@ -58,7 +61,7 @@ export function optionsWithPolicy(
   given: readonly ddl.TableOption[],
 ): TableInfo['options'] {
   const reference = lastPolicyReference(given);
-  const chosen = reference && chosenPolicy(context, reference);
+  const chosen = reference && resolvePlacementPolicy(context, reference);
   return chosen === undefined ? options : withPolicy(options, chosen.policy?.name);
 }
 
@@ -88,7 +91,7 @@ export function partitionWithPolicy(
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
   const named = findNamed(partitioning.partitions, name);
   if (named === undefined) throw sqlErrors.unknownPartition(name, table);
-  const chosen = chosenPolicy(context, policy);
+  const chosen = resolvePlacementPolicy(context, policy);
   if (chosen === undefined) return partitioning;
   const partitions = partitioning.partitions.map((partition) =>
     partition === named ? { ...partition, options: withPolicy(partition.options, chosen.policy?.name) } : partition,

@@ -21,15 +21,15 @@ import {
   type TriggerInfo,
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
-import { checkName } from './column-definition.ts';
+import { checkColumnName } from './column-definition.ts';
 import { checkBodyForReplicas, logEventDefinition, logRoutineOrTrigger } from './compatibility/logged-program.ts';
 import {
   changeSchema,
   type DdlContext,
-  databaseFor,
   nowSeconds,
   qualify,
   requirePrivilege,
+  requireWritableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
@@ -48,7 +48,7 @@ export function definerOf(definer: ast.AccountName | undefined, currentUser: str
 }
 
 /** Finds a stored program. Names are case-insensitive, and each kind has its own namespace. */
-function find(schema: SchemaEdit, database: string, kind: ProgramKind, name: string): ProgramInfo | undefined {
+function findProgram(schema: SchemaEdit, database: string, kind: ProgramKind, name: string): ProgramInfo | undefined {
   const key = programKey(kind, name);
   return schema.programs(database).find((program) => programKey(program.kind, program.name) === key);
 }
@@ -74,14 +74,14 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     throw sqlErrors.notSupportedYet('stored programs while a server of an earlier version is in the cluster');
   }
   const { database, name } = qualify(context, node.name);
-  checkName(name, sqlErrors.spWrongName);
+  checkColumnName(name, sqlErrors.spWrongName);
   const { statement } = context;
   const definer = definerOf(node.definer, statement.evaluation.session.currentUser());
   const { catalog } = context.environment;
-  const { info } = databaseFor({ snapshot: catalog }, context, database);
+  const { info } = requireWritableDatabase({ snapshot: catalog }, context, database);
   const variable = (each: string): string => String(statement.variable(each).value ?? '');
   const common = { kind, name, databaseId: info.id, database, databaseCollation: info.collation };
-  const table = definition.kind === 'trigger' ? tableOf(context, definition, database) : undefined;
+  const table = definition.kind === 'trigger' ? resolveTriggerTable(context, definition, database) : undefined;
   const trigger = definition.kind === 'trigger' ? triggerInfo(definition, table) : undefined;
   compileDefinition(node, Buffer.from(context.source), { ...common, trigger }, table, (each) => {
     statement.variable(each);
@@ -90,7 +90,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   const seconds = statement.evaluation.statementMicros / MICROS_PER_SECOND;
   const event = definition.kind === 'event' ? eventInfo(context, definition) : undefined;
   if (definition.kind === 'event' && event === undefined) {
-    context.job?.logAs({ statements: [] });
+    context.job?.setBinlogRewrite({ statements: [] });
     return;
   }
   checkBodyForReplicas(context);
@@ -112,8 +112,8 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     event,
   };
   await changeSchema(context, (schema) => {
-    const { info: current } = databaseFor(schema, context, database);
-    const twin = find(schema, database, kind, name);
+    const { info: current } = requireWritableDatabase(schema, context, database);
+    const twin = findProgram(schema, database, kind, name);
     if (twin !== undefined) {
       if (node.ifNotExists && twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
       throwOrAddNote(node.ifNotExists, context, alreadyExistsError(kind, name));
@@ -161,7 +161,7 @@ function checkBinlogSafety({ statement }: DdlContext, definition: ast.ProgramDef
 /* ------------------------------------------------------------------ triggers */
 
 /** Throws 1146, 1361, 1435 and 1465. */
-function tableOf(context: DdlContext, { table }: ast.TriggerDefinition, database: string): TableInfo {
+function resolveTriggerTable(context: DdlContext, { table }: ast.TriggerDefinition, database: string): TableInfo {
   const place = { database: table.schema?.name ?? database, name: table.name.name };
   const { catalog } = context.environment;
   if (catalog.database(place.database) === undefined && catalog.hasDatabase(place.database)) {
@@ -228,8 +228,8 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   const { changes, type: kind } = node;
   checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
-    const { info } = databaseFor(schema, context, database);
-    const program = find(schema, database, kind, name);
+    const { info } = requireWritableDatabase(schema, context, database);
+    const program = findProgram(schema, database, kind, name);
     if (program === undefined) throw notFoundError(kind, database, name);
     if ('kind' in changes) {
       alterEvent(context, schema, info, program, node, changes);
@@ -276,11 +276,11 @@ function alterEvent(
     return;
   }
   const to = qualify(context, changes.renameTo);
-  const target = databaseFor(schema, context, to.database).info;
+  const target = requireWritableDatabase(schema, context, to.database).info;
   if (to.database === program.database && programKey('event', to.name) === programKey('event', program.name)) {
     throw sqlErrors.eventSameName();
   }
-  if (find(schema, to.database, 'event', to.name) !== undefined) throw sqlErrors.eventAlreadyExists(to.name);
+  if (findProgram(schema, to.database, 'event', to.name) !== undefined) throw sqlErrors.eventAlreadyExists(to.name);
   schema.dropProgram(database, program);
   schema.putProgram(target, { ...altered, name: to.name, databaseId: target.id, database: to.database });
 }
@@ -291,17 +291,18 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
   await changeSchema(context, (schema) => {
     const isPlace = schema.snapshot.database(database) !== undefined;
     if (!isPlace && kind === 'trigger') throw sqlErrors.badDb(database);
-    const program = isPlace ? find(schema, database, kind, name) : undefined;
+    const program = isPlace ? findProgram(schema, database, kind, name) : undefined;
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
-      if (schema.snapshot.program(kind, database, name) !== undefined) databaseFor(schema, context, database);
+      if (schema.snapshot.program(kind, database, name) !== undefined)
+        requireWritableDatabase(schema, context, database);
       throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }
     // The table is known only after the trigger has been looked up.
     const table = triggerTable(schema.snapshot, program);
     if (table !== undefined) requirePrivilege(context, 'TRIGGER', program.database, table.name);
-    schema.dropProgram(databaseFor(schema, context, database).info, program);
+    schema.dropProgram(requireWritableDatabase(schema, context, database).info, program);
   });
 }
 

@@ -7,7 +7,7 @@ import {
   quoteAnsiIdentifier,
   quoteIdentifier,
   quoteQualified,
-  quoteShownString,
+  quoteShowCreateString,
 } from '../../../parser/index.ts';
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
 import { typeText } from './show-create.ts';
@@ -35,7 +35,7 @@ export function showCreateProgram(program: ProgramInfo, table: string | undefine
     return `${head} ${trigger.time} ${trigger.event} ON ${quote(table ?? '')} FOR EACH ROW ${body}`;
   }
   if (event !== undefined) {
-    const note = comment === '' ? '' : ` COMMENT ${quoteShownString(comment)}`;
+    const note = comment === '' ? '' : ` COMMENT ${quoteShowCreateString(comment)}`;
     return `${head} ON SCHEDULE ${scheduleText(event, zone)}${note} DO ${body}`;
   }
   if (routine === undefined) return head;
@@ -49,7 +49,7 @@ function routineText(routine: RoutineInfo, comment: string, body: string): strin
     ...(dataAccess === 'CONTAINS SQL' ? [] : [dataAccess]),
     ...(isDeterministic ? ['DETERMINISTIC'] : []),
     ...(security === 'INVOKER' ? ['SQL SECURITY INVOKER'] : []),
-    ...(comment === '' ? [] : [`COMMENT ${quoteShownString(comment)}`]),
+    ...(comment === '' ? [] : [`COMMENT ${quoteShowCreateString(comment)}`]),
   ];
   const answer = returns === '' ? '' : ` RETURNS ${returns}`;
   return `(${parameters})${answer}\n${lines.map((line) => `    ${line}\n`).join('')}${body}`;

@@ -17,9 +17,9 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
-import { columnsOfText } from './column-dependents.ts';
+import { referencedColumnNamesInSql } from './column-dependents.ts';
 import { sortedByName } from './constraint-names.ts';
-import { type DdlContext, databaseFor, findNamed, type TableChange } from './ddl-context.ts';
+import { type DdlContext, findNamed, requireWritableDatabase, type TableChange } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**
@@ -96,7 +96,7 @@ function checkChildColumns(table: TableInfo, key: ForeignKeyInfo): void {
 
 /** Referential actions do not re-evaluate checks or stored generated columns, so none may depend on the column. */
 function checkCascadeMayChangeColumn(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
-  const uses = (text: string): boolean => columnsOfText(text).has(name.toLowerCase());
+  const uses = (text: string): boolean => referencedColumnNamesInSql(text).has(name.toLowerCase());
   const check = table.checks.find(({ text }) => uses(text));
   if (check) throw sqlErrors.checkConstraintClauseUsingFkReferActionColumn(name, check.name, constraint);
   if (table.columns.some(({ generated }) => generated?.stored === true && uses(generated.text))) {
@@ -180,14 +180,17 @@ export function checkForeignKeyIndexesKept(before: TableInfo, after: TableInfo):
  * Updates and revalidates the foreign keys of other tables that reference an altered table. Throws 1829 if a referenced
  * column is dropped, and 1553 if the last suitable index is.
  */
-function updateReferencing(schema: SchemaEdit, { database, before, after }: TableChange): void {
-  for (const { database: childDatabase, table: child } of schema.snapshot.referencing(database, before.name)) {
+function updateChildForeignKeys(schema: SchemaEdit, { database, before, after }: TableChange): void {
+  for (const { database: childDatabase, table: child } of schema.snapshot.referencingForeignKeys(
+    database,
+    before.name,
+  )) {
     const current = child.id === before.id ? undefined : schema.table(childDatabase, child.name);
     const info = schema.snapshot.database(childDatabase)?.info;
     if (current === undefined || info === undefined) continue;
     const foreignKeys = current.foreignKeys.map((key) => {
       if (key.referencedTable !== before.name || key.referencedDatabase !== database) return key;
-      const followed = withNewNames(key, before, after, current.name);
+      const followed = withRenamedParentColumns(key, before, after, current.name);
       const served = findIndex(before, namedOffsets(before, key.referencedColumns));
       if (served !== undefined && findIndex(after, namedOffsets(after, followed.referencedColumns)) === undefined) {
         throw sqlErrors.dropIndexFk(served.name);
@@ -201,7 +204,12 @@ function updateReferencing(schema: SchemaEdit, { database, before, after }: Tabl
 }
 
 /** Returns the foreign key with the new names of its referenced columns, or the same object if none was renamed. */
-function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, child: string): ForeignKeyInfo {
+function withRenamedParentColumns(
+  key: ForeignKeyInfo,
+  before: TableInfo,
+  after: TableInfo,
+  child: string,
+): ForeignKeyInfo {
   const referencedColumns = key.referencedColumns.map((name) => {
     const old = findNamed(before.columns, name);
     if (old === undefined) return name;
@@ -225,9 +233,9 @@ export function checkDanglingReferences(schema: SchemaEdit, database: string, ta
 /** Replaces the table definition, and updates the tables that reference it. Fails if it was dropped or replaced. */
 export function replaceTable(context: DdlContext, schema: SchemaEdit, change: TableChange): void {
   const { database, before, after } = change;
-  const { info } = databaseFor(schema, context, database);
+  const { info } = requireWritableDatabase(schema, context, database);
   if (schema.table(database, before.name)?.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
-  updateReferencing(schema, change);
+  updateChildForeignKeys(schema, change);
   schema.putTable(info, checkReferences(context, schema, database, after, before));
   if (before.id !== after.id) schema.transaction.delete(tableKey(before.databaseId, before.id));
 }

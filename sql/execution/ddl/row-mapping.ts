@@ -17,16 +17,16 @@ import {
   SqlError,
   sqlErrors,
   type TableInfo,
-  textFunction,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../../schema/table/table-rules.ts';
-import { RowNumbering } from './auto-increment.ts';
+import { AutoIncrementAssigner } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
 import { isCopyInMysql, mysqlCopiesRows } from './compatibility/mysql-copies.ts';
 import {
   isFromMysql,
-  refusalOfNumbering,
+  unreproducibleAutoIncrementError,
   unreproducibleDefaultError,
   withSourceConversionCheck,
 } from './compatibility/source-values.ts';
@@ -43,7 +43,7 @@ export function rowMapping(
   before: TableInfo,
   after: TableInfo,
   evaluation: EvaluationContext,
-): { readonly map: RowMapping; readonly numbering: RowNumbering } {
+): { readonly map: RowMapping; readonly numbering: AutoIncrementAssigner } {
   const rules = tableRules(after, rowBinder(context.environment));
   // MySQL leaves values alone when it alters a table in place. They may come from another time zone or sql_mode.
   const isInPlace = context.copiesAsMysql !== true && !mysqlCopiesRows(context, before, after);
@@ -53,7 +53,7 @@ export function rowMapping(
   const kept = new Set(unchanged.map(([, { offset }]) => offset));
   const generated = rules.generated.filter(({ offset }) => !kept.has(offset));
   const recomputed = { ...rules, generated, checks: isInPlace ? [] : rules.checks };
-  const numbering = new RowNumbering(context, before, after);
+  const numbering = new AutoIncrementAssigner(context, before, after);
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
@@ -93,7 +93,10 @@ export function rowMapping(
     return values;
   };
   if (!isFromMysql(context)) return { map, numbering };
-  const [ofDefaults, ofNumbering] = [unreproducibleDefaultError(before, after), refusalOfNumbering(before)];
+  const [ofDefaults, ofNumbering] = [
+    unreproducibleDefaultError(before, after),
+    unreproducibleAutoIncrementError(before),
+  ];
   const checked: RowMapping = (row, number) => {
     const values = map(row, number);
     const refusal = ofDefaults ?? (numbering.hasGenerated && number > 1 ? ofNumbering : undefined);
@@ -173,7 +176,7 @@ function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner
 }
 
 function assignerViaString(from: FieldType, column: ColumnInfo): ColumnAssigner {
-  const text = textFunction(from);
+  const text = valueFormatterOf(from);
   const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
   return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
 }

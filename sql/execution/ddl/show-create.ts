@@ -12,10 +12,10 @@ import {
   isGlobalIndex,
   isVectorIndex,
   type TableInfo,
-  textFunction,
   type ViewInfo,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
-import { quoteAccount, quoteIdentifier, quoteQualified, quoteShownString } from '../../../parser/index.ts';
+import { quoteAccount, quoteIdentifier, quoteQualified, quoteShowCreateString } from '../../../parser/index.ts';
 import { AUTO_ID_CACHE } from '../../schema/catalog/id-allocator.ts';
 import { ttlColumn, ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -118,8 +118,8 @@ function tableOptions(table: TableInfo, nextId: bigint): string {
   const isDefault = findCharset(table.charset)?.defaultCollation === table.collation;
   if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
   parts.push(...showCreateOptions(table));
-  if (table.comment !== '') parts.push(`COMMENT=${quoteShownString(table.comment)}`);
-  if (table.options['connection']) parts.push(`CONNECTION=${quoteShownString(table.options['connection'])}`);
+  if (table.comment !== '') parts.push(`COMMENT=${quoteShowCreateString(table.comment)}`);
+  if (table.options['connection']) parts.push(`CONNECTION=${quoteShowCreateString(table.options['connection'])}`);
   if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
   const sharding = [
     ...(table.shardRowIdBits === undefined ? [] : [`SHARD_ROW_ID_BITS=${table.shardRowIdBits}`]),
@@ -167,7 +167,7 @@ export function typeText(type: FieldType): string {
       return type.scale > 0 ? `${type.name}(${type.scale})` : type.name;
     case 'enum':
     case 'set':
-      return `${type.name}(${type.elements.map(quoteShownString).join(',')})`;
+      return `${type.name}(${type.elements.map(quoteShowCreateString).join(',')})`;
     default:
       return type.name;
   }
@@ -193,7 +193,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialec
   if (column.autoIncrement) parts.push('AUTO_INCREMENT');
   if (column.autoRandom !== undefined) parts.push(autoRandomText(column.autoRandom));
   if (column.invisible) parts.push('/*!80023 INVISIBLE */');
-  if (column.comment !== '') parts.push(`COMMENT ${quoteShownString(column.comment)}`);
+  if (column.comment !== '') parts.push(`COMMENT ${quoteShowCreateString(column.comment)}`);
   return parts.join(' ');
 }
 
@@ -219,15 +219,15 @@ export function defaultClauses(column: ColumnInfo): string[] {
   if (given.kind === 'none' || given.value === null) return [];
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
   if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];
-  const text = textFunction(type)(given.value);
-  return [`DEFAULT ${quoteShownString(text)}`];
+  const text = valueFormatterOf(type)(given.value);
+  return [`DEFAULT ${quoteShowCreateString(text)}`];
 }
 
 /** Prints bytes as a string if they are valid UTF-8, and otherwise in hex. */
 function bytesText(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   const text = bytes.toString('utf8');
-  return Buffer.from(text, 'utf8').equals(bytes) ? quoteShownString(text) : `0x${bytes.toString('hex').toUpperCase()}`;
+  return Buffer.from(text, 'utf8').equals(bytes) ? quoteShowCreateString(text) : `0x${bytes.toString('hex').toUpperCase()}`;
 }
 
 /* ------------------------------------------------------------------ keys */
@@ -268,7 +268,7 @@ export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect =
   });
   const list = `(${columns.join(',')})`;
   const using = index.namesBtree === true ? ' USING BTREE' : '';
-  const comment = index.comment === '' ? '' : ` COMMENT ${quoteShownString(index.comment)}`;
+  const comment = index.comment === '' ? '' : ` COMMENT ${quoteShowCreateString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
   const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}${indexScopeText(index)}`;
   if (isVectorIndex(index)) {

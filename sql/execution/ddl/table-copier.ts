@@ -31,12 +31,12 @@ import {
   type Handle,
   handleOfRecordKey,
   isGlobalIndex,
+  physicalTableIds,
   recordKey,
   recordRange,
   recordRanges,
   SqlError,
   sqlErrors,
-  storedIds,
   type TableInfo,
   tableIdOfKey,
   yieldOrInterrupt,
@@ -112,9 +112,9 @@ export class TableCopier {
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
     this.#globalIndexEntries = new GlobalIndexEntries(to);
-    this.#targetPhysicalTableIds = new Set(storedIds(to));
+    this.#targetPhysicalTableIds = new Set(physicalTableIds(to));
     const skipped = new Set([...dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds)]);
-    this.#sourcePhysicalTableIds = new Set(storedIds(from).filter((id) => !skipped.has(id)));
+    this.#sourcePhysicalTableIds = new Set(physicalTableIds(from).filter((id) => !skipped.has(id)));
   }
 
   /** Continues the work of an earlier copier from the last position that it reported, if any. */
@@ -313,7 +313,11 @@ export class TableCopier {
       const rows = await transaction.batchGet(copied.map((handle) => codec.recordKey(handle)));
       for (const [key, value] of rows) {
         const handle = codec.handleOf(key);
-        this.#target.erase(transaction, { handle, values: codec.rowDecoder().decode(handle, value, zone) }, zone);
+        this.#target.deleteShadowRow(
+          transaction,
+          { handle, values: codec.rowDecoder().decode(handle, value, zone) },
+          zone,
+        );
       }
     });
   }

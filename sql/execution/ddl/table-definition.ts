@@ -18,7 +18,7 @@ import { parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression, bindRowExpressionSql } from '../../planning/binder/table-expression.ts';
 import { hasPrefix, implicitPrimaryKey, type TableWithIndexes } from '../../schema/table/promoted-key.ts';
-import { buildColumn, checkName } from './column-definition.ts';
+import { buildColumn, checkColumnName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
 import { type DdlContext, findNamed, nowSeconds } from './ddl-context.ts';
 import { type CheckConstraintSpec, DeclaredKeys } from './declared-keys.ts';
@@ -123,7 +123,7 @@ export function checkColumns(columns: readonly ColumnInfo[]): void {
 export function checkColumnNames(names: readonly string[]): void {
   const seen = new Set<string>();
   for (const name of names) {
-    checkName(name);
+    checkColumnName(name);
     if (seen.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);
     seen.add(name.toLowerCase());
   }

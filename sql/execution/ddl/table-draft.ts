@@ -129,7 +129,7 @@ export class TableDraft {
    * Removes dropped columns from indexes. A new column with the same name replaces the old one. An index that loses or
    * changes a part gets a new id and is rebuilt.
    */
-  settleIndexParts(): void {
+  updateIndexParts(): void {
     this.indexes = this.indexes.flatMap((index) => {
       const parts = index.parts.flatMap((part): DraftKeyPart[] => {
         const column = this.columns.find(({ id }) => id === part.columnId);
@@ -144,7 +144,7 @@ export class TableDraft {
   }
 
   /** Applies column renames to foreign keys, on both sides if a key is self-referencing. */
-  followNames(): void {
+  renameForeignKeyColumns(): void {
     const follow = (name: string): string => this.findOriginal(name)?.name ?? name;
     this.foreignKeys = this.foreignKeys.map((key) => {
       const isSelf = key.referencedTable === this.before.name && key.referencedDatabase === this.database;
@@ -154,7 +154,7 @@ export class TableDraft {
   }
 
   /** Returns an existing index that can serve a new foreign key. */
-  servingIndex({ parts }: IndexRequest): DraftIndex | undefined {
+  findIndexForForeignKey({ parts }: IndexRequest): DraftIndex | undefined {
     const ids = parts.map((part) => (part.kind === 'column' ? this.find(part.name.name)?.id : undefined));
     return this.indexes.find((index) => indexStartsWithColumns(index, ids));
   }

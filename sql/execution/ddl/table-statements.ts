@@ -26,16 +26,16 @@ import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
   changeSchema,
   type DdlContext,
-  databaseFor,
   nowSeconds,
   type QualifiedName,
   qualify,
   reportAsWarning,
+  requireWritableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';
-import { buildPartitioning, knownPartitioning } from './partitions/partition-definition.ts';
+import { buildPartitioning, partitioningIfSupported } from './partitions/partition-definition.ts';
 import { checkMayHavePartitions } from './partitions/partition-rules.ts';
 import { newOptionsWithPolicy } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
@@ -55,7 +55,7 @@ export async function createTable(
   complete: TableFinalizer = (table) => table,
 ): Promise<TableInfo | undefined> {
   const { database } = qualify(context, node.table);
-  const partitioning = node.partitioning && (await knownPartitioning(context, node.partitioning));
+  const partitioning = node.partitioning && (await partitioningIfSupported(context, node.partitioning));
   const created = await changeSchema(context, (schema) => {
     const table = newTable(context, schema, { ...node, partitioning }, complete);
     if (table !== undefined) putNewTable(schema, database, table);
@@ -75,7 +75,7 @@ function newTable(
   complete: TableFinalizer,
 ): TableInfo | undefined {
   const { database, name } = qualify(context, node.table);
-  const { info } = databaseFor(schema, context, database);
+  const { info } = requireWritableDatabase(schema, context, database);
   if (isNameTaken(context, schema, node)) return undefined;
   const collation = findCollation(info.collation) ?? defaultCollation;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
@@ -147,7 +147,7 @@ export async function createAndPopulateTable(
   return catalog.hiddenTables.fill(table, async (publish) => {
     const { result: filled, formats } = await collectVectorFormats(statement, () => fill(table));
     const isPublic = await changeSchema(context, async (schema) => {
-      const { info } = databaseFor(schema, context, database);
+      const { info } = requireWritableDatabase(schema, context, database);
       // The database was dropped and recreated, or the name taken, while the table was being filled.
       if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
       if (isNameTaken(context, schema, node)) return false;
@@ -173,7 +173,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
   const { database, name } = qualify(context, node.table);
   const source = qualify(context, node.like);
   await changeSchema(context, (schema) => {
-    const { info, tables } = databaseFor(schema, context, database);
+    const { info, tables } = requireWritableDatabase(schema, context, database);
     if (tables.has(name)) return throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
     checkTableName(name);
     const like = context.environment.catalog.table(source.database, source.name);
@@ -225,7 +225,7 @@ export async function dropTables(
         if (!schema.snapshot.hasDatabase(database) && !node.ifExists) throw sqlErrors.badDb(database);
         // A built-in view cannot be dropped, so this throws an access error.
         if (table === undefined && schema.snapshot.table(database, name) !== undefined) {
-          databaseFor(schema, context, database);
+          requireWritableDatabase(schema, context, database);
         }
         missing.push(`${database}.${name}`);
       } else {
@@ -244,14 +244,14 @@ export async function dropTables(
     }
     return found;
   });
-  for (const table of dropped) if (table.view === undefined) forgetAllocators(context, table);
+  for (const table of dropped) if (table.view === undefined) clearIdCaches(context, table);
 }
 
 function dropOneTable(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
   if (checksForeignKeys(context.statement)) {
-    const users = schema.snapshot.referencing(database.info.name, table.name);
+    const users = schema.snapshot.referencingForeignKeys(database.info.name, table.name);
     const user = users.find((candidate) => !together.some((other) => other.id === candidate.table.id));
     if (user !== undefined) throw sqlErrors.fkCannotDropParent(table.name, user.foreignKey.name, user.table.name);
   }
@@ -264,7 +264,7 @@ export function idAllocatorKeys(table: TableInfo): Key[] {
   return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
 }
 
-export function forgetAllocators(context: DdlContext, table: TableInfo): void {
+export function clearIdCaches(context: DdlContext, table: TableInfo): void {
   for (const key of idAllocatorKeys(table)) context.catalog.ids.forget(key);
 }
 
@@ -274,7 +274,7 @@ export function forgetAllocators(context: DdlContext, table: TableInfo): void {
 export function checkNewName(context: DdlContext, table: TableInfo, to: QualifiedName): void {
   const snapshot = context.catalog.snapshot();
   if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
-  const { info } = databaseFor({ snapshot }, context, to.database);
+  const { info } = requireWritableDatabase({ snapshot }, context, to.database);
   checkTableName(to.name);
   if (info.id !== table.databaseId && snapshot.triggersOf(table).length > 0) throw sqlErrors.trgInWrongSchema();
 }
@@ -288,9 +288,9 @@ export async function renameTables(
       if (schema.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
       const table = schema.table(from.database, from.name);
       if (table === undefined) throw sqlErrors.noSuchTable(from.database, from.name);
-      const target = databaseFor(schema, context, to.database);
+      const target = requireWritableDatabase(schema, context, to.database);
       checkTableName(to.name);
-      const source = databaseFor(schema, context, from.database);
+      const source = requireWritableDatabase(schema, context, from.database);
       if (table.view !== undefined && source.info.id !== target.info.id) {
         throw sqlErrors.forbidSchemaChange(from.database, to.database);
       }
@@ -329,7 +329,7 @@ async function moveIdAllocators(
   table: TableInfo,
   databaseId: number,
 ): Promise<void> {
-  forgetAllocators(context, table);
+  clearIdCaches(context, table);
   for (const keyOf of [rowIdKey, autoIncrementKey]) {
     const [from, to] = [keyOf(table.databaseId, table.id), keyOf(databaseId, table.id)];
     const value = await schema.transaction.get(from);
@@ -343,11 +343,11 @@ async function moveIdAllocators(
 export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
   const [old, emptied] = await changeSchema(context, async (schema) => {
-    const { info } = databaseFor(schema, context, database);
+    const { info } = requireWritableDatabase(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
     rejectMergeTable(table);
-    const users = schema.snapshot.referencing(database, name).filter((user) => user.table.id !== table.id);
+    const users = schema.snapshot.referencingForeignKeys(database, name).filter((user) => user.table.id !== table.id);
     const [user] = users;
     if (user !== undefined && checksForeignKeys(context.statement)) {
       throw sqlErrors.truncateIllegalFk(
@@ -362,6 +362,6 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     await recycleTable(context.catalog, schema, table, { database, statement: 'TRUNCATE TABLE' });
     return [table, empty] as const;
   });
-  forgetAllocators(context, old);
+  clearIdCaches(context, old);
   await initializeRowCount(context.catalog.storage, emptied);
 }

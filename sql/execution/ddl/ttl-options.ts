@@ -1,7 +1,7 @@
 /** Validates and applies the options TTL, TTL_ENABLE and TTL_JOB_INTERVAL, and ALTER TABLE … REMOVE TTL. */
 
 import { parseDuration } from '../../../base/index.ts';
-import { sqlErrors, type TableInfo, textFunction } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo, valueFormatterOf } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
@@ -124,7 +124,7 @@ function expiryOf(
   if (column === undefined) throw sqlErrors.badField(name, 'TTL config');
   const amount = bindRowExpression(node.amount, '', [], context.environment);
   const value = evaluateConstant(context, amount);
-  const text = value === null ? 'NULL' : textFunction(amount.type)(value);
+  const text = value === null ? 'NULL' : valueFormatterOf(amount.type)(value);
   const isCompound = node.unit.includes('_');
   if (!(isCompound ? COMPOUND_INTERVAL_PATTERN : SIMPLE_INTERVAL_PATTERN).test(text))
     throw sqlErrors.wrongValue('TTL INTERVAL', text);

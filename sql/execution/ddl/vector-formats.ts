@@ -27,7 +27,7 @@ export function hasUndecidedFormat({ table }: WrittenTable): boolean {
 }
 
 /** Runs a write that holds the metadata locks of `targets`, and then stores the formats that its values have decided. */
-export async function decidingVectorFormats<T>(
+export async function writeAndStoreVectorFormats<T>(
   statement: StatementContext,
   targets: readonly WrittenTable[],
   catalogOf: (table: TableInfo) => Catalog,
@@ -42,7 +42,7 @@ export async function decidingVectorFormats<T>(
       const store = (): Promise<void> => storeFormat(statement, catalog, { ...target, column: name, format });
       await (isTemporaryTable(target.table)
         ? store()
-        : catalog.serverLocks.asCommit(serverLockWaitOf(statement), store));
+        : catalog.serverLocks.withCommitLock(serverLockWaitOf(statement), store));
     }
   }
   return result;
@@ -75,14 +75,18 @@ export async function collectVectorFormats<T>(
   }
 }
 
-interface Decision extends WrittenTable {
+interface VectorFormatDecision extends WrittenTable {
   readonly column: string;
   readonly format: VectorFormat;
 }
 
-async function storeFormat(statement: StatementContext, catalog: Catalog, decision: Decision): Promise<void> {
+async function storeFormat(
+  statement: StatementContext,
+  catalog: Catalog,
+  decision: VectorFormatDecision,
+): Promise<void> {
   const { database, column, format } = decision;
-  const job = isTemporaryTable(decision.table) ? undefined : jobOf(statement, catalog, decision);
+  const job = isTemporaryTable(decision.table) ? undefined : vectorFormatJob(statement, catalog, decision);
   const stored = await catalog.change((schema): VectorInfo['format'] => {
     const table = schema.table(database, decision.table.name);
     const old = table?.columns.find(({ name }) => name === column);
@@ -93,7 +97,10 @@ async function storeFormat(statement: StatementContext, catalog: Catalog, decisi
     schema.putTable(schema.databases().get(database)!.info, { ...table, columns });
     // A replica returns text without being told.
     const clause = format === 'binary' ? vectorFormatText(column, format) : '';
-    job?.logAs({ statements: extensionStatements({ database, name: table.name }, table, clause), sqlMode: '' });
+    job?.setBinlogRewrite({
+      statements: extensionStatements({ database, name: table.name }, table, clause),
+      sqlMode: '',
+    });
     return format;
   }, job);
   if (format === 'text') return;
@@ -104,10 +111,10 @@ async function storeFormat(statement: StatementContext, catalog: Catalog, decisi
   statement.warn({ level: 'Warning', errno: 1105, message });
 }
 
-function jobOf(
+function vectorFormatJob(
   statement: StatementContext,
   catalog: Catalog,
-  { database, table, column, format }: Decision,
+  { database, table, column, format }: VectorFormatDecision,
 ): JobRecorder {
   const { statementMicros, session } = statement.evaluation;
   const settings = ddlSessionSettings((name) => statement.variable(name).value, database, statementMicros);

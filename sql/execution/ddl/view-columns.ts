@@ -6,7 +6,7 @@
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
-import { settingsOf } from '../../planning/binder/bind-view.ts';
+import { viewSettingsOf } from '../../planning/binder/bind-view.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -55,7 +55,7 @@ export function currentViewColumns(
 ): readonly ColumnInfo[] | undefined {
   const statement = parse(table.view?.select ?? '', {});
   if (statement.kind !== 'query') return undefined;
-  const environment = { ...outer, ...settingsOf(table, database), needs: [], parameterTypes: [] };
+  const environment = { ...outer, ...viewSettingsOf(table, database), needs: [], parameterTypes: [] };
   try {
     const names = table.columns.map(({ name }) => name);
     return viewColumns(outer.catalog, prepareQuery(statement, environment).output, names);

@@ -24,7 +24,7 @@ function referencesIn(view: TableInfo): ViewReferences {
 }
 
 /** Returns the distinct tables and views that the view references. */
-export function tablesOf(view: TableInfo, database: string): readonly QualifiedName[] {
+export function tablesReadByView(view: TableInfo, database: string): readonly QualifiedName[] {
   const { tables, ctes } = referencesIn(view);
   const home = viewDatabase(view, database);
   const named = new Map<string, QualifiedName>();
@@ -45,7 +45,7 @@ export function readsTable(
   find: FindTable,
   depth = 0,
 ): boolean {
-  return tablesOf(view, database).some((named) => {
+  return tablesReadByView(view, database).some((named) => {
     if (tables.some((other) => other.database === named.database && other.name === named.name)) return true;
     const found = find(named.database, named.name);
     return (
@@ -56,7 +56,7 @@ export function readsTable(
 
 /** `table` looks up stored tables, views and virtual tables. */
 export function isViewValid(view: TableInfo, database: string, table: FindTable, depth = 0): boolean {
-  const hasTables = tablesOf(view, database).every((named) => {
+  const hasTables = tablesReadByView(view, database).every((named) => {
     const found = table(named.database, named.name);
     if (found?.view === undefined) return found !== undefined;
     return depth < MAX_VIEW_DEPTH && isViewValid(found, named.database, table, depth + 1);

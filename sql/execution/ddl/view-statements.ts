@@ -11,7 +11,14 @@ import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { isUpdatable } from '../../planning/binder/updatable-view.ts';
 import { checkViewCreator } from '../../schema/privilege/view-creator.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, nowSeconds, qualify, throwOrAddNote } from './ddl-context.ts';
+import {
+  changeSchema,
+  type DdlContext,
+  nowSeconds,
+  qualify,
+  requireWritableDatabase,
+  throwOrAddNote,
+} from './ddl-context.ts';
 import { checkColumnNames } from './table-definition.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
@@ -56,12 +63,12 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
   const columns = viewColumns(catalog, output, names);
   checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
-    const { info, tables } = databaseFor(schema, context, database);
+    const { info, tables } = requireWritableDatabase(schema, context, database);
     const existing = tables.get(name);
     if (existing !== undefined && node.mode === 'create') {
       throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
       // MySQL has no CREATE VIEW IF NOT EXISTS.
-      context.job?.logAs({ statements: [] });
+      context.job?.setBinlogRewrite({ statements: [] });
       return;
     }
     if (existing !== undefined && existing.view === undefined) throw sqlErrors.wrongObject(database, name, 'VIEW');

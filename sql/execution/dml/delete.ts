@@ -20,7 +20,11 @@ import {
   locksOneRow,
   type OperatorFactory,
 } from '../executor/execution-context.ts';
-import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import {
+  compileInitialSubqueries,
+  type WriteContextFactory,
+  writeContextFactory,
+} from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
@@ -54,11 +58,12 @@ export class DeletePlan {
     this.#boundDelete = bound;
     this.#catalogOf = catalogOf;
     this.#createSourceOperator = compilePlan(plan);
-    const initial = compileInitial(bound.plan.initial);
+    const initial = compileInitialSubqueries(bound.plan.initial);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
     // See `openExecution`.
-    const readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
-    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    const readsByKeyLocks =
+      locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.accessesOnlyOwnRow());
+    this.#openExecution = writeContextFactory(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(plan, NO_COLUMNS);
   }
 
@@ -70,7 +75,7 @@ export class DeletePlan {
     const session = new WriteSession(statement, context.evaluation, locksOf(context));
     const source = this.#createSourceOperator(context);
     const [target] = this.#targets;
-    if (!this.#removesWhileReading || target?.changer.changesAlone(session) !== true) {
+    if (!this.#removesWhileReading || target?.changer.hasNoSideEffects(session) !== true) {
       return withBufferedRows(source, context.evaluation, (held) => this.#removeAll(held, session));
     }
     let affectedRows = 0;
@@ -92,7 +97,7 @@ export class DeletePlan {
         session.countRows(this.#catalogOf(changer.table).statistics, changer.table, sign * rows);
     };
     count(-1);
-    session.statement.whenRedone(() => count(1));
+    session.statement.setRetryUndo(() => count(1));
     return okOutcome({ affectedRows: removed.reduce((sum, [, rows]) => sum + rows, 0) });
   }
 

@@ -46,7 +46,7 @@ export function affectedTables(snapshot: CatalogSnapshot, targets: readonly Writ
   const visit = (written: WrittenTable): void => {
     if (reached.has(written.table.id)) return;
     reached.set(written.table.id, written);
-    for (const { database, table } of snapshot.referencing(written.database, written.table.name))
+    for (const { database, table } of snapshot.referencingForeignKeys(written.database, written.table.name))
       visit({ database, table });
   };
   for (const target of targets) visit(target);
@@ -71,7 +71,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
     ...written.map(({ table }) => [table.id, 'write'] as const),
   ]);
   const execute = (statement: StatementContext): ValueOrPromise<StatementOutcome> => {
-    for (const { table } of targets) statement.refuseNamedOutside(table);
+    for (const { table } of targets) statement.rejectIfUsedByOuterStatement(table);
     return chain(statement.transaction.writable(), (transaction) => {
       const wait = lockTables(catalog.metadataLocks, tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => execute(statement));

@@ -120,7 +120,7 @@ export class InsertIds {
   }
 
   /** Returns the id that the `ahead`-th following row probably gets if `given` is its value, without allocating it. */
-  predict(given: Datum | undefined, ahead: number): Datum | undefined {
+  predictId(given: Datum | undefined, ahead: number): Datum | undefined {
     const isZero = given === 0 && !this.#statement.evaluation.sqlMode.noAutoValueOnZero;
     if (given !== undefined && given !== null && !isZero) return given;
     return typeof this.#lastRowAutoId === 'number'
@@ -142,7 +142,7 @@ export class InsertIds {
    * Records that the row updated an existing row instead. This statement may reuse its id, but later statements may
    * not.
    */
-  updatedInstead(): void {
+  rowUpdatedInstead(): void {
     if (this.#isIdGenerated) {
       this.#idsUnusedByUpserts++;
       this.#firstUnusedId = BigInt(this.#lastRowAutoId as number | bigint);
@@ -166,7 +166,7 @@ export class InsertIds {
     const [mark, after, isGenerated] = [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated];
     const [first, last, isAnyKept] = [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow];
     return () => {
-      source.allocator.giveBack(source.key, after, this.#markAfterRow);
+      source.allocator.returnUnusedId(source.key, after, this.#markAfterRow);
       [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated] = [mark, after, isGenerated];
       [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow] = [first, last, isAnyKept];
     };
@@ -175,7 +175,7 @@ export class InsertIds {
   /** Records that the row was not inserted, so the next row may reuse its id. */
   refused(): void {
     if (this.#autoIncrementSource === undefined || this.#markAfterRow === this.#markBeforeRow) return;
-    this.#autoIncrementSource.allocator.giveBack(
+    this.#autoIncrementSource.allocator.returnUnusedId(
       this.#autoIncrementSource.key,
       this.#markBeforeRow,
       this.#markAfterRow,
@@ -201,7 +201,7 @@ export class InsertIds {
    * After any other error, the statement is retried and gets the same ids, unless others were allocated meanwhile.
    */
   abandon(error: unknown): ValueOrPromise<void> {
-    if (!(error instanceof SqlError)) return this.takeBack();
+    if (!(error instanceof SqlError)) return this.undoForRetry();
     this.refused();
     if (this.#firstGenerated !== undefined) this.#statement.evaluation.session.setLastInsertId(this.#firstGenerated);
     return this.#discardReservedIds();
@@ -211,7 +211,7 @@ export class InsertIds {
    * Undoes the statement for a retry. It returns the ids unless others were allocated meanwhile, and restores
    * LAST_INSERT_ID().
    */
-  takeBack(): void {
+  undoForRetry(): void {
     this.#markBeforeRow = this.#allocatorPositionAtStart ?? this.#markBeforeRow;
     this.refused();
     const { session } = this.#statement.evaluation;

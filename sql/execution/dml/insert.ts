@@ -9,11 +9,15 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import {
+  compileInitialSubqueries,
+  type WriteContextFactory,
+  writeContextFactory,
+} from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
+import { type InsertRowSource, type InsertExecution, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -45,7 +49,7 @@ export class InsertPlan {
     this.#inserter = new RowInserter(bound, catalog);
     this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#selectedValueAssignments = this.#compileAssignedValues(bound.sourceItems);
-    const initial = compileInitial(bound.initial.initial);
+    const initial = compileInitialSubqueries(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#callsStoredPrograms = bound.source !== undefined && callsStoredPrograms(bound.source.plan);
@@ -56,7 +60,7 @@ export class InsertPlan {
     const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
     // See `openExecution`.
     const readsByKeyLocks = isPlain && !hasTriggers && initial.length + bound.table.foreignKeys.length === 0;
-    this.#openExecution = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
+    this.#openExecution = writeContextFactory(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
@@ -88,7 +92,7 @@ export class InsertPlan {
     return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
   }
 
-  #valuesRows({ session }: InsertRun): InsertRowSource {
+  #valuesRows({ session }: InsertExecution): InsertRowSource {
     const { rowCount, plainRows } = this.#boundInsert;
     const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
     const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
@@ -98,7 +102,7 @@ export class InsertPlan {
     return { count: rowCount, items, input: () => undefined };
   }
 
-  #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
+  #insertFrom(source: Operator, run: InsertExecution): ValueOrPromise<void> {
     const { evaluation } = run.session;
     const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#toRowFeed(rows));
     // A stored function may read the rows that the statement has inserted so far.
@@ -106,7 +110,7 @@ export class InsertPlan {
     return this.#insertCoalesced(source, run, new RowCoalescer(insert));
   }
 
-  async #insertCoalesced(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
+  async #insertCoalesced(source: Operator, { session }: InsertExecution, gathered: RowCoalescer): Promise<void> {
     try {
       await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
     } catch (error) {
@@ -122,7 +126,7 @@ export class InsertPlan {
   }
 
   #insert(
-    run: InsertRun,
+    run: InsertExecution,
     warnings: () => number,
     insertAll: () => ValueOrPromise<void>,
   ): ValueOrPromise<StatementOutcome> {
@@ -147,17 +151,17 @@ export class InsertPlan {
   }
 
   /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
-  #resetForRetry(run: InsertRun): void {
+  #resetForRetry(run: InsertExecution): void {
     run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, -run.added);
-    if (run.claimsAtCommit) run.ids.takeBack();
+    if (run.claimsAtCommit) run.ids.undoForRetry();
   }
 
-  #buildOutcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+  #buildOutcome(run: InsertExecution, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
     const { copied, deleted } = run;
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#boundInsert;
     run.session.countRows(this.#catalog.statistics, table, run.added);
-    run.session.statement.whenRedone(() => this.#resetForRetry(run));
+    run.session.statement.setRetryUndo(() => this.#resetForRetry(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
     // For INSERT … SELECT, only rows that changed count as duplicates.
     const duplicates = ignore

@@ -11,10 +11,14 @@ import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, withEvaluation } from '../executor/execution-context.ts';
-import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import {
+  compileInitialSubqueries,
+  type WriteContextFactory,
+  writeContextFactory,
+} from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
+import { type InsertRowSource, type InsertExecution, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
 /** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */
@@ -57,10 +61,12 @@ export class LoadPlan {
     this.#boundInsert = bound;
     this.#catalog = catalog;
     this.#inserter = inserter;
-    this.#fieldAssignments = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
-    const initial = compileInitial(bound.initial.initial);
+    this.#fieldAssignments = bound.sourceItems.map((item, i) =>
+      inserter.compileFileField(item, bound.offsets[i] as number),
+    );
+    const initial = compileInitialSubqueries(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
-    this.#openExecution = writeOpener(bound.initial.slotCount, initial, 1);
+    this.#openExecution = writeContextFactory(bound.initial.slotCount, initial, 1);
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
@@ -85,7 +91,7 @@ export class LoadPlan {
     };
   }
 
-  #finishBatch(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
+  #finishBatch(run: InsertExecution, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
     run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, run.added);
     totals.records += count;
     totals.deleted += run.deleted;

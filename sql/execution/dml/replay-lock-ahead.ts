@@ -77,7 +77,7 @@ export class ReplayLockKeys {
     const values = await locks.readAhead([...this.#writtenKeys, ...parents]);
     if (values === undefined) return;
     if (!(await locks.lockAhead([...this.#writtenKeys], values)) || !locks.sharesParents) return;
-    await locks.shareAhead(
+    await locks.shareLockAhead(
       new Map(parents.flatMap((key) => (values.has(key) ? [[key, values.get(key) as Uint8Array]] : []))),
     );
   }

@@ -102,7 +102,7 @@ export class ReplayPlan {
         if (pause !== undefined) await pause;
       }
     } finally {
-      await locks.releaseAhead();
+      await locks.releaseTentativeLocks();
     }
     return okOutcome({});
   }
@@ -197,7 +197,7 @@ class EventApplier {
     // A partial image omits a stored column only if the source has left it unchanged.
     const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
     computeAndCheckCopiedRow(this.#rowChanger.rules, values, isSupplied, session.evaluation, ++this.#appliedRowCount);
-    const handle = await this.#rowChanger.handleAfter(session, row, values);
+    const handle = await this.#rowChanger.handleAfterUpdate(session, row, values);
     await this.#rowChanger.overwrite(session, row, { handle, values });
     finder.changed(handle, values);
   }
@@ -212,7 +212,7 @@ class EventApplier {
     for (let first = 0; first < images.length; first += LOCK_BATCH_ROWS) {
       const made: NewRow[] = [];
       for (const image of images.slice(first, first + LOCK_BATCH_ROWS)) made.push(await this.#makeRow(image));
-      const claimed = claimsAhead && made.length > 1 ? await writer.claimAhead(session, made) : 0;
+      const claimed = claimsAhead && made.length > 1 ? await writer.lockUniqueKeysAhead(session, made) : 0;
       for (const row of made.slice(0, claimed)) writer.put(session, row);
       for (const row of made.slice(claimed)) {
         if (this.#settings.isIdempotent) await this.#deleteConflicts(row);

@@ -56,7 +56,7 @@ export class FlashbackToTimestampPlan {
     const shared = { writing, checking, pastReader: this.#historicalReader, catalog: this.#catalog };
     const tables = this.#targets.map((target) => new TableFlashback(target, this.#rowChangers.of(target), shared));
     try {
-      for (const table of tables) await table.rewind();
+      for (const table of tables) await table.flashBack();
       for (const table of tables) await table.checkForeignKeys();
     } finally {
       for (const table of tables) await table.close();
@@ -68,7 +68,7 @@ export class FlashbackToTimestampPlan {
         writing.countRows(statistics, changer.table, sign * (inserted - deleted));
     };
     countRows(1);
-    statement.whenRedone(() => countRows(-1));
+    statement.setRetryUndo(() => countRows(-1));
     for (const { changer, updated } of tables) statistics.updated(changer.table.id, updated);
     const [inserted, updated, deleted] = (['inserted', 'updated', 'deleted'] as const).map((count) =>
       tables.reduce((sum, table) => sum + table[count], 0),
@@ -95,7 +95,7 @@ export class FlashbackToTimestampPlan {
   }
 }
 
-interface RewindContext {
+interface FlashbackContext {
   /** It ignores foreign keys, and the binlog tells replicas to do so too. */
   readonly writing: WriteSession;
   /** It follows the session's foreign_key_checks. */
@@ -120,7 +120,7 @@ class TableFlashback {
   deleted = 0;
   readonly changer: RowChanger;
   readonly #target: FlashbackTarget;
-  readonly #rewindContext: RewindContext;
+  readonly #flashbackContext: FlashbackContext;
   readonly #session: WriteSession;
   readonly #writer: TableWriter;
   /** It only decodes the old rows. */
@@ -132,12 +132,12 @@ class TableFlashback {
   readonly #writtenRows: SpillableRowBuffer | undefined;
   readonly #removedRows: SpillableRowBuffer | undefined;
 
-  constructor(target: FlashbackTarget, changer: RowChanger, parts: RewindContext) {
+  constructor(target: FlashbackTarget, changer: RowChanger, parts: FlashbackContext) {
     const { table, past } = target;
     const { checking } = parts;
     this.changer = changer;
     this.#target = target;
-    this.#rewindContext = parts;
+    this.#flashbackContext = parts;
     this.#session = parts.writing;
     this.#writer = changer.writer;
     this.#pastTableWriter = new TableWriter(past);
@@ -150,13 +150,13 @@ class TableFlashback {
   }
 
   /** The whole table is locked as it is read, so that it equals the old one when the transaction commits. */
-  async rewind(): Promise<void> {
+  async flashBack(): Promise<void> {
     const { locks, evaluation } = this.#session;
     const { table, past } = this.#target;
     const options = { mode: 'exclusive', locksGaps: true, isCheck: true } as const;
     const current = locks.hasSharedLocks ? new LockingReader(locks, options) : locks.first.reader;
     await eachPage(scanRecords(current, table, {}), evaluation, (page) => this.#removeChangedRows(page));
-    await eachPage(scanRecords(this.#rewindContext.pastReader, past, {}), evaluation, (page) =>
+    await eachPage(scanRecords(this.#flashbackContext.pastReader, past, {}), evaluation, (page) =>
       this.#insertMissingRows(page),
     );
   }
@@ -187,7 +187,7 @@ class TableFlashback {
   async #removeChangedRows(page: readonly KvPair[]): Promise<void> {
     const session = this.#session;
     const keys = page.map((pair) => this.#keyInOtherVersion(this.#writer, this.#pastTableWriter, pair));
-    const found = await this.#rewindContext.pastReader.batchGet(keys.filter((key) => key !== undefined));
+    const found = await this.#flashbackContext.pastReader.batchGet(keys.filter((key) => key !== undefined));
     const gone: StoredRow[] = [];
     const changed: { readonly before: StoredRow; readonly after: StoredRow }[] = [];
     for (const [i, pair] of page.entries()) {
@@ -205,7 +205,7 @@ class TableFlashback {
     await this.#lock(replaced);
     if (gone.length > 0) await this.changer.remove(session, gone);
     for (const { before, after } of changed) {
-      this.#writer.replace(session, await this.#writer.claimChange(session, before, after));
+      this.#writer.replace(session, await this.#writer.lockChangedKeys(session, before, after));
       await session.pause();
     }
     this.deleted += gone.length;
@@ -250,10 +250,10 @@ class TableFlashback {
     }
     // TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since.
     const images = rows.map(({ values }) => values);
-    await advancePastIds(this.#rewindContext.catalog, this.changer, images);
+    await advancePastIds(this.#flashbackContext.catalog, this.changer, images);
     for (let at = 0; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
       const some = rows.slice(at, at + KEYS_PER_LOCK_REQUEST);
-      const claimed = await this.#writer.claimAhead(session, some);
+      const claimed = await this.#writer.lockUniqueKeysAhead(session, some);
       for (const [i, row] of some.entries()) {
         if (i >= claimed) await this.#writer.claim(session, row);
         this.#writer.put(session, row);
@@ -266,7 +266,7 @@ class TableFlashback {
 
   async #newHandle(values: readonly Datum[]): Promise<Handle> {
     const { table } = this.#target;
-    const rowId = await this.#rewindContext.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    const rowId = await this.#flashbackContext.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
     return this.#writer.codec.handle(
       values,
       shardedRowId(table, rowId, this.#session.transaction.startTs),
@@ -285,7 +285,7 @@ class TableFlashback {
 
   /** Throws error 1452 for a row without its parent, and 1451 for a removed key that rows still refer to. */
   async checkForeignKeys(): Promise<void> {
-    const { checking, catalog } = this.#rewindContext;
+    const { checking, catalog } = this.#flashbackContext;
     const { foreignKeys } = this.changer;
     await this.#eachRow(this.#writtenRows, (values) => foreignKeys.checkParents(checking, values));
     const ts = await catalog.storage.currentTs();

@@ -1,6 +1,12 @@
 /** Resolves the tables of FLASHBACK TABLE … TO TIMESTAMP, and checks that their old rows fit their current definitions. */
 
-import { type ColumnInfo, type PartitionRule, sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
+import {
+  type ColumnInfo,
+  type PartitionRule,
+  physicalTableIds,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -37,7 +43,8 @@ export function flashbackTargets(
     if (past === undefined || past.view !== undefined) throw sqlErrors.tableAbsentAtTime(`${database}.${name}`);
     const changed = incompatibleSchemaChange(past, table);
     if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
-    const layout = (each: TableInfo): string => String([storedIds(each), declaredColumns(each).map(({ id }) => id)]);
+    const layout = (each: TableInfo): string =>
+      String([physicalTableIds(each), declaredColumns(each).map(({ id }) => id)]);
     return { database, table, past, isStoredAlike: layout(past) === layout(table) };
   });
 }

@@ -77,7 +77,7 @@ export interface InsertRowSource {
 }
 
 /** Counters of one execution, as MySQL keeps them. */
-export class InsertRun {
+export class InsertExecution {
   readonly session: WriteSession;
   readonly ids: InsertIds;
   /** The number of rows so far, for messages. */
@@ -218,7 +218,7 @@ export class RowInserter {
   /**
    * Like `item`, for a field of a file. NULL for a NOT NULL column is reported and replaced by the implicit default.
    */
-  fileItem(item: InsertItem, offset: number): AssignedValue {
+  compileFileField(item: InsertItem, offset: number): AssignedValue {
     const { type, name } = assignedColumn(this.#boundInsert.table, offset);
     const given = this.item(item, offset);
     if (type.nullable || item === undefined) return given;
@@ -235,13 +235,13 @@ export class RowInserter {
   }
 
   /** Starts an execution. `before` is the number of the statement's rows in earlier executions. */
-  begin(session: WriteSession, before = 0): InsertRun {
+  begin(session: WriteSession, before = 0): InsertExecution {
     const { table, offsets, replace, namesColumns } = this.#boundInsert;
     const given = [...offsets, ...this.#setAssignments.map(({ offset }) => offset), ...this.#updatedOffsets];
     const isComplete = namesColumns && !this.#rowChanger.triggers.hasBefore('INSERT');
-    session.gives(table, isComplete ? new Set(given) : undefined, true);
+    session.recordAssignedColumns(table, isComplete ? new Set(given) : undefined, true);
     if (replace && !this.#rowChanger.isWithoutChildren(session)) session.replaces();
-    return new InsertRun(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
+    return new InsertExecution(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
   }
 
   #autoIncrementSource({ statement, transaction }: WriteSession): AutoIncrementSource | undefined {
@@ -262,7 +262,7 @@ export class RowInserter {
    * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
    * statement is retried with ordinary checks.
    */
-  deferUniquenessCheck(run: InsertRun, rows: number): void {
+  deferUniquenessCheck(run: InsertExecution, rows: number): void {
     const { session } = run;
     const { writer } = this.#rowChanger;
     if (run.evaluateSubquery !== undefined) return;
@@ -271,7 +271,7 @@ export class RowInserter {
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
     run.claimsAtCommit =
-      isOnePhase && mayWait && this.#rowChanger.needsOnlyKeys(session) && writer.maySkipClaims(session);
+      isOnePhase && mayWait && this.#rowChanger.needsOnlyKeys(session) && writer.mayDeferUniqueCheck(session);
   }
 
   /** Returns whether the insert changes no other table, through triggers or cascades. */
@@ -281,7 +281,7 @@ export class RowInserter {
   }
 
   /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
-  insert(run: InsertRun, feed: InsertRowSource): ValueOrPromise<void> {
+  insert(run: InsertExecution, feed: InsertRowSource): ValueOrPromise<void> {
     if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
     if (feed.count >= MIN_ROWS_AHEAD && this.#shouldPrelockKeys(run)) return this.#insertWithPrelocking(run, feed);
     for (let i = 0; i < feed.count; i++) {
@@ -290,7 +290,7 @@ export class RowInserter {
     }
   }
 
-  async #insertRestAsync(run: InsertRun, feed: InsertRowSource, first: number, pending: Promise<void>): Promise<void> {
+  async #insertRestAsync(run: InsertExecution, feed: InsertRowSource, first: number, pending: Promise<void>): Promise<void> {
     await pending;
     for (let i = first; i < feed.count; i++) {
       const written = this.#insertOne(run, feed, i);
@@ -300,21 +300,21 @@ export class RowInserter {
     }
   }
 
-  #insertOne(run: InsertRun, feed: InsertRowSource, at: number): ValueOrPromise<void> {
+  #insertOne(run: InsertExecution, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     const input = feed.input(at, run.session.evaluation);
     const draft = this.#makeRow(run, run.session, feed.items(at), input);
     if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
     return draft && this.#insertDraft(run, draft, input);
   }
 
-  #insertDraft(run: InsertRun, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+  #insertDraft(run: InsertExecution, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     const row = this.#assignIds(run, draft);
     if (isPromise(row)) return row.then((late) => late && this.#write(run, late, input));
     return row && this.#write(run, row, input);
   }
 
   /** Reading a row of a file may assign user variables, so it cannot be done twice. */
-  #shouldPrelockKeys({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+  #shouldPrelockKeys({ session, claimsAtCommit, evaluateSubquery }: InsertExecution): boolean {
     const { source, rowCount, table } = this.#boundInsert;
     if (claimsAtCommit || evaluateSubquery !== undefined || (source === undefined && rowCount === 0)) return false;
     // A volatile function may wait, and must not do so with the keys of later rows locked.
@@ -326,7 +326,7 @@ export class RowInserter {
     );
   }
 
-  #insertWithPrelocking(run: InsertRun, feed: InsertRowSource): Promise<void> {
+  #insertWithPrelocking(run: InsertExecution, feed: InsertRowSource): Promise<void> {
     const { replace, ignore, table } = this.#boundInsert;
     const changesKeys = table.indexes.some(
       ({ unique, columns }) => unique && columns.some(({ columnOffset }) => this.#updatedOffsets.has(columnOffset)),
@@ -345,7 +345,7 @@ export class RowInserter {
 
   /** Builds the leading rows without any effect. It stops at a row that has a volatile value or an error. */
   #predictRows(
-    { session, ids, records }: InsertRun,
+    { session, ids, records }: InsertExecution,
     feed: InsertRowSource,
     from: number,
     end: number,
@@ -362,7 +362,7 @@ export class RowInserter {
       for (const { offset, value } of this.#omittedWithDefaultExpression)
         values[offset] = value(values, quiet.evaluation, number);
       this.#applyRowRules(quiet, draft);
-      const id = this.#idOffset < 0 ? null : ids.predict(draft.givenId, generated + 1);
+      const id = this.#idOffset < 0 ? null : ids.predictId(draft.givenId, generated + 1);
       if (id === undefined) return undefined;
       const guessed = id === draft.givenId ? -1 : this.#idOffset;
       if (guessed >= 0) {
@@ -374,7 +374,7 @@ export class RowInserter {
     });
   }
 
-  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertExecution): boolean {
     if (evaluateSubquery !== undefined) return false;
     const { source, rowCount, replace } = this.#boundInsert;
     // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
@@ -383,7 +383,7 @@ export class RowInserter {
     return !claimsAtCommit && expectsFreeKeys && this.#rowChanger.needsOnlyKeys(session);
   }
 
-  async #insertInBatches(run: InsertRun, feed: InsertRowSource): Promise<void> {
+  async #insertInBatches(run: InsertExecution, feed: InsertRowSource): Promise<void> {
     for (let first = 0; first < feed.count; first += LOCK_BATCH_ROWS) {
       await yieldOrInterrupt(run.session.evaluation);
       const warnings: (() => void)[] = [];
@@ -405,7 +405,7 @@ export class RowInserter {
     }
   }
 
-  #addToBatch(run: InsertRun, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
+  #addToBatch(run: InsertExecution, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
       if (draft === undefined) return;
       return chain(this.#assignIds(run, draft), (row) => {
@@ -416,12 +416,12 @@ export class RowInserter {
     });
   }
 
-  async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
+  async #writeBatch(run: InsertExecution, batch: readonly BatchedRow[]): Promise<void> {
     const { writer } = this.#rowChanger;
     const rows = batch.map(({ row }) => row);
-    // `isAbove` has to see every key, so the filter must not stop early.
+    // `advanceIfGreater` has to see every key, so the filter must not stop early.
     const areAscending = rows.filter((row) => this.#hasHighestKey(row)).length === rows.length;
-    const locked = areAscending ? rows.length : await writer.claimAhead(run.session, rows);
+    const locked = areAscending ? rows.length : await writer.lockUniqueKeysAhead(run.session, rows);
     for (const { row, warnings } of batch.slice(0, locked)) {
       reportWarnings(warnings);
       writer.put(run.session, row);
@@ -441,14 +441,14 @@ export class RowInserter {
   }
 
   #hasHighestKey({ handle }: NewRow): boolean {
-    return this.#ascendingKeys?.isAbove(this.#rowChanger.writer.codec.recordKey(handle)) === true;
+    return this.#ascendingKeys?.advanceIfGreater(this.#rowChanger.writer.codec.recordKey(handle)) === true;
   }
 
   /* ---------------------------------------------------------------- building rows */
 
   /** Builds a row. Returns undefined if IGNORE skips it. */
   #makeRow(
-    run: InsertRun,
+    run: InsertExecution,
     session: HasEvaluationContext,
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
@@ -463,7 +463,7 @@ export class RowInserter {
     return this.#addDefaults(run, session, draft);
   }
 
-  #addDefaults(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+  #addDefaults(run: InsertExecution, session: HasEvaluationContext, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
     const { values, number } = draft;
     // A missing required column is reported only once per statement.
     const isTriggered = this.#rowChanger.triggers.hasBefore('INSERT');
@@ -477,13 +477,13 @@ export class RowInserter {
   }
 
   /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
-  #makeRowWithTriggers(run: InsertRun, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+  #makeRowWithTriggers(run: InsertExecution, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
     const { values, number } = draft;
     const { session } = run;
     const at = this.#idOffset;
     const before = at < 0 ? null : (values[at] as Datum);
     if (at >= 0 && before === null) values[at] = 0;
-    this.#rowChanger.showGenerated(session, values, number);
+    this.#rowChanger.previewGenerated(session, values, number);
     return chain(this.#rowChanger.triggers.before(session, 'INSERT', undefined, values), () => {
       // A trigger may supply a value that the statement omitted.
       for (const { offset, value } of this.#omittedWithoutDefault) {
@@ -498,7 +498,7 @@ export class RowInserter {
     });
   }
 
-  #finishRow(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): DraftRow | undefined {
+  #finishRow(run: InsertExecution, session: HasEvaluationContext, draft: DraftRow): DraftRow | undefined {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
       this.#applyRowRules(session, draft);
@@ -515,7 +515,7 @@ export class RowInserter {
     else computeAndCheckCopiedRow(this.#rowChanger.rules, values, this.#isColumnSupplied, session.evaluation, number);
   }
 
-  #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
+  #assignIds(run: InsertExecution, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
     const settled = this.#autoIncrementIdSource === undefined ? undefined : run.ids.settle(values, givenId);
     return isPromise(settled) ? settled.then(() => this.#encodeRow(run, values)) : this.#encodeRow(run, values);
   }
@@ -534,7 +534,7 @@ export class RowInserter {
 
   /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
   async #assignValuesWithSubqueries(
-    { session, evaluateSubquery }: InsertRun,
+    { session, evaluateSubquery }: InsertExecution,
     draft: DraftRow,
     items: readonly AssignedValue[],
     input: readonly Datum[],
@@ -570,7 +570,7 @@ export class RowInserter {
     if (offset === this.#idOffset) draft.givenId = values[offset];
   }
 
-  #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
+  #encodeRow(run: InsertExecution, values: Datum[]): ValueOrPromise<NewRow | undefined> {
     const { table } = this.#boundInsert;
     const encode = (rowId: bigint): NewRow | undefined =>
       this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
@@ -580,7 +580,7 @@ export class RowInserter {
   }
 
   /** Encodes the row. Returns undefined if it fits no partition and IGNORE skips it. */
-  #encodeInPartition(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
+  #encodeInPartition(run: InsertExecution, values: Datum[], rowId: bigint): NewRow | undefined {
     const { session } = run;
     try {
       return this.#rowChanger.writer.encode(session, {
@@ -603,27 +603,27 @@ export class RowInserter {
     return replace || ignore || this.#onDuplicate.length > 0;
   }
 
-  #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+  #write(run: InsertExecution, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
-      this.#rowChanger.writer.putUnclaimed(run.session, row);
+      this.#rowChanger.writer.putWithDeferredCheck(run.session, row);
       return this.#countInserted(run);
     }
     if (this.#hasHighestKey(row)) {
-      return chain(this.#rowChanger.insertClaimed(run.session, row), () => this.#countInserted(run));
+      return chain(this.#rowChanger.insertLocked(run.session, row), () => this.#countInserted(run));
     }
     if (this.#handlesDuplicates()) return this.#writeHandlingDuplicates(run, row, input);
     const pending = this.#rowChanger.insert(run.session, row);
     return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
   }
 
-  #countInserted(run: InsertRun): void {
+  #countInserted(run: InsertExecution): void {
     run.copied++;
     run.added++;
     run.ids.kept();
   }
 
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
-  async #writeHandlingDuplicates(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
+  async #writeHandlingDuplicates(run: InsertExecution, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#boundInsert;
     let mark = ignore ? session.transaction.checkpoint() : undefined;
@@ -637,7 +637,7 @@ export class RowInserter {
       });
       const [first] = conflicts;
       if (first === undefined) {
-        await this.#rowChanger.insertClaimed(session, row);
+        await this.#rowChanger.insertLocked(session, row);
         this.#countInserted(run);
       } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
       else if (replace) await this.#replaceExisting(run, conflicts, row);
@@ -650,7 +650,7 @@ export class RowInserter {
     }
   }
 
-  async #replaceExisting(run: InsertRun, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
+  async #replaceExisting(run: InsertExecution, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
     const { session } = run;
     const { writer } = this.#rowChanger;
     let deleted = 0;
@@ -673,17 +673,17 @@ export class RowInserter {
         return;
       }
       await this.#rowChanger.remove(session, [existing]);
-      if (isUpdate) session.repeatOrder();
+      if (isUpdate) session.reuseWriteSequence();
       deleted++;
     }
-    await this.#rowChanger.insertClaimed(session, row);
+    await this.#rowChanger.insertLocked(session, row);
     run.deleted += deleted;
     run.added -= deleted;
     this.#countInserted(run);
   }
 
   async #updateExisting(
-    run: InsertRun,
+    run: InsertExecution,
     conflict: UniqueKeyConflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,
@@ -717,7 +717,7 @@ export class RowInserter {
       number,
       afterTriggers,
     );
-    run.ids.updatedInstead();
+    run.ids.rowUpdatedInstead();
     if (!isChanged) return;
     run.copied++;
     run.updated++;

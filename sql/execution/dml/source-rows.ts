@@ -15,7 +15,7 @@ import {
   SpillableRowBuffer,
 } from '../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 
 export type Row = Datum[];
@@ -179,7 +179,7 @@ export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<numb
 export function readsTable(plan: PhysicalPlan, tableId: number): boolean {
   const access = plan.kind === 'reader' ? plan.scan : plan;
   if (access.kind === 'scan' || access.kind === 'point-get') {
-    if (access.table.id === tableId && pastReaderOf(access.table) === undefined) return true;
+    if (access.table.id === tableId && historicalSnapshotOf(access.table) === undefined) return true;
   }
   return physicalChildren(plan).some((child) => readsTable(child, tableId));
 }

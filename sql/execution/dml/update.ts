@@ -24,7 +24,11 @@ import {
   type OperatorFactory,
   withEvaluation,
 } from '../executor/execution-context.ts';
-import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import {
+  compileInitialSubqueries,
+  type WriteContextFactory,
+  writeContextFactory,
+} from '../executor/initial-subqueries.ts';
 import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
@@ -70,7 +74,7 @@ export class UpdatePlan {
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#boundUpdate = bound;
     this.#createSourceOperator = compilePlan(plan);
-    const initial = compileInitial(bound.plan.initial);
+    const initial = compileInitialSubqueries(bound.plan.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#targets = bound.targets.map((target, i) => {
       const assignments = assignmentsOf(bound, target, i);
@@ -81,10 +85,12 @@ export class UpdatePlan {
     this.#hasRepeatedTable = others.some(({ table }) => table.id === first?.table.id);
     this.#hasExpensiveCall = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
     this.#assignmentsSeeNewValues = bound.assignments.length > 1 && !this.#hasRepeatedTable;
-    this.#hasIndependentRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
+    this.#hasIndependentRows = this.#targets.every((each) =>
+      each.rows.changer.accessesOnlyOwnRow(changedColumns(each)),
+    );
     // See `openExecution`.
     const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
-    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    this.#openExecution = writeContextFactory(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     const [target] = this.#targets;
     this.#updatesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(plan, changedColumns(target));
@@ -98,7 +104,8 @@ export class UpdatePlan {
     const base = this.#boundUpdate.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const { evaluation, count } = countWarnings(base);
     const session = new WriteSession(statement, evaluation, locksOf(context));
-    for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
+    for (const { rows, assigned } of this.#targets)
+      if (assigned.size > 0) session.recordAssignedColumns(rows.changer.table, assigned);
     const idChanges = evaluation.session.lastInsertIdChanges;
     const execution = withEvaluation(context, evaluation);
     const evaluateSubquery = this.#rowSubqueries.isEmpty
@@ -115,7 +122,7 @@ export class UpdatePlan {
       warnings: count,
     };
     const source = this.#createSourceOperator(execution);
-    const isStreamed = this.#updatesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
+    const isStreamed = this.#updatesWhileReading && this.#targets[0]?.rows.changer.hasNoSideEffects(session) === true;
     const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
     const done = isStreamed
       ? eachBatch(source, evaluation, updateBatch)
@@ -237,29 +244,30 @@ export class UpdatePlan {
     if (row === undefined) return false;
     const known = this.#updatesWhileReading ? undefined : run.seen.get(row.handle);
     if (known !== undefined) {
-      if (this.#isSeenByOthers(target)) target.rows.show(input, known);
+      if (this.#isVisibleToLaterTargets(target)) target.rows.show(input, known);
       return false;
     }
     const values = row.values.slice();
     // A single streamed scan never returns a row twice, so it needs no tracking.
-    if (!this.#updatesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
+    if (!this.#updatesWhileReading)
+      run.seen.set(row.handle, this.#isVisibleToLaterTargets(target) ? values : NO_VALUES);
     run.matched++;
     const changed = this.#boundUpdate.ignore
-      ? this.#tryUpdate(run, target, input, row, values, number)
+      ? this.#updateIgnoringErrors(run, target, input, row, values, number)
       : this.#updateRow(run, target, input, row, values, number);
-    if (!this.#isSeenByOthers(target)) return changed;
+    if (!this.#isVisibleToLaterTargets(target)) return changed;
     return chain(changed, (isChanged) => {
       target.rows.show(input, values);
       return isChanged;
     });
   }
 
-  #isSeenByOthers(target: UpdateTarget): boolean {
+  #isVisibleToLaterTargets(target: UpdateTarget): boolean {
     return this.#targets.length > 1 && target === this.#targets[0] && !this.#hasRepeatedTable;
   }
 
   /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back, but not its BEFORE triggers. */
-  async #tryUpdate(
+  async #updateIgnoringErrors(
     run: UpdateExecution,
     target: UpdateTarget,
     input: readonly Datum[],

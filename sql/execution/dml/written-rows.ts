@@ -6,7 +6,11 @@
 import type { Key } from '../../../base/index.ts';
 import { recordRange, type TableInfo } from '../../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
-import { binlogNotesOf, decodeBinlogMetadata, placeOfBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import {
+  binlogMetadataRangeOf,
+  decodeBinlogMetadata,
+  metadataPositionOfKey,
+} from '../../schema/catalog/binlog-records.ts';
 
 export interface WrittenRow {
   readonly order: StatementOrder;
@@ -32,13 +36,13 @@ export function writtenRows(transaction: Transaction, table: TableInfo): readonl
     if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
     rows.push({ order, key, value: value ?? undefined });
   }
-  for (const [key, { value }] of transaction.writes?.(binlogNotesOf(transaction.startTs)) ?? []) {
+  for (const [key, { value }] of transaction.writes?.(binlogMetadataRangeOf(transaction.startTs)) ?? []) {
     const note = value === null ? undefined : decodeBinlogMetadata(key, value);
     if (note?.kind !== 'image') continue;
     isByKey = false;
     bytes += ROW_OVERHEAD_BYTES + note.key.length + (note.value?.length ?? 0);
     if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
-    rows.push({ order: placeOfBinlogNote(key)?.order ?? 0, key: note.key, value: note.value });
+    rows.push({ order: metadataPositionOfKey(key)?.order ?? 0, key: note.key, value: note.value });
   }
   return isByKey ? undefined : rows;
 }

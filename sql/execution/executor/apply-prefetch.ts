@@ -7,16 +7,16 @@
 import type { Key, KeyRange } from '../../../base/index.ts';
 import { type ApplyOptions, type Batch, type EvaluationContext, isClusteredKey } from '../../../engine/index.ts';
 import { BatchTooLargeError, MAX_BATCH_BYTES, type Prefetcher } from '../../../tikv-lite/index.ts';
-import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
+import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
 import {
-  findsRecords,
+  hasDynamicRanges,
   type PhysicalApply,
   type PhysicalPlan,
   type PhysicalPointGet,
   type PhysicalScan,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -34,7 +34,7 @@ const MAX_RANGES_PER_ROW = 4;
 function singleTableAccess(plan: PhysicalPlan): PhysicalScan | PhysicalPointGet | undefined {
   if (plan.kind === 'point-get') return plan;
   if (plan.kind === 'scan') {
-    const isSpecial = plan.skipping !== undefined || plan.givenBy !== undefined || findsRecords(plan);
+    const isSpecial = plan.skipping !== undefined || plan.givenBy !== undefined || hasDynamicRanges(plan);
     return isSpecial || plan.isColumnar === true ? undefined : plan;
   }
   const [child, other] = physicalChildren(plan);
@@ -61,7 +61,7 @@ export function compileApplyPrefetch(
 ): ((context: ExecutionContext) => ApplyOptions['prefetch']) | undefined {
   const isPredictable = plan.isSteady && plan.isRepeated && plan.bindings.length > 0;
   const scan = isPredictable && plan.placement?.guard === undefined ? singleTableAccess(plan.right) : undefined;
-  if (scan === undefined || pastReaderOf(scan.table) !== undefined) return undefined;
+  if (scan === undefined || historicalSnapshotOf(scan.table) !== undefined) return undefined;
   if (scan.kind === 'point-get') return compilePointPrefetch(plan, scan, takesAll);
   const limit = entriesToPrefetch(plan.right, scan);
   const locksAll =
@@ -69,7 +69,7 @@ export function compileApplyPrefetch(
     plan.mode.kind === 'join' &&
     plan.placement === undefined &&
     readsAllInput(plan.right) &&
-    !hasWholeKeys(scan);
+    !isUniqueKeyLookup(scan);
   let compiled: KeyRangeBuilder | undefined;
 
   /** Returns the ranges of each of the leading outer rows. */
@@ -138,7 +138,7 @@ function compilePointPrefetch(
       fetch: async (outer, from, end) => {
         if (end - from < MIN_ROWS_AHEAD) return end - from;
         if (locker?.transaction.lockAhead?.isReady === false) return 1;
-        await locker?.releaseAhead();
+        await locker?.releaseTentativeLocks();
         const byRow = evaluateForOuterRows(plan, context, outer, [from, end], (quiet) => keyOf(quiet) ?? []);
         try {
           const found = await prefetcher.keys(byRow.flat(), MAX_BATCH_BYTES);
@@ -153,7 +153,7 @@ function compilePointPrefetch(
         }
         return Math.max(byRow.length, UNBATCHED_ROWS_AFTER_FAILURE);
       },
-      close: () => locker?.releaseAhead(),
+      close: () => locker?.releaseTentativeLocks(),
     };
   };
 }
@@ -181,7 +181,7 @@ async function prefetchScan(
 ): Promise<void> {
   const codec = tableCodec(scan.table);
   const index = scan.index === undefined || scan.covering ? undefined : codec.indexCodec(scan.index);
-  const entries: Iterable<readonly [Key, Uint8Array]> = hasWholeKeys(scan)
+  const entries: Iterable<readonly [Key, Uint8Array]> = isUniqueKeyLookup(scan)
     ? await prefetcher.keys(ranges.map(({ start }) => start))
     : (await prefetcher.ranges(ranges, limit, scan.reverse, index?.layout)).flatMap(({ pairs }) =>
         pairs.map(({ key, value }) => [key, value] as const),

@@ -43,7 +43,7 @@ import type {
   PhysicalPlan,
   PhysicalScan,
 } from '../../planning/plan/physical-plan.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
 import { compileTableRowCount } from './counted-rows.ts';
@@ -65,22 +65,22 @@ import { compileTextSearch } from './text-search-operator.ts';
 import { compileVirtualScan } from './virtual-scan.ts';
 import { compileWindow } from './window-operator.ts';
 
-let watch: OperatorProfiler | undefined;
+let activeProfiler: OperatorProfiler | undefined;
 
 /** Instruments all plans compiled inside `compile`, for EXPLAIN ANALYZE. Other plans have no overhead. */
 export function compileInstrumented<T>(watched: OperatorProfiler | undefined, compile: () => T): T {
-  const before = watch;
-  watch = watched;
+  const before = activeProfiler;
+  activeProfiler = watched;
   try {
     return compile();
   } finally {
-    watch = before;
+    activeProfiler = before;
   }
 }
 
 /** Returns the instrumentation in effect, for alternative compilers. */
 export function currentProfiler(): OperatorProfiler | undefined {
-  return watch;
+  return activeProfiler;
 }
 
 /**
@@ -89,23 +89,23 @@ export function currentProfiler(): OperatorProfiler | undefined {
  */
 export type PlanCompiler = (plan: PhysicalPlan, compileOperators: () => OperatorFactory) => OperatorFactory | undefined;
 
-let other: PlanCompiler | undefined;
+let alternativeCompiler: PlanCompiler | undefined;
 
 /** Offers each subplan compiled inside `compile` to `compiler` first, from the top down. */
 export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
-  const before = other;
-  other = compiler;
+  const before = alternativeCompiler;
+  alternativeCompiler = compiler;
   try {
     return compile();
   } finally {
-    other = before;
+    alternativeCompiler = before;
   }
 }
 
 /** `goal` is the number of rows that the consumer is expected to take. */
 export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
-  const make = other?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
-  const watched = watch;
+  const make = alternativeCompiler?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
+  const watched = activeProfiler;
   return watched === undefined ? make : (context) => watched.watch(plan, make(context));
 }
 
@@ -201,7 +201,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
         new TopN(input, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
       if (plan.nearest !== undefined) {
         const input = yieldingIfExpensive(plan, compilePlan(plan.child));
-        return compileNearest(plan, plan.nearest, { input, neededRows: rowsTaken(range), topN });
+        return compileNearest(plan, plan.nearest, { input, neededRows: rowGoalOfLimit(range), topN });
       }
       const column = items[0]?.expression.plainColumn;
       if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
@@ -217,7 +217,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'limit': {
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
-      const child = compilePlan(plan.child, found === 'all' ? undefined : rowsTaken(range));
+      const child = compilePlan(plan.child, found === 'all' ? undefined : rowGoalOfLimit(range));
       return (context) =>
         new Limit(child(context), range(context), context.evaluation, foundRowsReporter(context, found));
     }
@@ -245,7 +245,9 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
  * row, and a table of the past is not served by the statement's reader.
  */
 function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
-  return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
+  return (
+    plan.kind === 'scan' && plan.lock === undefined && activeProfiler === undefined && !historicalSnapshotOf(plan.table)
+  );
 }
 
 function compileVectorCandidateScan(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
@@ -272,7 +274,7 @@ export function compileLimit(count: Expression, offset: Expression | undefined):
   });
 }
 
-function rowsTaken(range: LimitFunction): RowGoal {
+function rowGoalOfLimit(range: LimitFunction): RowGoal {
   return (context) => {
     const { count, offset } = range(context);
     return count + offset;
@@ -323,7 +325,7 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
       makeInner = () => spool.reader();
     }
     const { parameters } = context;
-    const forget = correlatedCtes.length === 0 ? undefined : () => forgetSpools(context, correlatedCtes);
+    const forget = correlatedCtes.length === 0 ? undefined : () => discardSpools(context, correlatedCtes);
     const prefetch = prefetchFor?.(context);
     const options = {
       ...fixed,
@@ -339,7 +341,10 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
 }
 
 /** Discards the results of correlated common table expressions that were materialized for the previous row. */
-export async function forgetSpools({ spools }: ExecutionContext, definitions: readonly CteDefinition[]): Promise<void> {
+export async function discardSpools(
+  { spools }: ExecutionContext,
+  definitions: readonly CteDefinition[],
+): Promise<void> {
   for (const definition of definitions) {
     await spools.get(definition)?.close();
     spools.delete(definition);

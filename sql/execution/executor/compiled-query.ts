@@ -15,7 +15,11 @@ import {
   openExecution,
   type RowAccess,
 } from './execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, evaluateInitialSubqueries } from './initial-subqueries.ts';
+import {
+  type CompiledInitialSubquery,
+  compileInitialSubqueries,
+  evaluateInitialSubqueries,
+} from './initial-subqueries.ts';
 
 export class CompiledQuery {
   readonly #outputTypes: readonly FieldType[];
@@ -30,7 +34,7 @@ export class CompiledQuery {
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#outputTypes = plan.columns.map((column) => column.type);
     this.#createOperator = compilePlan(plan);
-    this.#initialSubqueries = compileInitial(initial);
+    this.#initialSubqueries = compileInitialSubqueries(initial);
     this.#parameterSlotCount = slotCount;
     this.#rowAccessMode = access;
     this.#tableReadCount = access === 'read' && !readsTables ? 0 : countTableReads({ plan, initial });

@@ -1,7 +1,7 @@
 /** Counts the rows and bytes that a statement examines, for logs and resource groups. */
 
 import { bytesOfPairs, type KvPair } from '../../../base/index.ts';
-import { bytesOfPacked, type PackedRows } from '../../../engine/index.ts';
+import { type PackedRows, packedRowsBytes } from '../../../engine/index.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 
 type ExaminedCounters = Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
@@ -13,5 +13,5 @@ export function countExaminedPairs(statement: ExaminedCounters, pairs: readonly 
 
 export function countExaminedPackedRows(statement: ExaminedCounters, rows: Pick<PackedRows, 'count' | 'places'>): void {
   statement.rowsExamined += rows.count;
-  statement.bytesExamined += bytesOfPacked(rows);
+  statement.bytesExamined += packedRowsBytes(rows);
 }

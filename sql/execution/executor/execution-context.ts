@@ -13,7 +13,7 @@ import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { CteDefinition } from '../../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalVirtualScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import { StatementLocks } from '../../schema/table/statement-locks.ts';
@@ -118,7 +118,7 @@ export function withEvaluation(context: ExecutionContext, evaluation: Evaluation
 
 /** Makes an operator on `table` read the table's own snapshot, without locks, if it is a table of the past. */
 export function withTableSnapshot(table: TableInfo, factory: OperatorFactory): OperatorFactory {
-  const reader = pastReaderOf(table);
+  const reader = historicalSnapshotOf(table);
   if (reader === undefined) return factory;
   return (context) => factory(new ExecutionContext(context.statement, context.evaluation, reader, undefined, context));
 }

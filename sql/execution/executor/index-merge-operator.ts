@@ -136,7 +136,7 @@ function spatialRangeFinder(plan: PhysicalScan, { geometry, readsAllIf }: Spatia
       start = codec.entriesIn(sizeClassKeyRange(keyIn(first)), timeZone).end;
     }
     const entries = unionOfRanges(ranges).map((range) => codec.entriesIn(range, timeZone));
-    return [{ index: codec.index, ranges: entries, keeps: (entry) => window.meets(keyIn(entry)) }];
+    return [{ index: codec.index, ranges: entries, keeps: (entry) => window.mayIntersect(keyIn(entry)) }];
   };
 }
 

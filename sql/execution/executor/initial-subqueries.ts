@@ -14,7 +14,9 @@ export interface CompiledInitialSubquery extends Omit<PhysicalInitialSubquery, '
   readonly make: OperatorFactory;
 }
 
-export function compileInitial(subqueries: readonly PhysicalInitialSubquery[]): readonly CompiledInitialSubquery[] {
+export function compileInitialSubqueries(
+  subqueries: readonly PhysicalInitialSubquery[],
+): readonly CompiledInitialSubquery[] {
   return subqueries.map(({ plan, ...subquery }) => ({ ...subquery, make: compilePlan(plan) }));
 }
 
@@ -52,7 +54,7 @@ export type WriteContextFactory = (statement: StatementContext) => ValueOrPromis
  * Returns a function that opens the execution of a write statement and evaluates its initial subqueries. `source` is
  * the plan that finds the rows to change.
  */
-export function writeOpener(
+export function writeContextFactory(
   slotCount: number,
   subqueries: readonly CompiledInitialSubquery[],
   tableReads: number,

@@ -38,12 +38,12 @@ export class OperatorProfiler {
     this.#clock = clock;
   }
 
-  figuresOf(plan: PhysicalPlan): OperatorStatistics | undefined {
+  statisticsOf(plan: PhysicalPlan): OperatorStatistics | undefined {
     return this.#statistics.get(plan);
   }
 
   watch(plan: PhysicalPlan, operator: Operator): Operator {
-    return new InstrumentedOperator(operator, this.countFor(plan), this.#clock);
+    return new InstrumentedOperator(operator, this.ensureStatistics(plan), this.#clock);
   }
 
   nowMs(): number {
@@ -51,7 +51,7 @@ export class OperatorProfiler {
   }
 
   /** Returns a node's statistics, which alternative executors update directly. */
-  countFor(plan: PhysicalPlan): OperatorStatistics {
+  ensureStatistics(plan: PhysicalPlan): OperatorStatistics {
     return memoized(this.#statistics, plan, () => ({ loops: 0, rows: 0, firstMs: 0, totalMs: 0 }));
   }
 }

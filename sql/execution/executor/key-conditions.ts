@@ -14,12 +14,12 @@ import type { KeyCondition, KeyPartCondition } from '../../planning/plan/physica
 import { keyBound } from '../../schema/table/key-bounds.ts';
 import { type Interval, intersectAll, type KeyTree, MAX_KEY_SENTINEL, unionTrees } from './key-intervals.ts';
 import {
-  after,
   type CompiledValue,
   compileBound,
   compileValue,
   encodeKeyBounds,
   type KeyPartSpec,
+  prefixEnd,
   sortKeysAscending,
 } from './key-limits.ts';
 
@@ -123,7 +123,7 @@ function pointInterval(key: string): Interval {
 
 /** In a descending key, NULL has the largest encoding. */
 function endOfKeyPrefix(key: string): string {
-  return key === '\xff' ? MAX_KEY_SENTINEL : after(key);
+  return key === '\xff' ? MAX_KEY_SENTINEL : prefixEnd(key);
 }
 
 function range(start: string, end: string): readonly Interval[] {
@@ -165,7 +165,7 @@ function compileLike(
     if (next === undefined) return range(descending ? '' : part.minimum, MAX_KEY_SENTINEL);
     const from = flag + encodeBytes(start);
     const to = flag + encodeBytes(next);
-    return descending ? range(after(invertBytes(to)), after(invertBytes(from))) : range(from, to);
+    return descending ? range(prefixEnd(invertBytes(to)), prefixEnd(invertBytes(from))) : range(from, to);
   };
 }
 

@@ -12,11 +12,11 @@ import {
   type IndexInfo,
   isClusteredKey,
   isGlobalIndex,
-  keyUnder,
   NO_ROW,
-  storedIds,
+  physicalTableIds,
   type TableInfo,
   tablePrefix,
+  withTablePrefix,
 } from '../../../engine/index.ts';
 import { keyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
@@ -33,7 +33,7 @@ export function compileKey({ table, index, key, partitions }: PhysicalPointGet):
   const place = partitionFunction(table);
   const { offsets } = place;
   const parts = keyParts(table, index);
-  const prefixes = storedIds(table).map(tablePrefix);
+  const prefixes = physicalTableIds(table).map(tablePrefix);
   const { named } = partitions;
   const values: Datum[] = [];
   const found = compileTableKey(table, index, key, (position, value) => {
@@ -45,7 +45,7 @@ export function compileKey({ table, index, key, partitions }: PhysicalPointGet):
     if (whole === undefined) return undefined;
     const leaf = place.leafOf(values, context.timeZone);
     const prefix = named === undefined || named.includes(leaf) ? prefixes[leaf] : undefined;
-    return prefix && keyUnder(prefix, whole);
+    return prefix && withTablePrefix(prefix, whole);
   };
 }
 

@@ -76,19 +76,19 @@ export function encodeKeyBounds(
   if (highKey !== undefined && isPadded(part.type)) {
     const end = padSpaceUpperBound(highKey, part);
     return part.descending
-      ? { start: end, end: lowKey === undefined ? DESCENDING_NULL : after(lowKey) }
+      ? { start: end, end: lowKey === undefined ? DESCENDING_NULL : prefixEnd(lowKey) }
       : { start: lowKey ?? part.minimum, end };
   }
   const keepHigh = upper?.kind === 'value' && (part.prefix || !(high?.open ?? false) || !upper.exact);
   if (part.descending) {
     return {
-      start: highKey === undefined ? '' : keepHigh ? highKey : after(highKey),
-      end: lowKey === undefined ? DESCENDING_NULL : skipLow ? lowKey : after(lowKey),
+      start: highKey === undefined ? '' : keepHigh ? highKey : prefixEnd(highKey),
+      end: lowKey === undefined ? DESCENDING_NULL : skipLow ? lowKey : prefixEnd(lowKey),
     };
   }
   return {
-    start: lowKey === undefined ? part.minimum : skipLow ? after(lowKey) : lowKey,
-    end: highKey === undefined ? undefined : keepHigh ? after(highKey) : highKey,
+    start: lowKey === undefined ? part.minimum : skipLow ? prefixEnd(lowKey) : lowKey,
+    end: highKey === undefined ? undefined : keepHigh ? prefixEnd(highKey) : highKey,
   };
 }
 
@@ -112,7 +112,7 @@ export function sortKeysAscending(keys: string[]): readonly string[] {
 }
 
 /** Returns the end of the range of keys with this prefix. */
-export function after(key: string): string {
+export function prefixEnd(key: string): string {
   return prefixNextKey(key as Key) ?? `${key}\xff`;
 }
 
@@ -140,7 +140,7 @@ export function evaluateBound(
 }
 
 /** Returns the parts of the ranges that lie within `limits`. */
-export function within(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
+export function clampRanges(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
   return ranges.map((range) => clipRange(range, limits)).filter(({ start, end }) => end === undefined || start < end);
 }
 

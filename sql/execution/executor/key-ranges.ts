@@ -16,14 +16,19 @@ import {
   INT64_MIN,
   type IndexInfo,
   isGlobalIndex,
-  keyUnder,
   NO_ROW,
-  storedIds,
+  physicalTableIds,
   type TableInfo,
   type TimeZone,
   tablePrefix,
+  withTablePrefix,
 } from '../../../engine/index.ts';
-import { hasUnsignedSuffix, hasWholeKeys, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
+import {
+  hasUnsignedSuffix,
+  isUniqueKeyLookup,
+  type KeyPart,
+  rangeKeyParts,
+} from '../../planning/optimizer/access-path.ts';
 import { skipScanKeyParts } from '../../planning/optimizer/skipping-paths.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { KeyCondition, KeyRanges, PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
@@ -41,7 +46,7 @@ import {
   MIN_NOT_NULL,
   sortKeysAscending,
 } from './key-limits.ts';
-import { compilePartitions } from './partition-pruning.ts';
+import { compilePartitionPruner } from './partition-pruning.ts';
 
 /** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
 export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContext) => readonly KeyRange[] {
@@ -64,8 +69,8 @@ type KeyPartEncoder = (position: number, value: Datum, zone: TimeZone) => string
 export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): KeyRangeBuilder {
   const own = compileTableRanges(table, index, ranges);
   if (partitions === undefined || isGlobalIndex(index)) return own;
-  const chosen = compilePartitions(table, partitions);
-  const prefixes = storedIds(table).map(tablePrefix);
+  const chosen = compilePartitionPruner(table, partitions);
+  const prefixes = physicalTableIds(table).map(tablePrefix);
   return (context) => {
     const found = own(context);
     if (found.length === 0) return found;
@@ -74,7 +79,7 @@ export function compileRanges({ table, index, ranges, partitions }: PhysicalScan
 }
 
 function rangeWithPrefix(prefix: Key, { start, end }: KeyRange): KeyRange {
-  return { start: keyUnder(prefix, start), end: end && keyUnder(prefix, end) };
+  return { start: withTablePrefix(prefix, start), end: end && withTablePrefix(prefix, end) };
 }
 
 function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, ranges: KeyRanges): KeyRangeBuilder {
@@ -82,7 +87,7 @@ function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, rang
   const parts = rangeKeyParts(table, index);
   const [prefix, encode] = [keyPrefix(table, index), keyPartEncoder(table, index)];
   if (hasUnsignedSuffix(table, index)) return compileUnsignedSuffixRanges(parts, ranges, prefix, encode);
-  return compileKeyRanges(parts, ranges, prefix, encode, hasWholeKeys({ table, index, ranges }));
+  return compileKeyRanges(parts, ranges, prefix, encode, isUniqueKeyLookup({ table, index, ranges }));
 }
 
 /** Compiles the ranges of an index whose last part is an unsigned handle. Within a group, they are in value order. */
@@ -118,7 +123,7 @@ export function keyPrefix(table: TableInfo, index: IndexInfo | undefined): Key {
 }
 
 /** Stands for the unknown leading parts of a key while the ranges of its other parts are computed. */
-const ANY_GROUP = 'g';
+const GROUP_PREFIX_PLACEHOLDER = 'g';
 
 /** Compiles the ranges of a skip scan. The function that an execution gets returns those of one group by its key prefix. */
 export function compileSkipScanRanges(
@@ -127,13 +132,22 @@ export function compileSkipScanRanges(
 ): (context: EvaluationContext) => (group: Key) => readonly KeyRange[] {
   const encode = keyPartEncoder(table, index);
   const encodeRest: KeyPartEncoder = (position, value, zone) => encode(parts + position, value, zone);
-  const rangesOf = compileKeyRanges(skipScanKeyParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
+  const rangesOf = compileKeyRanges(
+    skipScanKeyParts(table, index).slice(parts),
+    ranges,
+    GROUP_PREFIX_PLACEHOLDER,
+    encodeRest,
+    false,
+  );
   return (context) => {
     const found = rangesOf(context);
     return (group) =>
       found.map(({ start, end }) => ({
-        start: (group + start.slice(ANY_GROUP.length)) as Key,
-        end: rangeEndKey(group, end?.startsWith(ANY_GROUP) === true ? end.slice(ANY_GROUP.length) : undefined),
+        start: (group + start.slice(GROUP_PREFIX_PLACEHOLDER.length)) as Key,
+        end: rangeEndKey(
+          group,
+          end?.startsWith(GROUP_PREFIX_PLACEHOLDER) === true ? end.slice(GROUP_PREFIX_PLACEHOLDER.length) : undefined,
+        ),
       }));
   };
 }
@@ -300,7 +314,7 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder 
     };
     const condition = compileKeyCondition(ranges.condition, space);
     if (type.unsigned) return (context) => unsignedRanges(prefix, condition(context));
-    const keepsKeys = hasWholeKeys({ table, index: undefined, ranges });
+    const keepsKeys = isUniqueKeyLookup({ table, index: undefined, ranges });
     return (context) => keyTreeToRanges(prefix, condition(context), 0, keepsKeys);
   }
   const minimum = type.unsigned ? 0n : INT64_MIN;

@@ -25,7 +25,7 @@ const CANDIDATE_GROWTH_FACTOR = 8;
 /** The radius of a search that has found all rows. */
 const UNBOUNDED_RADIUS = Number.MAX_VALUE;
 
-export interface NearestParts {
+export interface NearestSearchOperators {
   readonly input: OperatorFactory;
   /** Returns the limit plus the offset. */
   neededRows(context: ExecutionContext): number;
@@ -35,7 +35,11 @@ export interface NearestParts {
 /** Gives the scan about `count` candidates, or none for an exact search. Returns whether further rows could match. */
 type CandidateSearch = (context: ExecutionContext, count: number) => Promise<boolean>;
 
-export function compileNearest(plan: PhysicalTopN, nearest: NearestSearch, parts: NearestParts): OperatorFactory {
+export function compileNearest(
+  plan: PhysicalTopN,
+  nearest: NearestSearch,
+  parts: NearestSearchOperators,
+): OperatorFactory {
   const output = plan.columns.map(({ type }) => type);
   const propose = compileCandidateSearch(nearest);
   return (context) => new GeneratorOperator(output, () => nearestRows(parts, propose, context));
@@ -49,7 +53,7 @@ function compileCandidateSearch({ query, search, radiusSlot, bounds }: NearestSe
     givenRanges.delete(radiusSlot);
     parameters[radiusSlot] = UNBOUNDED_RADIUS;
     if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;
-    const view = statement.transaction.splitView?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
+    const view = statement.transaction.snapshotWithWrittenKeys?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
     if (view === undefined) return false;
     parameters[search.probe.querySlot] = queryOf([], evaluation);
     parameters[search.probe.countSlot] = count;
@@ -79,7 +83,7 @@ function nearestCandidates(batches: readonly Batch[], count: number): { keys: re
 }
 
 async function* nearestRows(
-  parts: NearestParts,
+  parts: NearestSearchOperators,
   propose: CandidateSearch,
   context: ExecutionContext,
 ): AsyncGenerator<Batch, void> {

@@ -5,14 +5,14 @@ import { type ColumnExpression, OrderedMerge } from '../../../engine/index.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
-import { compilePartitions } from './partition-pruning.ts';
+import { compilePartitionPruner } from './partition-pruning.ts';
 
 export function compilePartitionMerge(
   plan: PhysicalScan,
   order: readonly SortItem[],
   compile: (scan: PhysicalScan) => OperatorFactory,
 ): OperatorFactory {
-  const chosen = compilePartitions(plan.table, defined(plan.partitions, 'a merge reads a partitioned table'));
+  const chosen = compilePartitionPruner(plan.table, defined(plan.partitions, 'a merge reads a partitioned table'));
   const output = plan.columns.map(({ type }) => type);
   const keys = order.map(({ expression, descending }) => {
     const { index, type } = expression as ColumnExpression;

@@ -28,7 +28,7 @@ import {
 import { withImpliedRanges } from './implied-ranges/partition-condition.ts';
 import { compileKeyCondition, type KeyPartLayout } from './key-conditions.ts';
 import { type Interval, type KeyTree, MAX_KEY_SENTINEL } from './key-intervals.ts';
-import { after, MIN_NOT_NULL } from './key-limits.ts';
+import { MIN_NOT_NULL, prefixEnd } from './key-limits.ts';
 
 /** Returns positions in the table's `partitionLeaves`, in ascending order. */
 export type PartitionPruner = (context: EvaluationContext) => readonly number[];
@@ -36,7 +36,7 @@ export type PartitionPruner = (context: EvaluationContext) => readonly number[];
 /** Returns the positions of partitions, or of the subpartitions within each, or undefined for all. */
 type SingleLevelPruner = (context: EvaluationContext) => ReadonlySet<number> | undefined;
 
-export function compilePartitions(table: TableInfo, access: PartitionAccess): PartitionPruner {
+export function compilePartitionPruner(table: TableInfo, access: PartitionAccess): PartitionPruner {
   const partitioning = defined(table.partitioning, 'partition pruning is applied to a partitioned table');
   const leaves = partitionLeaves(partitioning);
   const named = access.named ?? leaves.map((_, at) => at);
@@ -47,13 +47,13 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
     count: number,
     known: KeyCondition | undefined,
   ): SingleLevelPruner | undefined => {
-    if (filters.length === 0) return compileChoice(table, chooser, count, known);
+    if (filters.length === 0) return compileLevelPruner(table, chooser, count, known);
     // The ranges for a partitioning function are moved to valid dates, so only their partitions can be intersected.
     const isByFunction = chooser.expression?.kind === 'call';
-    const direct = isByFunction ? compileChoice(table, chooser, count, known) : undefined;
+    const direct = isByFunction ? compileLevelPruner(table, chooser, count, known) : undefined;
     return (context) => {
       const condition = withImpliedRanges(isByFunction ? undefined : known, filters, table, chooser, context);
-      const [implied, allowed] = [compileChoice(table, chooser, count, condition)?.(context), direct?.(context)];
+      const [implied, allowed] = [compileLevelPruner(table, chooser, count, condition)?.(context), direct?.(context)];
       return implied && allowed ? new Set([...implied].filter((at) => allowed.has(at))) : (implied ?? allowed);
     };
   };
@@ -71,7 +71,7 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
   };
 }
 
-function compileChoice(
+function compileLevelPruner(
   table: TableInfo,
   chooser: PartitionSelector,
   count: number,
@@ -99,7 +99,7 @@ function compileChoice(
     const tree = compileKeyCondition(condition, space(undefined));
     return (context) => {
       const found = tree(context);
-      return found === undefined ? undefined : partsIn(chooser, encodedRangesOf('', found, 0));
+      return found === undefined ? undefined : partitionsInRanges(chooser, encodedRangesOf('', found, 0));
     };
   }
   const seen = new ValuesByEncodedKey();
@@ -108,7 +108,7 @@ function compileChoice(
   return (context) => {
     seen.clear();
     const found = tree(context);
-    return found === undefined ? undefined : walk.partsOf(found, seen);
+    return found === undefined ? undefined : walk.partitionsOf(found, seen);
   };
 }
 
@@ -129,7 +129,10 @@ function encodedRangesOf(prefix: string, tree: KeyTree | undefined, part: number
   });
 }
 
-function partsIn({ rule, bounds, listed }: PartitionSelector, ranges: readonly EncodedKeyRange[]): ReadonlySet<number> {
+function partitionsInRanges(
+  { rule, bounds, listed }: PartitionSelector,
+  ranges: readonly EncodedKeyRange[],
+): ReadonlySet<number> {
   const found = new Set<number>();
   if (rule.method === 'list') {
     for (const [key, at] of listed) {
@@ -183,7 +186,7 @@ class ValuesByEncodedKey {
 
   add(part: number, key: string, value: Datum): void {
     this.#valuesByKey.set(`${part}:${key}`, value);
-    this.#valuesBySuccessorKey.set(`${part}:${after(key)}`, value);
+    this.#valuesBySuccessorKey.set(`${part}:${prefixEnd(key)}`, value);
   }
 
   at(part: number, key: string): Datum | undefined {
@@ -210,7 +213,7 @@ class ValueEnumerator {
   }
 
   /** Returns the partitions, or undefined if the values are too many or unknown. */
-  partsOf(tree: KeyTree, seen: ValuesByEncodedKey): ReadonlySet<number> | undefined {
+  partitionsOf(tree: KeyTree, seen: ValuesByEncodedKey): ReadonlySet<number> | undefined {
     const found = new Set<number>();
     const row: Datum[] = [];
     let rows = 0;
@@ -281,7 +284,7 @@ class ValueEnumerator {
     const ranges = [{ start: keyOf('start') ?? MIN_NOT_NULL, end: (keyOf('end') ?? '') + MAX_KEY_SENTINEL }];
     const nothing = encodeKeyDatum(null, types[0] as FieldType);
     if (growth.mayBeNull || interval.start < MIN_NOT_NULL) ranges.push({ start: nothing, end: MIN_NOT_NULL });
-    for (const at of partsIn(this.#partitionSelector, ranges)) found.add(at);
+    for (const at of partitionsInRanges(this.#partitionSelector, ranges)) found.add(at);
     return true;
   }
 }

@@ -84,7 +84,7 @@ class PointGet implements Operator {
     const lock = effectiveRowLock(this.#compiledPointGet.plan.lock, locks);
     if (lock !== undefined && locks !== undefined) return this.#readLocked(new PointLocker(locks, lock), key);
     if (!this.#compiledPointGet.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
-    const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#index().layout);
+    const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#indexCodec().layout);
     return chain(fetched?.then(() => reader.get(key)) ?? reader.get(key), (entry) => {
       if (entry === undefined) return null;
       const record = this.#recordKey(key, entry);
@@ -104,13 +104,13 @@ class PointGet implements Operator {
     });
   }
 
-  #index(): IndexCodec {
+  #indexCodec(): IndexCodec {
     const { plan, codec } = this.#compiledPointGet;
     return codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
   }
 
   #recordKey(entryKey: Key, entry: Uint8Array): Key {
-    return this.#compiledPointGet.codec.recordKey(this.#index().decodeHandle(entryKey, entry));
+    return this.#compiledPointGet.codec.recordKey(this.#indexCodec().decodeHandle(entryKey, entry));
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {

@@ -88,6 +88,6 @@ export class PointLocker {
       mode: 'exclusive',
       waitTimeoutMs: waitTimeoutOf(this.#lock, this.#locks),
     });
-    return chain(reader.claimAll([key]), (found) => found.get(key));
+    return chain(reader.batchGetForUpdate([key]), (found) => found.get(key));
   }
 }

@@ -5,7 +5,7 @@
 
 import { defined } from '../../../base/index.ts';
 import type { Datum } from '../../../engine/index.ts';
-import { forgetSpools } from './compile-plan.ts';
+import { discardSpools } from './compile-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { type CompiledInitialSubquery, evaluateSubquery } from './initial-subqueries.ts';
 
@@ -34,7 +34,7 @@ export class RowSubqueries {
       parameters[slot] = await evaluateSubquery(subquery, context);
       // Common table expressions that were materialized for this row may depend on it.
       const added = [...spools.keys()].filter((definition) => !kept.has(definition));
-      if (added.length > 0) await forgetSpools(context, added);
+      if (added.length > 0) await discardSpools(context, added);
     };
   }
 }

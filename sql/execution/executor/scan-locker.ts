@@ -47,7 +47,7 @@ export function takesKeyLocks(lock: RowLock, locks: StatementLocks): boolean {
 export async function shareLockAvailableKeys(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
   for (let left = keys; ; ) {
     try {
-      await locks.shareKeys(left, 0);
+      await locks.shareLockKeys(left, 0);
       return left;
     } catch (error) {
       if (!(error instanceof TransactionError) || error.kind !== 'lock-not-available') throw error;
@@ -67,7 +67,7 @@ interface RowsAwaitingLock {
 }
 
 /** The single keys that a scan reads apart from its ranges. */
-export interface KeyReads {
+export interface ScanKeyLookups {
   /** Set if the index is not covering, so that the records must be read too. */
   readonly lookup: EntryLayout | undefined;
   /** Each range is exactly one full key. */
@@ -92,12 +92,23 @@ export class ScanLocker {
   #rowsAwaitingLock: RowsAwaitingLock | undefined;
 
   /** `wanted` is the number of rows that the plan above is expected to take. */
-  static of(plan: PhysicalScan, context: ExecutionContext, wanted: number, keys?: KeyReads): ScanLocker | undefined {
+  static of(
+    plan: PhysicalScan,
+    context: ExecutionContext,
+    wanted: number,
+    keys?: ScanKeyLookups,
+  ): ScanLocker | undefined {
     const lock = effectiveRowLock(plan.lock, context.locks);
     return lock && new ScanLocker(plan, lock, context, wanted, keys);
   }
 
-  private constructor(plan: PhysicalScan, lock: RowLock, context: ExecutionContext, wanted: number, keys?: KeyReads) {
+  private constructor(
+    plan: PhysicalScan,
+    lock: RowLock,
+    context: ExecutionContext,
+    wanted: number,
+    keys?: ScanKeyLookups,
+  ) {
     const locks = locksOf(context);
     const hasWholeKeys = keys?.hasWholeKeys === true;
     const lookup = keys?.lookup;
@@ -140,9 +151,9 @@ export class ScanLocker {
       index ? codec.recordKey(index.decodeHandle(key, value)) : key;
     const locks = this.#locks;
     const reader = defined(this.#reader, 'a scan that locks ranges has a locking reader');
-    await locks.releaseAhead();
+    await locks.releaseTentativeLocks();
     const { ts, reader: view } = reader.view;
-    let previews = await reader.preview(ranges);
+    let previews = await reader.prefetchRanges(ranges);
     const isExclusive = takesKeyLocks(this.#lock, locks);
     // The first range with rows is locked in the ordinary way, which gives the transaction its primary key.
     const firstWithRows = previews.findIndex(({ pairs }) => pairs.length > 0);
@@ -158,19 +169,20 @@ export class ScanLocker {
   }
 
   releaseAhead(): ValueOrPromise<void> {
-    return this.#locks.releaseAhead();
+    return this.#locks.releaseTentativeLocks();
   }
 
   /** Reads the keys of a list, which are records or the entries of a unique index. */
-  get listReader(): Pick<Reader, 'batchGet'> {
+  get keyListReader(): Pick<Reader, 'batchGet'> {
     return this.#plan.index === undefined ? this.recordReader : (this.#reader ?? this.#locks.first.reader);
   }
 
   get recordReader(): Pick<Reader, 'batchGet'> {
     const reader = this.#reader;
     if (reader === undefined || !this.#locksRecordKeys) return reader ?? this.#locks.first.reader;
-    if (this.#plan.index === undefined) return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
-    return { batchGet: (keys, maxBytes) => reader.claimExisting(keys, maxBytes) };
+    if (this.#plan.index === undefined)
+      return { batchGet: (keys, maxBytes) => reader.batchGetForUpdate(keys, maxBytes) };
+    return { batchGet: (keys, maxBytes) => reader.batchGetExistingForUpdate(keys, maxBytes) };
   }
 
   /** Whether `lockRows` needs the keys of the rows. */
@@ -184,7 +196,7 @@ export class ScanLocker {
   }
 
   /** Counts the pairs of a page. */
-  countRead(pairs: number): void {
+  countScannedPairs(pairs: number): void {
     if (this.#locksRanges) this.#lockedRowCount += pairs;
   }
 
@@ -197,18 +209,18 @@ export class ScanLocker {
     return this.#rowsAwaitingLock !== undefined;
   }
 
-  /** Returns the first of the rows that have passed the conditions, locked. `nextPending` returns the others. */
+  /** Returns the first of the rows that have passed the conditions, locked. `lockNextPendingBatch` returns the others. */
   lockRows(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     if (keys === undefined) {
       this.#returnedRowCount += batch.length;
       return batch;
     }
     this.#rowsAwaitingLock = { batch, keys, from: 0 };
-    return this.nextPending();
+    return this.lockNextPendingBatch();
   }
 
   /** Returns undefined if all rows were skipped. */
-  nextPending(): ValueOrPromise<Batch | undefined> {
+  lockNextPendingBatch(): ValueOrPromise<Batch | undefined> {
     const pending = this.#rowsAwaitingLock;
     if (pending === undefined) return undefined;
     const wanted = this.#locksRanges ? pending.keys.length : this.#maxRowsToLock();
@@ -243,7 +255,9 @@ export class ScanLocker {
     const skipLocked = this.#lock.wait === 'skip-locked';
     const waitTimeoutMs = waitTimeoutOf(this.#lock, locks);
     if (!takesKeyLocks(this.#lock, locks))
-      return skipLocked ? shareLockAvailableKeys(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
+      return skipLocked
+        ? shareLockAvailableKeys(locks, keys)
+        : chain(locks.shareLockKeys(keys, waitTimeoutMs), () => keys);
     const forUpdateTs = this.#reader?.view.ts ?? locks.forUpdateTs;
     const options = { forUpdateTs, waitTimeoutMs, skipLocked, isShared: this.#lock.kind === 'share' };
     return chain(locks.transaction.lockKeys(keys, options), ({ locked }) => locked);

@@ -33,8 +33,8 @@ import {
   timeSliced,
 } from '../../../engine/index.ts';
 import { KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
-import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
-import { findsRecords, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
+import { hasDynamicRanges, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
@@ -44,7 +44,7 @@ import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
-import { type KeyReads, ScanLocker } from './scan-locker.ts';
+import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
 import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 
@@ -53,7 +53,7 @@ const MAX_BATCH_ROWS = 1024;
 const MIN_ESTIMATED_BATCH_ROWS = 32;
 
 /** The state that all executions of one scan share. */
-export interface CompiledScan extends KeyReads {
+export interface CompiledScan extends ScanKeyLookups {
   readonly plan: PhysicalScan;
   readonly codec: TableCodec;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
@@ -75,7 +75,7 @@ export function compileScan(
   boundedColumn?: number,
 ): (context: ExecutionContext, bound?: TopNCutoff) => Operator {
   if (plan.skipping !== undefined) return compileSkipScan(plan, plan.skipping, (scan) => compileScan(scan, undefined));
-  if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
+  if (hasDynamicRanges(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
     return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
   const lookup =
@@ -96,7 +96,7 @@ export function compileScan(
     slowPredicate: firstSlow < 0 ? undefined : compileConjunction(plan.conditions.slice(firstSlow)),
     output: plan.columns.map((column) => column.type),
     lookup,
-    hasWholeKeys: hasWholeKeys(plan),
+    hasWholeKeys: isUniqueKeyLookup(plan),
   };
   const isScattered = hasManyRanges(plan) && plan.ordersUnsignedHandles !== true;
   return (context, bound) => {
@@ -163,7 +163,8 @@ class ScanOperator implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
-      if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
+      if (this.#locker?.hasPending === true)
+        return chain(this.#locker.lockNextPendingBatch(), (rows) => rows ?? this.next());
       if (this.#pendingRecordKeys?.isEmpty === false)
         return chain(this.#readRecords(this.#pendingRecordKeys), (rows) => rows ?? this.next());
       if (this.#rangeIndex === this.#prelockedRangesEnd && this.#rangeIndex < this.#ranges.length)
@@ -229,7 +230,7 @@ class ScanOperator implements Operator {
 
   /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
   #countRead(pairs: number): void {
-    this.#locker?.countRead(pairs);
+    this.#locker?.countScannedPairs(pairs);
     // An estimate that was too low has usually missed by little.
     this.#batchSize = this.#isEstimated ? this.#batchSize >> 2 : Math.min(MAX_BATCH_ROWS, this.#batchSize + pairs);
     this.#isEstimated = false;
@@ -266,7 +267,7 @@ class ScanOperator implements Operator {
     if (this.#scan.hasWholeKeys) {
       // One scanner serves all the ranges.
       this.#rangeIndex = this.#ranges.length - 1;
-      this.#scanner = new KeyListScanner(this.#locker?.listReader ?? this.#context.reader, this.#ranges);
+      this.#scanner = new KeyListScanner(this.#locker?.keyListReader ?? this.#context.reader, this.#ranges);
       return this.#scanner;
     }
     const reader = this.#locker ?? this.#context.reader;

@@ -5,7 +5,7 @@ import type { Operator } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
-import { findsRecords, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import { hasDynamicRanges, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import type { MetadataLocks } from '../../schema/catalog/metadata-locks.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
@@ -118,7 +118,9 @@ export function readsWholeTable(plan: PhysicalPlan): boolean {
   if (scan.kind !== 'scan') return physicalChildren(plan).some(readsWholeTable);
   // As in MySQL, reading in the order of the primary key counts as using that index.
   if (scan.providesOrder === true) return false;
-  return scan.index === undefined && scan.givenBy === undefined && !findsRecords(scan) && !isRestricted(scan.ranges);
+  return (
+    scan.index === undefined && scan.givenBy === undefined && !hasDynamicRanges(scan) && !isRestricted(scan.ranges)
+  );
 }
 
 /** Returns whether the plan outputs a table's rows unfiltered, so that a LIMIT above it stops the scan early. */

@@ -13,7 +13,7 @@ import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { GeneratorOperator } from './generator-operator.ts';
 import { MERGED_RANGES_SCAN_ID } from './index-merge-operator.ts';
-import { DESCENDING_NULL, MIN_NOT_NULL, within } from './key-limits.ts';
+import { clampRanges, DESCENDING_NULL, MIN_NOT_NULL } from './key-limits.ts';
 import { compileRanges, compileSkipScanRanges, keyPrefix } from './key-ranges.ts';
 
 /** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_PREFIX_BUDGET`. */
@@ -91,7 +91,7 @@ class SkipScan {
         await yieldOrInterrupt(evaluation);
         const group: Key | undefined = await this.#seekNextPrefix({ start, end });
         if (group === undefined) break;
-        for (const read of this.#readsForPrefix(group, within(rangesOf(group), { start, end })))
+        for (const read of this.#readsForPrefix(group, clampRanges(rangesOf(group), { start, end })))
           yield* this.#readRanges(read);
         start = prefixNextKey(group);
       }
@@ -118,7 +118,7 @@ class SkipScan {
     const reads: RangeRead[] = [];
     // The highest row also represents a group that has only NULLs.
     if (loose.max || part.type.nullable) reads.push({ ranges, rows: highest });
-    if (loose.min) reads.push({ ranges: within(ranges, notNullRange(group, part.descending)), rows: lowest });
+    if (loose.min) reads.push({ ranges: clampRanges(ranges, notNullRange(group, part.descending)), rows: lowest });
     return reads;
   }
 

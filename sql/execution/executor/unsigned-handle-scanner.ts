@@ -8,7 +8,7 @@
 import { type Key, type KeyRange, type KvPair, prefixNextKey } from '../../../base/index.ts';
 import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
-import { within } from './key-limits.ts';
+import { clampRanges } from './key-limits.ts';
 
 const HANDLE_BYTES = 8;
 /** The first byte of the handle 0. */
@@ -58,7 +58,7 @@ export class UnsignedHandleScanner implements Scanner {
     for await (const page of this.#read(range)) {
       const group = keyWithoutHandle(page.at(-1) as KvPair);
       // A backward scan meets the high handles of a group last, so they may lie beyond the page.
-      const [unread] = this.#reverse && group !== checked ? within([rangeAboveSignedMax(group)], range) : [];
+      const [unread] = this.#reverse && group !== checked ? clampRanges([rangeAboveSignedMax(group)], range) : [];
       checked = group;
       if (
         page.some(isAboveSignedMax) ||
@@ -78,10 +78,10 @@ export class UnsignedHandleScanner implements Scanner {
       const first = await firstPair(this.#reader, rest, this.#reverse);
       if (first === undefined) return;
       const group = keyWithoutHandle(first);
-      const halves = within([rangeUpToSignedMax(group), rangeAboveSignedMax(group)], rest);
+      const halves = clampRanges([rangeUpToSignedMax(group), rangeAboveSignedMax(group)], rest);
       for (const half of this.#reverse ? halves.toReversed() : halves) yield* this.#read(half);
       const beyond = this.#reverse ? { ...range, end: group } : { ...range, start: prefixNextKey(group) as Key };
-      [rest] = within([beyond], range);
+      [rest] = clampRanges([beyond], range);
     }
   }
 

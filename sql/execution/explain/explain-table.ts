@@ -22,7 +22,7 @@ import {
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
-import { compilePartitions } from '../executor/partition-pruning.ts';
+import { compilePartitionPruner } from '../executor/partition-pruning.ts';
 import { columnSource } from './column-names.ts';
 import { mergedIndexNames } from './index-merge-text.ts';
 
@@ -194,7 +194,7 @@ function partitionsRead({ table, partitions }: Access, evaluation: EvaluationCon
   const { partitioning } = table;
   if (partitioning === undefined || partitions === undefined) return null;
   const leaves = partitionLeaves(partitioning);
-  const prune = compilePartitions(table, partitions);
+  const prune = compilePartitionPruner(table, partitions);
   const names = prune(evaluation).map((at) => {
     const { partition, subpartition } = leaves[at] as (typeof leaves)[number];
     const { name, subpartitions } = partitioning.partitions[partition] as (typeof partitioning.partitions)[number];

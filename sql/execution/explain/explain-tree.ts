@@ -48,7 +48,7 @@ function renderTree({ text, plan, children }: ExplainNode, depth: number, watch:
 function costAndTimingText(plan: PhysicalPlan, watch: OperatorProfiler | undefined): string {
   const estimated = `  (cost=${formatNumber(explainCost(plan))} rows=${formatNumber(plan.estimatedRows)})`;
   if (watch === undefined) return estimated;
-  const figures = watch.figuresOf(plan);
+  const figures = watch.statisticsOf(plan);
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
   const { loops, rows, firstMs, totalMs } = figures;
   const time = `${formatNumber(firstMs / loops)}..${formatNumber(totalMs / loops)}`;

@@ -9,7 +9,7 @@ import { type EvaluationContext, type Expression, yieldOrInterrupt } from '../..
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { isRestricted, rangeExpressions } from '../../planning/plan/key-ranges.ts';
 import {
-  findsRecords,
+  hasDynamicRanges,
   type PhysicalPlan,
   type PhysicalScan,
   physicalChildren,
@@ -44,7 +44,7 @@ function isCountable(scan: PhysicalScan, { parameters }: EvaluationContext): boo
   // The later parameters come from subqueries and outer rows, and EXPLAIN computes neither.
   const isKnown = (value: Expression): boolean =>
     value.kind === 'call' ? value.args.every(isKnown) : value.kind !== 'parameter' || value.index < parameters.length;
-  const isPlain = scan.givenBy === undefined && scan.isColumnar !== true && !findsRecords(scan);
+  const isPlain = scan.givenBy === undefined && scan.isColumnar !== true && !hasDynamicRanges(scan);
   return isPlain && isRestricted(scan.ranges) && rangeExpressions(scan.ranges).every(isKnown);
 }
 

@@ -18,7 +18,7 @@ export interface FileFormat {
 
 const NON_ASCII = /[\x80-\xff]/;
 
-export function asBytes(text: string): string {
+export function toBinaryString(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
 
@@ -30,12 +30,12 @@ export function fileFormat(
   const { fieldsEnclosedBy: enclosure = '', fieldsEscapedBy: escapedBy = noBackslashEscapes ? '' : '\\' } = fields;
   if (enclosure.length > 1 || escapedBy.length > 1) throw sqlErrors.wrongFieldTerminators();
   return {
-    fieldTerminator: asBytes(fields.fieldsTerminatedBy ?? '\t'),
-    enclosure: asBytes(enclosure),
+    fieldTerminator: toBinaryString(fields.fieldsTerminatedBy ?? '\t'),
+    enclosure: toBinaryString(enclosure),
     isOptional: fields.fieldsOptionallyEnclosed,
-    escape: asBytes(escapedBy),
-    lineStart: asBytes(fields.linesStartingBy ?? ''),
-    lineTerminator: asBytes(fields.linesTerminatedBy ?? '\n'),
+    escape: toBinaryString(escapedBy),
+    lineStart: toBinaryString(fields.linesStartingBy ?? ''),
+    lineTerminator: toBinaryString(fields.linesTerminatedBy ?? '\n'),
   };
 }
 

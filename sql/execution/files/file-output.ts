@@ -4,7 +4,7 @@ import type { Batch } from '../../../engine/index.ts';
 
 export interface FileOutput {
   /** Encodes a batch, and yields the bytes that are ready in chunks of a good size for writing. */
-  piecesOf(batch: Batch): Iterable<Uint8Array>;
+  encodeBatch(batch: Batch): Iterable<Uint8Array>;
   /** Yields the bytes that follow the last row. */
   end(): Iterable<Uint8Array>;
 }

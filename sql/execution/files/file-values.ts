@@ -12,8 +12,8 @@ import {
   isBitString,
   type SqlError,
   sqlErrors,
-  textFunction,
   validPrefixBytes,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import { isCharacterString } from '../../protocol/mysql/messages/column-definition.ts';
 import { decimalText, realText } from '../../protocol/mysql/messages/value-text.ts';
@@ -31,7 +31,7 @@ function binaryString(bytes: Uint8Array): string {
 function displayFormatter(type: FieldType): (value: NonNullable<Datum>) => string {
   if (type.class === 'real') return (value) => realText(value as number, type);
   if (type.class === 'decimal') return (value) => decimalText(value, type);
-  return textFunction(type);
+  return valueFormatterOf(type);
 }
 
 /**

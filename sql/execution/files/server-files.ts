@@ -66,7 +66,7 @@ export class ServerFiles {
   }
 
   /** Returns the path for a new file. Throws 1290 if it is not allowed, and 1086 if it exists. */
-  async placeFor(name: string): Promise<string> {
+  async pathForNewFile(name: string): Promise<string> {
     const path = await this.#requireAllowedPath(name);
     try {
       await this.#files.describe(path);
@@ -77,7 +77,7 @@ export class ServerFiles {
     throw sqlErrors.fileExists(name);
   }
 
-  /** `path` must come from `placeFor`. Throws error 1, and writes may throw error 3. */
+  /** `path` must come from `pathForNewFile`. Throws error 1, and writes may throw error 3. */
   async create(path: string): Promise<WritableOutputFile> {
     const file = await mapFileError(path, sqlErrors.cannotCreateFile, this.#files.create(path));
     return {

@@ -112,7 +112,7 @@ export class BodyCompiler {
 
   /** Appends a step. `next` is where a CONTINUE handler resumes, by default the following step. */
   emit(step: Instruction, kind: InstructionKind, next?: JumpTarget): void {
-    const needs = this.context.rows?.takeNeeds() ?? [];
+    const needs = this.context.rows?.takeRequiredPrivileges() ?? [];
     const checked: Instruction = (run) => {
       run.host.checkPrivileges(needs);
       return step(run);

@@ -181,7 +181,7 @@ function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatem
     const assign = variable === undefined ? undefined : variableAssigner(variable);
     const { rows } = compiler.context;
     const storeNeeds =
-      variable !== undefined && rows?.rowOf(variable) !== undefined ? rows.needsOn(variable, 'UPDATE') : [];
+      variable !== undefined && rows?.rowOf(variable) !== undefined ? rows.privilegesFor(variable, 'UPDATE') : [];
     return (run: ProgramCallFrame): CallArgument => {
       const value = (): ValueOrPromise<TypedValue> => expression.evaluate(run);
       if (mayStore && variable !== undefined && assign !== undefined) {

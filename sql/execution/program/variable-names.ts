@@ -89,7 +89,7 @@ export class TriggerRows {
   readonly #database: string;
   readonly #table: TableInfo;
   readonly #event: TriggerInfo['event'];
-  /** The column privileges required since the last call of `takeNeeds`. */
+  /** The column privileges required since the last call of `takeRequiredPrivileges`. */
   readonly #requiredPrivileges: PrivilegeRequirement[] = [];
   /** Allocates a program variable. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
@@ -114,26 +114,26 @@ export class TriggerRows {
     const word = reference.schema === undefined ? reference.table?.name.toUpperCase() : undefined;
     if (word !== 'NEW' && word !== 'OLD') return undefined;
     const found = this.column(word, reference.name);
-    this.#requiredPrivileges.push(...this.needsOn(found.variable, 'SELECT'));
+    this.#requiredPrivileges.push(...this.privilegesFor(found.variable, 'SELECT'));
     return found;
   }
 
   /** Returns the column of NEW that a SET assigns to. Throws 1054 and 1363. */
   assigned(name: Identifier): Variable {
     const { variable } = this.column('NEW', name);
-    this.#requiredPrivileges.push(...this.needsOn(variable, 'UPDATE'));
+    this.#requiredPrivileges.push(...this.privilegesFor(variable, 'UPDATE'));
     return variable;
   }
 
   /** Returns the privilege that the definer needs to read or assign a column of NEW or OLD. */
-  needsOn({ name }: Variable, privilege: 'SELECT' | 'UPDATE'): readonly PrivilegeRequirement[] {
+  privilegesFor({ name }: Variable, privilege: 'SELECT' | 'UPDATE'): readonly PrivilegeRequirement[] {
     const needs: PrivilegeRequirement[] = [];
     requireColumnPrivilege(needs, privilege, { database: this.#database, table: this.#table.name }, name);
     return needs;
   }
 
   /** Returns and resets the privileges required by the step that is being compiled. */
-  takeNeeds(): readonly PrivilegeRequirement[] {
+  takeRequiredPrivileges(): readonly PrivilegeRequirement[] {
     return this.#requiredPrivileges.splice(0);
   }
 
@@ -167,7 +167,7 @@ export function variableOf({ scope, rows }: Names, reference: ColumnReference): 
 }
 
 /** The AST fields in which a name is always a column, never a variable. */
-const COLUMNS_ONLY: Readonly<Record<string, readonly string[]>> = {
+const COLUMN_NAME_FIELDS: Readonly<Record<string, readonly string[]>> = {
   batch: ['column'],
   insert: ['columns'],
   default: ['column'],
@@ -194,7 +194,7 @@ function replaceVariables<T>(
     }
     // An assignment of UPDATE or ON DUPLICATE KEY UPDATE has no kind.
     const kept =
-      kind === undefined && 'column' in node && 'value' in node ? ['column'] : (COLUMNS_ONLY[kind ?? ''] ?? []);
+      kind === undefined && 'column' in node && 'value' in node ? ['column'] : (COLUMN_NAME_FIELDS[kind ?? ''] ?? []);
     let changed: Record<string, unknown> | undefined;
     for (const [key, child] of Object.entries(node)) {
       const next = kept.includes(key) ? child : visit(child);

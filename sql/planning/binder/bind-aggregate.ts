@@ -93,7 +93,7 @@ export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): Sor
 export function bindOrdinalOrSortItem(binder: ExpressionBinder, values: Expression[], item: ast.OrderItem): SortItem {
   const { expression: ordinal, descending } = item;
   if (ordinal.kind !== 'integer') return bindSortItem(binder, item);
-  binder.context.fixLiteral(ordinal);
+  binder.context.pinLiteral(ordinal);
   const expression = values[Number(ordinal.value) - 1];
   if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
   return { expression, descending };

@@ -23,12 +23,12 @@ import type * as ast from '../../../parser/index.ts';
 import type { QueryExpression, Select } from '../../../parser/index.ts';
 import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { type HistoricalSchema, pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { type HistoricalSchema, historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
 import {
-  type GuardedTable,
   type PrivilegeRequirement,
+  type PrivilegeTargetTable,
   requireColumnPrivilege,
   type ViewRequirement,
 } from '../../statement/required-privileges.ts';
@@ -100,7 +100,7 @@ export interface PlanEnvironment {
 }
 
 /** Returns the table's name for privilege checks, or undefined for a temporary table, which needs no privileges. */
-export function privilegeTargetOf(database: string, table: TableInfo): GuardedTable | undefined {
+export function privilegeTargetOf(database: string, table: TableInfo): PrivilegeTargetTable | undefined {
   return isTemporaryTable(table) ? undefined : { database, table: table.name };
 }
 
@@ -252,13 +252,13 @@ export class BindContext {
   }
 
   /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
-  needsReplacedTable(table: GuardedTable | undefined): void {
+  requireReplacedTableAccess(table: PrivilegeTargetTable | undefined): void {
     if (table !== undefined && this.#isViewRedefined(table.database, table.table))
       this.#invokerPrivileges.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */
-  inPast<T>(catalog: HistoricalSchema, bind: () => T): T {
+  withHistoricalSchema<T>(catalog: HistoricalSchema, bind: () => T): T {
     return this.#withEnvironment({ ...this.#environment, catalog }, bind);
   }
 
@@ -276,7 +276,7 @@ export class BindContext {
    * Records that the statement uses a table. The privileges derived from the AST normally include it already. If the
    * name resolved differently there, SELECT is required here, so that no table is used unchecked.
    */
-  needsTable(guarded: GuardedTable | undefined): void {
+  requireTableAccess(guarded: PrivilegeTargetTable | undefined): void {
     if (guarded === undefined) return;
     const { needs } = this.#environment;
     const { database, table } = guarded;
@@ -285,7 +285,7 @@ export class BindContext {
   }
 
   /** FOR UPDATE blocks writers, so it requires a privilege that could block them anyway. */
-  needsLock(guarded: GuardedTable | undefined): void {
+  requireLockPrivilege(guarded: PrivilegeTargetTable | undefined): void {
     if (guarded === undefined) return;
     const anyOf = {
       privileges: ['UPDATE', 'DELETE'],
@@ -295,16 +295,21 @@ export class BindContext {
     this.#environment.needs.push({ kind: 'table', ...guarded, ...anyOf });
   }
 
-  needsDelete(guarded: GuardedTable | undefined): void {
+  requireDeletePrivilege(guarded: PrivilegeTargetTable | undefined): void {
     if (guarded !== undefined) this.#environment.needs.push({ kind: 'table', ...guarded, privileges: ['DELETE'] });
   }
 
   /** Requires a privilege on a column. `isWildcard` means that the column comes from the expansion of `*`. */
-  needsColumn(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
-    this.needsNamed(column.relation.guarded, column.name, privilege, isWildcard);
+  requireColumnAccess(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
+    this.requireNamedColumnAccess(column.relation.guarded, column.name, privilege, isWildcard);
   }
 
-  needsNamed(table: GuardedTable | undefined, column: string, privilege: ColumnPrivilege, isWildcard = false): void {
+  requireNamedColumnAccess(
+    table: PrivilegeTargetTable | undefined,
+    column: string,
+    privilege: ColumnPrivilege,
+    isWildcard = false,
+  ): void {
     if (table !== undefined) requireColumnPrivilege(this.#environment.needs, privilege, table, column, isWildcard);
   }
 
@@ -341,7 +346,7 @@ export class BindContext {
   }
 
   /** Records that the plan is valid only for this value of a literal. Other nodes are ignored. */
-  fixLiteral(node: object): void {
+  pinLiteral(node: object): void {
     if ('slot' in node && typeof node.slot === 'number' && node.slot >= 0) this.fixedSlots.add(node.slot);
   }
 
@@ -398,9 +403,9 @@ export class BindContext {
   }
 
   /** Records the use of a table. Throws 1137 if the statement uses a temporary table twice. */
-  mention(table: TableInfo, alias: string): void {
+  recordTableUse(table: TableInfo, alias: string): void {
     // Nothing can change the past, so its tables need no locks.
-    if (pastReaderOf(table) !== undefined) return;
+    if (historicalSnapshotOf(table) !== undefined) return;
     if (!isTemporaryTable(table)) {
       this.namedTables.add(table.id);
       return;

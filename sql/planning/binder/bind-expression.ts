@@ -20,7 +20,14 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { isLiteral, quoteIdentifier } from '../../../parser/index.ts';
 import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
-import { COMPARISON_OPERATORS, columnOf, columnUids, coveredBy, isVolatile, uidsOf } from '../plan/expressions.ts';
+import {
+  COMPARISON_OPERATORS,
+  columnOf,
+  columnUids,
+  isVolatile,
+  readsOnlyColumns,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import { type PendingApply, pendingApplyOfValue } from '../plan/plan-builders.ts';
 import { bindAggregate } from './bind-aggregate.ts';
@@ -108,7 +115,7 @@ function hasBranches(node: ast.Expression): boolean {
 }
 
 /** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
-function asBytes(expression: Expression): Expression {
+function toBinaryUnderNamesBinary(expression: Expression): Expression {
   if (expression.type.collation !== setNamesBinaryCollation) return expression;
   const coercibility = coercibilityOf(expression);
   if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };
@@ -170,7 +177,7 @@ export class ExpressionBinder implements EnclosingClause {
           ? this.#bindNode(node)
           : (bindIndexedExpression(this, indexed, node, () => this.#bindNode(node)) ??
             withMultiValuedIndexColumns(this, node, this.#bindNode(node)));
-      return asBytes(this.context.expansion.expression(bound));
+      return toBinaryUnderNamesBinary(this.context.expansion.expression(bound));
     } finally {
       this.context.branchDepth -= branches;
     }
@@ -264,7 +271,7 @@ export class ExpressionBinder implements EnclosingClause {
     if (aliased !== undefined) return aliased;
     const found = this.block.scope.find(reference, this.clause);
     if (found !== undefined) return this.#columnOf(found);
-    if (aliases === 'of rows') return this.#aliasOfRows(reference) ?? this.#bindOuterColumn(reference);
+    if (aliases === 'of rows') return this.#resolveUngroupedAlias(reference) ?? this.#bindOuterColumn(reference);
     const fallback = aliases === 'fallback' ? this.#resolveSelectAlias(reference) : undefined;
     return fallback ?? this.#bindOuterColumn(reference);
   }
@@ -273,9 +280,9 @@ export class ExpressionBinder implements EnclosingClause {
    * Resolves an alias in the arguments of an aggregate. Throws 1111 if it cannot be computed from the FROM columns
    * alone.
    */
-  #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
+  #resolveUngroupedAlias(reference: ast.ColumnReference): Expression | undefined {
     const aliased = this.#resolveSelectAlias(reference);
-    if (aliased === undefined || coveredBy(aliased, uidsOf(this.block.scope.columns))) return aliased;
+    if (aliased === undefined || readsOnlyColumns(aliased, uidsOf(this.block.scope.columns))) return aliased;
     throw sqlErrors.invalidGroupFuncUse();
   }
 
@@ -299,7 +306,7 @@ export class ExpressionBinder implements EnclosingClause {
   /** Binds DEFAULT(c) in a query, where c is a table column. */
   #defaultOf(reference: ast.ColumnReference | undefined): Expression {
     const found = reference === undefined ? undefined : this.block.scope.find(reference, this.clause);
-    if (found !== undefined) this.context.needsColumn(found);
+    if (found !== undefined) this.context.requireColumnAccess(found);
     const origin = found?.origin;
     if (reference === undefined || origin === undefined) {
       throw sqlErrors.badField(reference === undefined ? 'DEFAULT' : displayName(reference), this.clause);
@@ -318,22 +325,22 @@ export class ExpressionBinder implements EnclosingClause {
    */
   #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
     const aliased = this.#resolveSelectAlias(reference);
-    const group = this.block.scope.among(grouped).find(reference, this.clause);
+    const group = this.block.scope.restrictedTo(grouped).find(reference, this.clause);
     if (group !== undefined) {
       const column = this.#columnOf(group);
       const { name } = reference.name;
       if (reference.table === undefined) {
-        this.block.aliases.warnOfAnother(column, name, this.clause, this.context.warnings);
+        this.block.aliases.warnIfAmbiguous(column, name, this.clause, this.context.warnings);
       }
       return column;
     }
     if (aliased !== undefined) return this.#rejectWindowAlias(aliased, reference);
-    const column = this.block.scope.among(selected).find(reference, this.clause);
+    const column = this.block.scope.restrictedTo(selected).find(reference, this.clause);
     return column === undefined ? undefined : this.#columnOf(column);
   }
 
   #columnOf(found: ScopeColumn): Expression {
-    this.context.needsColumn(found);
+    this.context.requireColumnAccess(found);
     const column: Expression = {
       kind: 'column',
       index: found.uid,
@@ -354,7 +361,7 @@ export class ExpressionBinder implements EnclosingClause {
     if (this.block.outer === undefined && reference.table === undefined) {
       // SELECT is required on an unknown column of the first table, so that a user who may not read the whole table
       // cannot learn which columns exist.
-      this.context.needsNamed(this.block.scope.relations[0]?.guarded, reference.name.name, 'SELECT');
+      this.context.requireNamedColumnAccess(this.block.scope.relations[0]?.guarded, reference.name.name, 'SELECT');
     }
     const hasTables = this.block.outer !== undefined || this.block.scope.relations.length > 0;
     if (reference.table !== undefined && !hasTables) throw sqlErrors.unknownTable(reference.table.name, this.clause);
@@ -382,7 +389,7 @@ export class ExpressionBinder implements EnclosingClause {
   findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
     const found = CLAUSES_EXPOSING_ALIASES.has(this.clause) ? this.#resolveSelectAlias(reference) : undefined;
     if (found === undefined) {
-      if (reference.table === undefined) this.block.aliases.refuseComing(reference.name.name);
+      if (reference.table === undefined) this.block.aliases.rejectForwardReference(reference.name.name);
       return undefined;
     }
     const uids = columnUids(found);

@@ -107,7 +107,7 @@ function bindTableReference(
 
 function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseTable): BoundFrom {
   const { past, mayReadPast } = context.environment;
-  if (reference.asOf !== undefined && past !== undefined) return bindPastTable(context, block, reference, past);
+  if (reference.asOf !== undefined && past !== undefined) return bindHistoricalTable(context, block, reference, past);
   if (reference.asOf !== undefined && mayReadPast !== true) {
     throw sqlErrors.invalidAsOf(
       'as of timestamp is allowed only in a standalone query, in INSERT ... SELECT and in CREATE TABLE ... SELECT.',
@@ -124,7 +124,7 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
   const virtual = catalog.virtualTable(database, name);
   if (virtual !== undefined) {
     const relation = { alias, database: database.toLowerCase(), guarded: { database, table: name } };
-    context.needsTable(relation.guarded);
+    context.requireTableAccess(relation.guarded);
     const { columns, offsets, scope } = tableColumns(context, virtual.info, relation, false);
     return { plan: { kind: 'virtual-source', columns, offsets, database, alias, table: virtual }, scope };
   }
@@ -132,12 +132,12 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
   if (table === undefined)
     throw catalog.hasDatabase(database) ? missingTable(database, name) : sqlErrors.badDb(database);
   rejectMergeTable(table);
-  if (table.view === undefined) context.mention(table, alias);
+  if (table.view === undefined) context.recordTableUse(table, alias);
   const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
   const lock = rowLock(alias, block.locking);
-  context.needsTable(relation.guarded);
-  if (table.view === undefined) context.needsReplacedTable(relation.guarded);
-  if (lock?.kind === 'update') context.needsLock(relation.guarded);
+  context.requireTableAccess(relation.guarded);
+  if (table.view === undefined) context.requireReplacedTableAccess(relation.guarded);
+  if (lock?.kind === 'update') context.requireLockPrivilege(relation.guarded);
   if (reference.sample !== undefined) {
     const host: CompatibilityHost = {
       variable: (name) => context.environment.variable('session', name),
@@ -153,7 +153,7 @@ function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseT
 }
 
 /** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */
-function bindPastTable(
+function bindHistoricalTable(
   context: BindContext,
   block: QueryBlock,
   reference: ast.BaseTable,
@@ -165,7 +165,7 @@ function bindPastTable(
     sqlErrors.invalidAsOf(`'${name.name}' has no history: it is not a permanent table or a view.`);
   const current = catalog.table(schema?.name ?? currentDatabase ?? '', name.name);
   if (current !== undefined && isTemporaryTable(current)) throw notStored();
-  const bound = context.inPast(past, () =>
+  const bound = context.withHistoricalSchema(past, () =>
     bindTable(context, { ...block, locking: [] }, { ...reference, asOf: undefined }),
   );
   if (bound.plan.kind === 'virtual-source' || bound.plan.kind === 'cte-reference') throw notStored();
@@ -233,7 +233,11 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
 }
 
 /** Throws 1176 if a hint of any kind names an invisible index. */
-function refuseInvisible({ environment }: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): void {
+function rejectInvisibleIndexHints(
+  { environment }: BindContext,
+  table: TableInfo,
+  hints: readonly ast.IndexHint[],
+): void {
   for (const { name } of hints.flatMap((hint) => hint.indexes)) {
     if (!table.indexes.some((index) => index.invisible && index.name.toLowerCase() === name.toLowerCase())) continue;
     const switches = String(environment.variable('session', 'optimizer_switch').value);
@@ -243,7 +247,7 @@ function refuseInvisible({ environment }: BindContext, table: TableInfo, hints: 
 
 function indexHints(context: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): IndexHints {
   if (hints.length === 0) return noIndexHints;
-  refuseInvisible(context, table, hints);
+  rejectInvisibleIndexHints(context, table, hints);
   const names = (action: ast.IndexHint['action']): string[] | undefined => {
     const chosen = hints.filter((hint) => hint.action === action && (hint.scope ?? 'join') === 'join');
     if (chosen.length === 0) return undefined;
@@ -291,7 +295,7 @@ function bindDerived(
     ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
     : siblingBlock(block, block.ctes);
   const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
-  const bound = materializedRows(context, reference, query);
+  const bound = materializeIfNeeded(context, reference, query);
   for (const uid of inner.correlated) block.correlated.add(uid);
   if (left !== undefined) for (const column of left.scope.columns) block.correlated.delete(column.uid);
   const relation = { alias: reference.alias.name, database: '' };
@@ -300,7 +304,7 @@ function bindDerived(
   return asRelation(bound, names, relation);
 }
 
-function materializedRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
+function materializeIfNeeded(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
   if (!isMaterializedQuery(query, bound)) return bound;
   const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
   return readCte(context, { definition, output: bound.output }, alias.name);
@@ -398,7 +402,7 @@ function withFullJoinScope(
   const names = commonColumnNames(reference, one, other);
   if (names.length === 0) return { plan, scope: both };
   const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name)));
-  for (const column of sources.flat()) context.needsColumn(column);
+  for (const column of sources.flat()) context.requireColumnAccess(column);
   const values = sources.map((pair) => context.call('coalesce', pair.map(columnOf)));
   const common = values.map(({ type }, i) =>
     computedColumn({ uid: context.nextUid(), type, name: sources[i]?.[0]?.name ?? '' }, { alias: '', database: '' }),

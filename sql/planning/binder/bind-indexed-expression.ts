@@ -135,9 +135,9 @@ function matchIndexedExpression(
     ({ text: known, column }) => known === text && named.every((other) => isOfSameRow(other, column)),
   );
   if (found.length === 0) return found;
-  for (const column of named) context.needsColumn(column);
+  for (const column of named) context.requireColumnAccess(column);
   // The expression matches the index only with these literals.
-  for (const part of treeNodes(node)) context.fixLiteral(part);
+  for (const part of treeNodes(node)) context.pinLiteral(part);
   return found;
 }
 

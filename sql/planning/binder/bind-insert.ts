@@ -85,7 +85,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     throw sqlErrors.notSupportedYet('ON DUPLICATE KEY UPDATE with shoal_copied_rows');
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
-  context.mention(table, table.name);
+  context.recordTableUse(table, table.name);
   const source = unwrapRowConstructors(node.source);
   const isEmpty =
     source.kind === 'rows' && !hasColumnList(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
@@ -125,10 +125,10 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindOnDuplicateKeyUpdate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
-    context.needsNamed(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
+    context.requireNamedColumnAccess(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
     return bound;
   });
-  const atFirstDuplicate = deferIfReading(context, earlierSubqueries, table);
+  const atFirstDuplicate = deferSubqueriesReadingTable(context, earlierSubqueries, table);
   requireBaseTablePrivileges(target, offsets, {
     replace: node.replace,
     changed: onDuplicate.map(({ offset }) => offset),
@@ -156,7 +156,11 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
 }
 
 /** If an initial subquery from position `from` on reads the table, makes them all run on demand and returns their slots. */
-function deferIfReading({ initialSubqueries }: BindContext, from: number, table: TableInfo): readonly number[] {
+function deferSubqueriesReadingTable(
+  { initialSubqueries }: BindContext,
+  from: number,
+  table: TableInfo,
+): readonly number[] {
   const deferred = initialSubqueries.slice(from).filter(({ inputs }) => inputs === undefined);
   if (!deferred.some(({ plan }) => readsTable(plan, table.id))) return [];
   for (const subquery of deferred)
@@ -222,7 +226,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
   const offsets = hasOnlyVariables ? [] : targetOffsets({ columns }, target);
   if (!hasOnlyVariables) requireWritePrivileges(context, named, columns === undefined ? [] : offsets);
   context.reserveUids(table.columns.length);
-  const binder = rowBinder(context, tableScope(named, named.table.name, 0), defaultsOf(context, named));
+  const binder = rowBinder(context, tableScope(named, named.table.name, 0), defaultAndValuesResolver(context, named));
   const sets = node.assignments.map((assignment) => {
     const offset = columnOffset(named.table, assignment.column);
     requireWritePrivileges(context, named, [offset]);
@@ -263,7 +267,7 @@ function requireWritePrivileges(
   const isWildcard = offsets.length === 0;
   for (const { name, offset } of table.columns) {
     if (isWildcard || offsets.includes(offset)) {
-      context.needsNamed(privilegeTargetOf(database, table), name, 'INSERT', isWildcard);
+      context.requireNamedColumnAccess(privilegeTargetOf(database, table), name, 'INSERT', isWildcard);
     }
   }
 }
@@ -302,7 +306,7 @@ function* bindRows(
   offsets: readonly number[],
 ): Steps<ValuesRows> {
   const { table } = target;
-  const binder = rowBinder(context, tableScope(target, table.name, 0), defaultsOf(context, target));
+  const binder = rowBinder(context, tableScope(target, table.name, 0), defaultAndValuesResolver(context, target));
   const bindRow = (row: readonly ast.Expression[], at: number): InsertItem[] => {
     if (row.length !== offsets.length) throw sqlErrors.wrongValueCountOnRow(at + 1);
     return row.map((item, k) => bindItem(binder, item, table, offsets[k] ?? -1));
@@ -390,14 +394,14 @@ function tableScope(
  * Resolves DEFAULT(c) to the column's default. VALUES(c) is meaningful only in ON DUPLICATE KEY UPDATE and is NULL
  * elsewhere.
  */
-export function defaultsOf(
+export function defaultAndValuesResolver(
   context: BindContext,
   { database, table }: WriteTarget,
   insertedBase?: number,
 ): DefaultAndValuesResolver {
   const reads = (reference: ast.ColumnReference): number => {
     const offset = columnOffset(table, reference);
-    context.needsNamed(privilegeTargetOf(database, table), table.columns[offset]?.name ?? '', 'SELECT');
+    context.requireNamedColumnAccess(privilegeTargetOf(database, table), table.columns[offset]?.name ?? '', 'SELECT');
     return offset;
   };
   return {
@@ -431,7 +435,7 @@ function bindOnDuplicateKeyUpdate(
     const names = rowAliasColumnNames(node, target, node.rowAlias.columns);
     scope = scope.join(tableScope(named, node.rowAlias.name.name, base, names));
   }
-  const binder = rowBinder(context, scope, defaultsOf(context, named, base));
+  const binder = rowBinder(context, scope, defaultAndValuesResolver(context, named, base));
   const offset = columnOffset(table, assignment.column);
   return { offset, value: bindItem(binder, assignment.value, table, offset) };
 }

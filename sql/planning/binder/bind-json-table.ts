@@ -15,7 +15,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { JsonTablePlan, PlanColumn } from '../plan/logical-plan.ts';
-import { applyPending, keep, lateralJoin, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
+import { applyPending, keepColumns, lateralJoin, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import type { BoundFrom, QueryBlock } from './block.ts';
@@ -44,7 +44,7 @@ export function bindJsonTable(
   const column: PlanColumn = { uid: context.nextUid(), type: table.document.type, name: 'document' };
   const source = project(applyPending(oneRow, applies), [column], [table.document]);
   const rows = { ...table, document: columnOf(column) };
-  return { plan: keep(lateralJoin(source, rows, false), table.columns), scope };
+  return { plan: keepColumns(lateralJoin(source, rows, false), table.columns), scope };
 }
 
 class JsonTableColumnBinder {

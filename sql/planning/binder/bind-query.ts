@@ -16,13 +16,13 @@ import { isSameUnion, plainSelect } from '../../../parser/index.ts';
 import { freshColumns } from '../optimizer/optimizer-context.ts';
 import { columnOf, isVolatile } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation } from '../plan/logical-plan.ts';
-import { applyPending, keep, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keepColumns, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
 import { bindOrdinalOrSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindLimit } from './bind-limit.ts';
-import { bindSelect, type QueryTail } from './bind-select.ts';
+import { bindSelect, type TrailingClauses } from './bind-select.ts';
 import {
   type BoundQuery,
   type CteBinding,
@@ -35,7 +35,7 @@ import { isMaterializedQuery, roundMaterialized } from './materialization.ts';
 import { checkRecursiveStep, countCteReferences } from './recursive-step.ts';
 import { FromScope } from './scope.ts';
 
-const NO_TRAILING_CLAUSES: QueryTail = { orderBy: [], limit: undefined, locking: [] };
+const NO_TRAILING_CLAUSES: TrailingClauses = { orderBy: [], limit: undefined, locking: [] };
 
 /** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
 export function bindQuery(context: BindContext, node: ast.QueryExpression, block: QueryBlock): BoundQuery {
@@ -45,7 +45,7 @@ export function bindQuery(context: BindContext, node: ast.QueryExpression, block
   });
 }
 
-function bindBody(context: BindContext, body: ast.QueryBody, block: QueryBlock, tail: QueryTail): BoundQuery {
+function bindBody(context: BindContext, body: ast.QueryBody, block: QueryBlock, tail: TrailingClauses): BoundQuery {
   switch (body.kind) {
     case 'select':
       return bindSelect(context, block, body, tail);
@@ -90,7 +90,12 @@ function checkGlobalOrder(orderBy: readonly ast.OrderItem[], aggregateError: (po
 }
 
 /** Applies ORDER BY and LIMIT to a query result. Only its output columns are visible. */
-function applyTrailingClauses(context: BindContext, block: QueryBlock, bound: BoundQuery, tail: QueryTail): BoundQuery {
+function applyTrailingClauses(
+  context: BindContext,
+  block: QueryBlock,
+  bound: BoundQuery,
+  tail: TrailingClauses,
+): BoundQuery {
   let plan = bound.plan;
   const applies: PendingApply[] = [];
   if (tail.orderBy.length > 0) {
@@ -102,7 +107,7 @@ function applyTrailingClauses(context: BindContext, block: QueryBlock, bound: Bo
     plan = sort(applyPending(plan, applies), order);
   }
   plan = bindLimit(context, plan, tail.limit);
-  return { plan: applies.length > 0 ? keep(plan, bound.plan.columns) : plan, output: bound.output };
+  return { plan: applies.length > 0 ? keepColumns(plan, bound.plan.columns) : plan, output: bound.output };
 }
 
 /* ------------------------------------------------------------------ VALUES and set operations */
@@ -211,12 +216,12 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Qu
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
     const recursive = clause.recursive && countCteReferences(table.query, key) > 0;
-    const before = context.expansion.namedQueries;
+    const before = context.expansion.namedQueryCount;
     const bindIn = (ctes: CteScope | undefined): BoundQuery =>
       roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, ctes)));
     const bound = recursive ? bindRecursiveCte(context, table, block, level) : bindIn(level);
-    const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
-    const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
+    const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueryCount - before };
+    const isCheap = !recursive && binding.definition.isKept !== true && isSingleTablePipeline(bound.plan);
     // Rebinding excludes this WITH clause from the scope, because a later CTE may have the same name as the table that
     // is read.
     const another = (): CteBinding => cteBinding(table, bindIn(block.ctes));
@@ -232,9 +237,9 @@ function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBin
 }
 
 /** Returns whether the plan is a deterministic filter or projection of a single table. */
-function isOneTable(plan: LogicalPlan): boolean {
-  if (plan.kind === 'selection') return !plan.conditions.some(isVolatile) && isOneTable(plan.child);
-  if (plan.kind === 'projection') return !plan.expressions.some(isVolatile) && isOneTable(plan.child);
+function isSingleTablePipeline(plan: LogicalPlan): boolean {
+  if (plan.kind === 'selection') return !plan.conditions.some(isVolatile) && isSingleTablePipeline(plan.child);
+  if (plan.kind === 'projection') return !plan.expressions.some(isVolatile) && isSingleTablePipeline(plan.child);
   return plan.kind === 'data-source';
 }
 

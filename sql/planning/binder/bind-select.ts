@@ -17,7 +17,7 @@ import {
   rewrite,
 } from '../plan/expressions.ts';
 import type { LogicalPlan, SortItem, WindowPlan } from '../plan/logical-plan.ts';
-import { applyPending, callColumn, keep, type PendingApply, select } from '../plan/plan-builders.ts';
+import { applyPending, callColumn, keepColumns, type PendingApply, select } from '../plan/plan-builders.ts';
 import { expressionsOf, mapWindow } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -28,14 +28,14 @@ import type { AggregateCollector, BoundQuery, QueryBlock, WindowCollector } from
 import {
   type BlockExpressions,
   columnIdsUsedBy,
-  type PendingRows,
+  type PlanWithPendingApplies,
   partitionApplies,
   type SelectItem,
   type SortRequest,
   splitApplies,
 } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
-import { outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { outputColumnIds, readsInBranch, withSubqueryOperands } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
 import { planGroupBy } from './grouping.ts';
 import { applyHints } from './optimizer-hints.ts';
@@ -46,12 +46,17 @@ import { whereConditions } from './where-conditions.ts';
 const MAX_RESULT_COLUMNS = 65_536;
 
 /** ORDER BY, LIMIT and locking of the query expression around the block. */
-export type QueryTail = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'locking'>;
+export type TrailingClauses = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'locking'>;
 
 /** The subqueries found in a block's expressions, grouped by the stage that computes them. */
 type SubqueriesByStage = Record<'where' | 'group' | 'select' | 'having', PendingApply[]>;
 
-export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Select, tail: QueryTail): BoundQuery {
+export function bindSelect(
+  context: BindContext,
+  block: QueryBlock,
+  node: ast.Select,
+  tail: TrailingClauses,
+): BoundQuery {
   const bound = bindFrom(context, block, node.from, tail.locking);
   const { scope } = bound;
   let plan = applyHints(bound.plan, node, context);
@@ -137,13 +142,13 @@ function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], grou
 function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
   const items: SelectItem[] = [];
   for (const [i, item] of node.items.entries()) {
-    block.aliases.comes(node.items, i);
+    block.aliases.setUnboundItems(node.items, i);
     const bound = item.kind === 'wildcard' ? expandWildcard(binder, node, item) : [bindSelectItem(block, item, binder)];
     const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
     for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
     items.push(...bound);
   }
-  block.aliases.comes([], 0);
+  block.aliases.setUnboundItems([], 0);
   // Only tables created by earlier versions can lack a visible column. A client would read zero columns as "no result
   // set".
   if (items.length === 0) throw sqlErrors.noTablesUsed();
@@ -156,7 +161,7 @@ function expandWildcard(binder: ExpressionBinder, node: ast.Select, item: ast.Se
   if (node.from.length === 0) throw sqlErrors.noTablesUsed();
   const columns = block.scope.expand(item.schema?.name, item.table?.name);
   if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
-  for (const column of columns) context.needsColumn(column, 'SELECT', true);
+  for (const column of columns) context.requireColumnAccess(column, 'SELECT', true);
   return columns.map((column) => ({
     expression: columnOf(column),
     name: column.name,
@@ -230,7 +235,7 @@ function bindGroupBy(
   ]);
   return (node.groupBy?.items ?? []).map(({ expression }) => {
     const ordinal = ordinalOf(expression);
-    if (ordinal !== undefined) context.fixLiteral(expression);
+    if (ordinal !== undefined) context.pinLiteral(expression);
     const bound =
       ordinal === undefined
         ? (resolveAmbiguousColumn(options.block, expression) ?? binder.bind(expression))
@@ -238,7 +243,7 @@ function bindGroupBy(
     if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
     if (readsAnyColumn(bound, later)) throw sqlErrors.wrongGroupField(groupByItemName(expression, items));
     if (expression.kind === 'column' && expression.table === undefined) {
-      options.block.aliases.warnOfAnother(bound, expression.name.name, clause, context.warnings);
+      options.block.aliases.warnIfAmbiguous(bound, expression.name.name, clause, context.warnings);
     }
     return bound;
   });
@@ -288,7 +293,7 @@ function bindOrderBy(
   return orderBy.map((node, i) => {
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
-      options.context.fixLiteral(node.expression);
+      options.context.pinLiteral(node.expression);
       const item = items[ordinal - 1];
       if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
       return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };
@@ -332,16 +337,20 @@ function rewriteBlockExpressions(stage: BlockExpressions, over: ExpressionMap): 
 }
 
 /** Returns the plan with the conditions of HAVING or QUALIFY, and the subqueries that are still to be applied. */
-function addFilter(context: BindContext, rows: PendingRows, conditions: readonly Expression[]): PendingRows {
+function addFilter(
+  context: BindContext,
+  rows: PlanWithPendingApplies,
+  conditions: readonly Expression[],
+): PlanWithPendingApplies {
   if (conditions.length === 0) return rows;
   const { plan: child, applies } = rows;
   const [used, others] = splitApplies(applies, columnIdsUsedBy(conditions, []));
   const plan = select(applyPending(child, used), conditions);
   const placed = outputColumnIds(orderSensitiveApplies(context, used, conditions).keys());
-  if (!withOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
+  if (!withSubqueryOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
     return { plan, applies: others };
   // A row can pass without a result for an aliased subquery, so the select list runs that again.
-  return { plan: keep(plan, child.columns), applies };
+  return { plan: keepColumns(plan, child.columns), applies };
 }
 
 /** Adds each window above the subqueries that its expressions read. */
@@ -350,7 +359,7 @@ function addWindows(
   child: LogicalPlan,
   { windows }: WindowCollector,
   applies: readonly PendingApply[],
-): PendingRows {
+): PlanWithPendingApplies {
   if (windows.length === 0) return { plan: child, applies };
   const placed = orderSensitiveApplies(context, applies, []);
   const computed = new Set(windows.flatMap(({ calls }) => calls.map(({ uid }) => uid)));

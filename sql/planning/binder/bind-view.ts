@@ -26,7 +26,7 @@ export function viewDatabase(view: TableInfo, database: string): string {
 }
 
 /** Returns the settings under which the view's definition is bound, independent of the current session. */
-export function settingsOf(view: TableInfo, database: string): ViewSettings {
+export function viewSettingsOf(view: TableInfo, database: string): ViewSettings {
   const collation = view.view?.collationConnection;
   return {
     currentDatabase: viewDatabase(view, database),
@@ -37,7 +37,7 @@ export function settingsOf(view: TableInfo, database: string): ViewSettings {
 /** Runs `bind` with the settings of a view, and with its definer's privileges unless it has SQL SECURITY INVOKER. */
 function inView<T>(context: BindContext, table: TableInfo, database: string, query: object, bind: () => T): T {
   const { security, definer } = table.view ?? {};
-  const settings = settingsOf(table, database);
+  const settings = viewSettingsOf(table, database);
   const requirement = { database, view: table.name, definer: security === 'INVOKER' ? undefined : definer };
   return context.inView(requirement, settings, () => {
     context.environment.needs.push(...readPrivileges(query, settings.currentDatabase));

@@ -6,11 +6,11 @@ import {
   type Expression,
   isNumeric,
   isTemporal,
+  padToCommonScale,
   resolveRangeBound,
   resolveWindowFunction,
   roundedToDeclaredScale,
   sqlErrors,
-  withAllDigits,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { isExecutionConstant, mapSortItems, sameExpressions } from '../plan/expressions.ts';
@@ -35,16 +35,16 @@ export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunctio
   const { windows } = binder.options;
   const isInPlace = windows !== undefined && binder.clause !== 'having clause';
   if (!isInPlace || node.over === undefined) throw sqlErrors.windowInvalidWindowFuncUse(node.name);
-  if (node.kind === 'window-function') refuseUnsupported(node);
+  if (node.kind === 'window-function') rejectUnsupportedOptions(node);
   const inner = binder.with({ windows: undefined, aliases: 'none' });
-  const args = inner.with({ fixLiterals: true }).bindAll(node.args).map(withAllDigits).map(roundedToDeclaredScale);
+  const args = inner.with({ fixLiterals: true }).bindAll(node.args).map(padToCommonScale).map(roundedToDeclaredScale);
   const position = args[COUNT_ARGUMENT_INDEXES[node.name] ?? -1];
   if (position !== undefined && !isValidCountArgument(position)) throw sqlErrors.wrongArguments(node.name);
   const distinct = node.kind === 'aggregate' && node.distinct;
   const descriptor = resolveWindowFunction(node.name, args, { distinct }, binder.context.resolveOptions);
   const specification = resolveWindow(windows, node.over);
   const name = node.over.kind === 'window-name' ? node.over.name.name : UNNAMED_WINDOW;
-  const window = findWindow(inner, windows, specification, name);
+  const window = findOrAddWindow(inner, windows, specification, name);
   const uid = binder.context.nextUid();
   window.calls.push({ uid, descriptor });
   return { kind: 'column', index: uid, type: descriptor.type, name: node.name };
@@ -59,7 +59,7 @@ function isValidCountArgument(argument: Expression): boolean {
 }
 
 /** Rejects standard SQL options that MySQL does not support. */
-function refuseUnsupported({ fromLast, nulls }: ast.WindowFunction): void {
+function rejectUnsupportedOptions({ fromLast, nulls }: ast.WindowFunction): void {
   if (fromLast) throw sqlErrors.notSupportedYet('FROM LAST');
   if (nulls === 'ignore') throw sqlErrors.notSupportedYet('IGNORE NULLS');
 }
@@ -94,7 +94,7 @@ function inheritWindowSpec(
   return { ...parent, orderBy: [...parent.orderBy, ...specification.orderBy], frame: specification.frame };
 }
 
-function findWindow(
+function findOrAddWindow(
   binder: ExpressionBinder,
   windows: WindowCollector,
   specification: ast.WindowSpecification,

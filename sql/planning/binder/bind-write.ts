@@ -12,13 +12,13 @@ import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { ColumnResolver } from '../optimizer/resolve.ts';
 import { argumentsOf, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, fixedSelect, keep, type PendingApply, select, sort } from '../plan/plan-builders.ts';
+import { applyPending, keepColumns, type PendingApply, pinnedSelect, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext, PlanEnvironment } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
-import { defaultsOf } from './bind-insert.ts';
+import { defaultAndValuesResolver } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindWith } from './bind-query.ts';
 import { newBlock, type QueryBlock } from './block.ts';
@@ -110,7 +110,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode): WriteRowSour
   const from = { ...bound, plan: applyHints(bound.plan, { hints }, context) };
   context.mergedViews = undefined;
   block.scope = from.scope;
-  for (const target of deleted) context.needsDelete(targetRelation(from.scope, target).guarded);
+  for (const target of deleted) context.requireDeletePrivilege(targetRelation(from.scope, target).guarded);
   const written = tablesOf(from.plan, from.scope);
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
@@ -139,7 +139,7 @@ function applyWhereConditions(
     uids.filter((own) => readsAnyColumn(condition, own)).length === 1;
   const early = conditions.filter((condition) => !isLate(condition));
   const filtered = select(plan, [...early.filter(isKeyComparison), ...early.filter((item) => !isKeyComparison(item))]);
-  return fixedSelect(filtered, conditions.filter(isLate));
+  return pinnedSelect(filtered, conditions.filter(isLate));
 }
 
 function isKeyComparison(condition: Expression): boolean {
@@ -188,7 +188,7 @@ function* finishWritePlan(
   for (const uid of reads) wanted.add(uid);
   const columns = [...wanted].flatMap((uid) => available.get(uid) ?? []);
   const locked = lockTargets(plan, new Set<LogicalPlan>(targets), lock);
-  return yield* planLogical(keep(locked, columns), source.context);
+  return yield* planLogical(keepColumns(locked, columns), source.context);
 }
 
 function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarget {
@@ -219,7 +219,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const assignments = node.assignments.map((assignment) => {
     const column = source.block.scope.find(assignment.column, 'field list');
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
-    source.context.needsColumn(column, 'UPDATE');
+    source.context.requireColumnAccess(column, 'UPDATE');
     const { target, offset } = writtenColumn(source, column);
     // The hidden row id can only be read.
     if (offset < 0) throw sqlErrors.nonUpdatableColumn(column.name);
@@ -230,7 +230,11 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
       throw sqlErrors.nonDefaultValueForGeneratedColumn(info.name, target.table.name);
     }
     const applies: PendingApply[] = [];
-    const binder = source.binder.with({ clause: 'field list', special: defaultsOf(source.context, target), applies });
+    const binder = source.binder.with({
+      clause: 'field list',
+      special: defaultAndValuesResolver(source.context, target),
+      applies,
+    });
     const given = isDefault
       ? undefined
       : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));

@@ -60,7 +60,7 @@ export function splitApplies(
 }
 
 /** The rows of a block, and the subqueries that have not been applied to them yet. */
-export interface PendingRows {
+export interface PlanWithPendingApplies {
   readonly plan: LogicalPlan;
   readonly applies: readonly PendingApply[];
 }

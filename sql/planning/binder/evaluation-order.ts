@@ -13,7 +13,7 @@ import { applyPending, type PendingApply, select } from '../plan/plan-builders.t
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply } from './block-expressions.ts';
-import { EvaluationSteps, outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { EvaluationSteps, outputColumnIds, readsInBranch, withSubqueryOperands } from './evaluation-steps.ts';
 import { cannotWarnOrFail, type Effects, effectsOf } from './subquery-effects.ts';
 
 export function fixEvaluationOrder(root: LogicalPlan, context: BindContext): LogicalPlan {
@@ -87,7 +87,7 @@ export function orderSensitiveApplies(
 ): Map<PendingApply, Effects> {
   const placed = new Map<PendingApply, Effects>();
   const results = new Set<number>();
-  const all = withOperands(expressions, applies);
+  const all = withSubqueryOperands(expressions, applies);
   for (const pending of applies) {
     const effects = effectsOf(context, pending);
     const readsPlaced = results.size > 0 && [...columnsOfApply(pending)].some((uid) => results.has(uid));

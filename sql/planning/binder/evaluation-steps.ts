@@ -50,7 +50,10 @@ export function readsInBranch(expression: Expression, uids: ReadonlySet<number>)
 }
 
 /** Returns the expressions, and the arguments and comparisons of their subqueries, which can have branches too. */
-export function withOperands(expressions: readonly Expression[], applies: readonly PendingApply[]): Expression[] {
+export function withSubqueryOperands(
+  expressions: readonly Expression[],
+  applies: readonly PendingApply[],
+): Expression[] {
   const operands = applies.flatMap(({ mode, plan }) => [
     ...(mode.kind === 'quantified' ? [mode.comparison] : []),
     ...(plan.kind === 'stored-call' || plan.kind === 'values' ? expressionsOf(plan) : []),
@@ -174,7 +177,7 @@ export class EvaluationSteps {
   /** Adds a step that evaluates the expression, and returns its column. */
   #materializeExpression(expression: Expression, guard: BranchCondition | undefined): Expression {
     const step = pendingApplyOfValue(expression, () => this.#context.nextUid());
-    this.#inPlace(step, guard, isVolatile(expression) ? 'ordered' : 'may fail');
+    this.#addInPlaceApply(step, guard, isVolatile(expression) ? 'ordered' : 'may fail');
     const { type } = expression;
     return { ...columnOf(step.output[0] as PlanColumn), type, coercibility: coercibilityOf(expression) };
   }
@@ -203,7 +206,7 @@ export class EvaluationSteps {
     const isMovable = effects === 'may fail' || (effects === 'side effects' && isPredicate);
     const isFree = !this.#preservesEvaluationOrder && (effects === 'none' || (guard === undefined && isMovable));
     if (isFree) this.plan = apply(this.plan, plan, mode, output);
-    else this.#inPlace({ mode, plan, output }, guard, effects);
+    else this.#addInPlaceApply({ mode, plan, output }, guard, effects);
     this.#latestStepBySubquery.set(pending, { guard, output });
     return output;
   }
@@ -231,7 +234,7 @@ export class EvaluationSteps {
     return moved.size === 0 ? plan : mapExpressions(plan, (expression) => substituteColumns(expression, moved));
   }
 
-  #inPlace({ mode, plan, output }: PendingApply, guard: BranchCondition | undefined, effects: Effects): void {
+  #addInPlaceApply({ mode, plan, output }: PendingApply, guard: BranchCondition | undefined, effects: Effects): void {
     const placement = {
       guard: guard?.condition,
       isSequential: needsSequentialEvaluation(effects),

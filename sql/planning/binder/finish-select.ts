@@ -7,9 +7,9 @@
 import {
   coercibilityOf,
   type Expression,
+  padToCommonScale,
   roundedToDeclaredScale,
   sqlErrors,
-  withAllDigits,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import {
@@ -22,7 +22,7 @@ import {
   uidsOf,
 } from '../plan/expressions.ts';
 import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { aggregation, applyPending, keep, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { aggregation, applyPending, keepColumns, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { sortKeys } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLimit } from './bind-limit.ts';
@@ -31,17 +31,17 @@ import {
   type BlockExpressions,
   columnIdsUsedBy,
   columnsOfApply,
-  type PendingRows,
+  type PlanWithPendingApplies,
   partitionApplies,
   splitApplies,
 } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
-import { outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { outputColumnIds, readsInBranch, withSubqueryOperands } from './evaluation-steps.ts';
 import { anyValueCalls, qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
 import { needsSequentialEvaluation } from './subquery-effects.ts';
 
-export interface SelectEnd {
+export interface FinalSelectStages {
   readonly context: BindContext;
   readonly scope: FromScope;
   readonly stage: BlockExpressions;
@@ -54,7 +54,7 @@ export interface SelectEnd {
   readonly aggregates: readonly AggregateCall[];
 }
 
-export function finishSelect(end: SelectEnd, rows: PendingRows): BoundQuery {
+export function finishSelect(end: FinalSelectStages, rows: PlanWithPendingApplies): BoundQuery {
   const child = applyPending(rows.plan, rows.applies);
   const own = uidsOf(child.columns);
   const visible = end.stage.items.map(({ expression, name }) =>
@@ -76,7 +76,12 @@ export function finishSelect(end: SelectEnd, rows: PendingRows): BoundQuery {
 }
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
-function outputColumn(end: SelectEnd, own: ReadonlySet<number>, expression: Expression, name: string): PlanColumn {
+function outputColumn(
+  end: FinalSelectStages,
+  own: ReadonlySet<number>,
+  expression: Expression,
+  name: string,
+): PlanColumn {
   const { type } = expression;
   const coercibility = coercibilityOf(expression);
   if (expression.kind === 'column' && own.has(expression.index))
@@ -85,24 +90,27 @@ function outputColumn(end: SelectEnd, own: ReadonlySet<number>, expression: Expr
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
-function withMaterializedRounding({ distinct, stage: { windows } }: SelectEnd, expression: Expression): Expression {
+function withMaterializedRounding(
+  { distinct, stage: { windows } }: FinalSelectStages,
+  expression: Expression,
+): Expression {
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
-function selectListExpressions(end: SelectEnd): Expression[] {
+function selectListExpressions(end: FinalSelectStages): Expression[] {
   return end.stage.items.map(({ expression }) =>
-    withMaterializedRounding(end, end.isKept ? withAllDigits(expression) : expression),
+    withMaterializedRounding(end, end.isKept ? padToCommonScale(expression) : expression),
   );
 }
 
-function applyLimit(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
+function applyLimit(end: FinalSelectStages, plan: LogicalPlan): LogicalPlan {
   return bindLimit(end.context, plan, end.limit);
 }
 
 /** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
 function projectAfterSortAndLimit(
-  end: SelectEnd,
-  rows: PendingRows,
+  end: FinalSelectStages,
+  rows: PlanWithPendingApplies,
   visible: readonly PlanColumn[],
 ): LogicalPlan | undefined {
   const { items, sorts, windows } = end.stage;
@@ -117,7 +125,7 @@ function projectAfterSortAndLimit(
   const placed = orderSensitiveApplies(end.context, rows.applies, [...values, ...keys]);
   const ofKeys = outputColumnIds(forKeys.filter((pending) => placed.has(pending)));
   const isShared = [...columnIdsUsedBy(values, others)].some((uid) => ofKeys.has(uid));
-  if (isShared && withOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;
+  if (isShared && withSubqueryOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;
   const hasEffects = others.some((pending) => needsSequentialEvaluation(placed.get(pending) ?? 'none'));
   const maySkipErrors = end.limit !== undefined && others.some((pending) => placed.has(pending));
   if (!isVolatileList && !hasEffects && !maySkipErrors) return undefined;
@@ -130,7 +138,11 @@ function projectAfterSortAndLimit(
   return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end));
 }
 
-function projectBeforeSortAndLimit(end: SelectEnd, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
+function projectBeforeSortAndLimit(
+  end: FinalSelectStages,
+  child: LogicalPlan,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
   const own = uidsOf(child.columns);
   const hidden: PlanColumn[] = [];
   const expressions = selectListExpressions(end);
@@ -143,7 +155,7 @@ function projectBeforeSortAndLimit(end: SelectEnd, child: LogicalPlan, visible: 
     return { expression: columnOf(column), descending: item.descending };
   });
   const plan = applyLimit(end, sort(project(child, [...visible, ...hidden], expressions), sortItems));
-  return hidden.length > 0 ? keep(plan, visible) : plan;
+  return hidden.length > 0 ? keepColumns(plan, visible) : plan;
 }
 
 /* ------------------------------------------------------------------ DISTINCT */
@@ -152,7 +164,7 @@ function projectBeforeSortAndLimit(end: SelectEnd, child: LogicalPlan, visible: 
  * Builds DISTINCT with ORDER BY. Without ONLY_FULL_GROUP_BY, an unselected sort column takes its value from the first
  * of the duplicate rows.
  */
-function distinctRows(end: SelectEnd, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
+function distinctRows(end: FinalSelectStages, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
   const selected = end.stage.items.map((item) => item.expression);
   const own = uidsOf(child.columns);
   const known = uidsOf(visible);
@@ -177,21 +189,26 @@ function distinctRows(end: SelectEnd, child: LogicalPlan, visible: readonly Plan
   const rows = project(child, [...visible, ...hidden], [...selectListExpressions(end), ...hidden.map(columnOf)]);
   if (hidden.length === 0) return applyLimit(end, sort({ kind: 'distinct', child: rows, columns: visible }, sortItems));
   const firstRows = aggregation(rows, visible.map(columnOf), visible, anyValueCalls(end.context, hidden));
-  return keep(applyLimit(end, sort({ ...firstRows, columns: rows.columns }, sortItems)), visible);
+  return keepColumns(applyLimit(end, sort({ ...firstRows, columns: rows.columns }, sortItems)), visible);
 }
 
 /**
  * Returns whether `node` counts as selected. Under ONLY_FULL_GROUP_BY only columns and aliases do, not a repeated
  * expression.
  */
-function isSelected({ context, aggregates }: SelectEnd, selected: Expression, node: Expression): boolean {
+function isSelected({ context, aggregates }: FinalSelectStages, selected: Expression, node: Expression): boolean {
   if (selected === node) return true;
   const isColumn = node.kind === 'column' && !aggregates.some(({ uid }) => uid === node.index);
   return (isColumn || !context.environment.sqlMode.onlyFullGroupBy) && sameExpression(selected, node);
 }
 
 /** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
-function checkDistinctOrderBy(end: SelectEnd, selected: ReadonlySet<number>, uid: number, position: number): void {
+function checkDistinctOrderBy(
+  end: FinalSelectStages,
+  selected: ReadonlySet<number>,
+  uid: number,
+  position: number,
+): void {
   const { context, scope, aggregates, anyValues } = end;
   if (!context.environment.sqlMode.onlyFullGroupBy || anyValues.has(uid)) return;
   const args = aggregates.find((call) => call.uid === uid)?.descriptor.args;

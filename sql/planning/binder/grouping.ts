@@ -8,10 +8,10 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  padToCommonScale,
   resolveAggregate,
   roundedToDeclaredScale,
   sqlErrors,
-  withAllDigits,
   withoutComputedScale,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
@@ -82,7 +82,7 @@ function groupWithoutRollup(request: GroupByPlanInput): Grouping {
   }
   const { anyValues, ...rewritten } = rewriteOverGroups(request, groups, undefined);
   const aggregates = [...roundGroupedArguments(child, request.groupBy, request.aggregates), ...anyValues];
-  const keys = groups.map((group) => roundedToDeclaredScale(withAllDigits(group.expression)));
+  const keys = groups.map((group) => roundedToDeclaredScale(padToCommonScale(group.expression)));
   const outputs = groups.map((group) => group.output);
   return { plan: aggregation(child, keys, outputs, aggregates), ...rewritten };
 }
@@ -94,7 +94,7 @@ function rewriteOverGroups(
   rolledUp: RolledUpTest | undefined,
 ): Omit<Grouping, 'plan'> & { readonly anyValues: readonly AggregateCall[] } {
   const rewriteOver = groupedExpressionRewriter(request.context, groups, rolledUp);
-  const applies = appliesOver(request.stage.applies, groups);
+  const applies = rewriteSubqueriesOverGroups(request.stage.applies, groups);
   const used = columnIdsUsedBy(stageExpressions(request.stage).map(rewriteOver), applies);
   const loose = ungroupedColumns(request, groups, used);
   checkFullGroupBy(request, loose, applies, rewriteOver);
@@ -139,7 +139,10 @@ function propagateNullability(expression: Expression): Expression {
 }
 
 /** Rewrites subqueries that reference a grouped expression through its alias. */
-function appliesOver(applies: readonly PendingApply[], groups: readonly GroupByKey[]): readonly PendingApply[] {
+function rewriteSubqueriesOverGroups(
+  applies: readonly PendingApply[],
+  groups: readonly GroupByKey[],
+): readonly PendingApply[] {
   const computed = groups.filter(({ expression }) => expression.kind === 'call');
   if (computed.length === 0) return applies;
   const index = ExpressionIndex.of(computed, (group) => group.expression);

@@ -18,7 +18,7 @@ import {
   uidsOf,
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan, PlanColumn, Projection } from '../plan/logical-plan.ts';
-import { applyPending, join, keep, type PendingApply, project, withColumns } from '../plan/plan-builders.ts';
+import { applyPending, join, keepColumns, type PendingApply, project, withColumns } from '../plan/plan-builders.ts';
 import { computedColumns, expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnIdsUsedBy, columnsOfApply, splitApplies } from './block-expressions.ts';
@@ -123,7 +123,7 @@ function deferInUnary(
   // A call in a branch of this node may have been skipped, so its result is dropped.
   const results = outputColumnIds(used);
   const kept = rows.columns.filter(({ uid }) => !results.has(uid));
-  return { ...child, rows: used.length === 0 ? rows : keep(rows, kept) };
+  return { ...child, rows: used.length === 0 ? rows : keepColumns(rows, kept) };
 }
 
 function deferInProjection(

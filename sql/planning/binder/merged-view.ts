@@ -5,7 +5,7 @@
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { offsetOf } from '../optimizer/access-path.ts';
-import { coveredBy, readsAnyColumn, renumberColumns, uidsOf } from '../plan/expressions.ts';
+import { readsAnyColumn, readsOnlyColumns, renumberColumns, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import { addedColumns, computedColumns, expressionsOf, refersTo } from '../plan/plan-walk.ts';
 import type { FromScope, Relation } from './scope.ts';
@@ -85,7 +85,7 @@ export function viewChecks(
   changing?: ReadonlySet<number>,
 ): readonly ViewCheck[] {
   return checked.flatMap((check) => {
-    if (coveredBy(check, uidsOf(target.columns)))
+    if (readsOnlyColumns(check, uidsOf(target.columns)))
       return { database, view: view.name, condition: renumberColumns(check, (uid) => offsetOf(target, uid)) };
     if (changing !== undefined && !readsAnyColumn(check, changing)) return [];
     throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');

@@ -12,7 +12,7 @@ import {
   callColumn,
   cteReference,
   join,
-  keep,
+  keepColumns,
   lateralJoin,
   nullableColumns,
   type PendingApply,
@@ -62,7 +62,7 @@ export function lateralOuterJoin(
   conditions: readonly Expression[],
   applies: readonly PendingApply[],
 ): LogicalPlan {
-  return lateralJoin(outer, keep(select(applyPending(inner, applies), conditions), inner.columns), true);
+  return lateralJoin(outer, keepColumns(select(applyPending(inner, applies), conditions), inner.columns), true);
 }
 
 /**
@@ -87,7 +87,7 @@ export function fullOuterJoin(
   const rightRows: CteDefinition = { name: 'right side', plan: copies, references: 2 };
   // The conditions refer to the right side by its own uids.
   const joined = outerJoin(context, left, cteReference(rightRows, numbered.columns), conditions, applies);
-  const pairs = keep(joined, [...left.columns, ...nullableColumns(numbered.columns)]);
+  const pairs = keepColumns(joined, [...left.columns, ...nullableColumns(numbered.columns)]);
   const leftJoin: CteDefinition = { name: 'left join', plan: pairs, references: 2 };
 
   const columns = fresh(nullableColumns([...left.columns, ...right.columns]));

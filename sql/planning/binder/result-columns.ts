@@ -1,7 +1,7 @@
 /** Builds the protocol metadata of result columns: names, origins and key flags. */
 
 import { type ColumnInfo, type FieldType, generatesIds, isVector, type TableInfo } from '../../../engine/index.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { inVectorFormat, type ResultColumn } from '../../statement/result.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import type { OutputColumn } from './block.ts';
@@ -29,7 +29,7 @@ export function originOf(database: string, table: TableInfo, column: ColumnInfo)
     );
   const flags = flagsOf(table, column);
   const origin = { database, table: table.name, column: column.name, flags, width, isUniqueTimestamp };
-  return pastReaderOf(table) === undefined ? origin : { ...origin, isPast: true };
+  return historicalSnapshotOf(table) === undefined ? origin : { ...origin, isPast: true };
 }
 
 /** Returns the table or view that a column comes from. */

@@ -66,18 +66,20 @@ function usableIndexFinder(
     if (name === 'not') return args[0] === undefined ? NO_INDEXES : keys(args[0]);
     if (name === 'and') return new Set(args.flatMap((arg) => [...keys(arg)]));
     if (name === 'or') return args.map((arg) => keys(arg)).reduce(intersection);
-    if (name === 'like') return ledBy(args[0]);
-    return RANGE_OPERATORS.has(name) ? compared(args) : NO_INDEXES;
+    if (name === 'like') return indexesStartingWith(args[0]);
+    return RANGE_OPERATORS.has(name) ? indexesForComparison(args) : NO_INDEXES;
   }
 
   /** Handles a comparison between a column and operands that do not depend on the row. */
-  function compared(args: readonly Expression[]): IndexSet {
+  function indexesForComparison(args: readonly Expression[]): IndexSet {
     const [first, ...others] = args;
-    if (!others.some((other) => readsAnyColumn(other, own))) return ledBy(first);
-    return others.length === 1 && first !== undefined && !readsAnyColumn(first, own) ? ledBy(others[0]) : NO_INDEXES;
+    if (!others.some((other) => readsAnyColumn(other, own))) return indexesStartingWith(first);
+    return others.length === 1 && first !== undefined && !readsAnyColumn(first, own)
+      ? indexesStartingWith(others[0])
+      : NO_INDEXES;
   }
 
-  function ledBy(column: Expression | undefined): IndexSet {
+  function indexesStartingWith(column: Expression | undefined): IndexSet {
     if (column?.kind !== 'column') return NO_INDEXES;
     const offset = offsetOf(target, column.index);
     const { indexes } = target.table;

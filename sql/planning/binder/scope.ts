@@ -5,7 +5,7 @@
 
 import { type Coercibility, sqlErrors } from '../../../engine/index.ts';
 import type { ColumnReference } from '../../../parser/index.ts';
-import type { GuardedTable } from '../../statement/required-privileges.ts';
+import type { PrivilegeTargetTable } from '../../statement/required-privileges.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 
 /** Where a result column comes from, for the protocol's metadata. */
@@ -41,7 +41,7 @@ export interface Relation {
   /** Empty for derived tables and common table expressions. */
   readonly database: string;
   /** The table or view on which column privileges are checked. Undefined for derived tables and CTEs. */
-  readonly guarded?: GuardedTable | undefined;
+  readonly guarded?: PrivilegeTargetTable | undefined;
 }
 
 /** The clause names that MySQL uses in error messages. */
@@ -138,7 +138,7 @@ export class FromScope {
   }
 
   /** Returns the scope restricted to the given columns. */
-  among(uids: ReadonlySet<number>): FromScope {
+  restrictedTo(uids: ReadonlySet<number>): FromScope {
     const isKept = (column: ScopeColumn): boolean => uids.has(column.uid);
     return new FromScope(this.columns.filter(isKept), this.visible.filter(isKept), this.relations);
   }

@@ -24,13 +24,13 @@ export class SelectAliases {
   }
 
   /** Records that the items from `next` on are not bound yet. */
-  comes(items: readonly ast.SelectItem[], next: number): void {
+  setUnboundItems(items: readonly ast.SelectItem[], next: number): void {
     this.#selectItems = items;
     this.#nextItemIndex = next;
   }
 
   /** Throws 1247 for a forward reference to a later item. */
-  refuseComing(name: string): void {
+  rejectForwardReference(name: string): void {
     const isNamed = this.#selectItems
       .slice(this.#nextItemIndex)
       .some((item) => item.kind === 'expression' && item.name.toLowerCase() === name.toLowerCase());
@@ -38,7 +38,7 @@ export class SelectAliases {
   }
 
   /** Warns if a name resolved to a column although the select list has a different expression under that name. */
-  warnOfAnother(column: Expression, name: string, clause: ClauseName, warnings: SqlWarning[]): void {
+  warnIfAmbiguous(column: Expression, name: string, clause: ClauseName, warnings: SqlWarning[]): void {
     const found = this.#expressionsByAlias.get(name.toLowerCase()) ?? [];
     if (found.length === 0 || found.some((other) => sameExpression(other, column))) return;
     const { errno, message } = sqlErrors.nonUniq(name, clause);

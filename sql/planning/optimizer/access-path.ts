@@ -21,7 +21,7 @@ import { partitionFunction } from '../../schema/partition/partition-function.ts'
 import { pointKeyPartMask } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
-  findsRecords,
+  hasDynamicRanges,
   type KeyAccess,
   type KeyCondition,
   type KeyPoint,
@@ -29,7 +29,7 @@ import {
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
 import { firstSource, someNode } from '../plan/plan-walk.ts';
-import { flattenConditions, type KeyFact } from './column-conditions.ts';
+import { flattenConditions, type SargablePredicate } from './column-conditions.ts';
 import { SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
@@ -63,7 +63,7 @@ export function providesOrder(
 ): 'forward' | 'reverse' | undefined {
   if (usesColumnar(source)) return undefined;
   if (path.isPoint) return 'forward';
-  if (path.search !== undefined || findsRecords(path)) return undefined;
+  if (path.search !== undefined || hasDynamicRanges(path)) return undefined;
   const { parts, isUnique } = indexEntryOrder(source.table, path.index);
   // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
   const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
@@ -176,7 +176,7 @@ function indexEntryOrder(
 }
 
 /** Returns whether each range is one whole key of a unique index, and so holds at most one row. NULL is not unique. */
-export function hasWholeKeys({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
+export function isUniqueKeyLookup({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
   const { points, condition } = ranges;
   if (index?.unique === false || (points.length === 0 && condition === undefined)) return false;
   const listed = condition === undefined ? 0 : pointKeyPartMask(condition, false);
@@ -241,10 +241,10 @@ export function allowedIndexes(source: DataSource): readonly IndexInfo[] {
 /** One conjunct of the key condition derived from a filter. */
 export interface Conjunct {
   readonly condition: KeyCondition;
-  readonly fact: KeyFact;
+  readonly fact: SargablePredicate;
 }
 
-export function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
+export function conjunctsOf(facts: readonly SargablePredicate[]): readonly Conjunct[] {
   return facts.flatMap((fact) => flattenConditions('and', [fact.condition]).map((condition) => ({ condition, fact })));
 }
 
@@ -275,7 +275,11 @@ export function matchKeyRanges(parts: readonly KeyPart[], conjuncts: readonly Co
   return { ranges, answered, seeks: alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition)) };
 }
 
-export function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
+export function rangeAccessPath(
+  source: DataSource,
+  index: IndexInfo | undefined,
+  conjuncts: readonly Conjunct[],
+): AccessPath {
   const parts = rangeKeyParts(source.table, index);
   const { ranges, answered, seeks } = matchKeyRanges(parts, conjuncts);
   const { points } = ranges;
@@ -288,17 +292,21 @@ export function pathOver(source: DataSource, index: IndexInfo | undefined, conju
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
   const perRow = scannedRowCost(index, covering);
-  const listedKeys = hasWholeKeys({ table: source.table, index, ranges }) ? seeks : undefined;
+  const listedKeys = isUniqueKeyLookup({ table: source.table, index, ranges }) ? seeks : undefined;
   const rows = full || listedKeys !== undefined ? Math.min(seeks, found) : found;
   // A locking read fetches the rows anyway, so a covering index saves nothing.
   const saved = covering && source.lock === undefined ? 0.1 : 0;
-  const partitions = partitionsSought(source.table, index, conjuncts);
+  const partitions = estimatePartitionSeeks(source.table, index, conjuncts);
   const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100) * partitions) + rows * perRow - saved;
   return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
 }
 
 /** Estimates in how many partitions each range is sought. That only matters where a global index competes. */
-function partitionsSought(table: TableInfo, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): number {
+function estimatePartitionSeeks(
+  table: TableInfo,
+  index: IndexInfo | undefined,
+  conjuncts: readonly Conjunct[],
+): number {
   if (isGlobalIndex(index) || !table.indexes.some(isGlobalIndex)) return 1;
   const { offsets, partitioning } = partitionFunction(table);
   const isPruned = conjuncts.some(({ condition }) => 'part' in condition && offsets.includes(condition.part));

@@ -11,8 +11,8 @@ import {
   columnOf,
   columnUids,
   columnUidsOfAll,
-  coveredBy,
   isExecutionConstant,
+  readsOnlyColumns,
   uidsOf,
 } from '../plan/expressions.ts';
 import { coversUniqueKey, isUnique } from '../plan/functional-dependency.ts';
@@ -201,7 +201,8 @@ function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: r
       const ofLeft = equal.map((pair) => pair.left.offset);
       const ofRight = equal.map((pair) => pair.right.offset);
       const [only, second] = equal;
-      const [inLeft, inRight] = only === undefined || second !== undefined ? [1, 1] : relevantShares(only, left, right);
+      const [inLeft, inRight] =
+        only === undefined || second !== undefined ? [1, 1] : keyOverlapFractions(only, left, right);
       const stored = Math.max(
         distinctCombinations(one, ofLeft, left.rows) * inLeft,
         distinctCombinations(other, ofRight, right.rows) * inRight,
@@ -250,14 +251,14 @@ interface ColumnPair {
  */
 function maxFilteredDistinctValues({ left, right }: ColumnPair): number {
   if (!left.source.figures.isCollected || !right.source.figures.isCollected) return Number.POSITIVE_INFINITY;
-  return Math.max(allowedValues(left.source, left.offset), allowedValues(right.source, right.offset));
+  return Math.max(filteredDistinctValues(left.source, left.offset), filteredDistinctValues(right.source, right.offset));
 }
 
 /** A key's range is narrow if it covers less than this share of the other table. */
 const NARROW_RANGE_FRACTION = 0.25;
 
 /** Returns, for each side, the share of its key values that the other side's values are compared with. */
-function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
+function keyOverlapFractions(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
   return [
     rangeOverlapFraction(pair.left, left.leftByOthers ?? left.rows, pair.right),
     rangeOverlapFraction(pair.right, right.leftByOthers ?? right.rows, pair.left),
@@ -269,7 +270,7 @@ function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): read
  * those years is assumed to do so, because the query would otherwise be pointless. `rows` are left after all filters.
  */
 function rangeOverlapFraction({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
-  const used = source.figures.column(offset).shareWithin?.(other.source.figures.column(other.offset)) ?? 1;
+  const used = source.figures.column(offset).overlapFraction?.(other.source.figures.column(other.offset)) ?? 1;
   if (used >= NARROW_RANGE_FRACTION || used <= 0) return 1;
   const byColumns = groupBy(source.conditions, (condition) => [...columnUids(condition)].join());
   let narrowest = byColumns.size === 0 ? rows / Math.max(1, source.figures.rows) : 1;
@@ -308,7 +309,7 @@ function matchingRowFraction(left: JoinSide, right: JoinSide, conditions: readon
   const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
   const there = distinctInSample(stored, right.rows * Math.min(1, passing), figures.rows);
   const compared = Math.max(1, wanted, stored * rangeOverlapFraction(pair.right, right.rows, pair.left));
-  return Math.min(1, Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / compared);
+  return Math.min(1, Math.min(there, filteredDistinctValues(pair.right.source, pair.right.offset)) / compared);
 }
 
 /** Returns the fraction of left rows without a match, which includes those whose key is NULL. */
@@ -328,9 +329,9 @@ function distinctInSample(distinct: number, rows: number, total: number): number
 }
 
 /** Returns the number of distinct values of a column that the table's conditions on that column alone allow. */
-function allowedValues(source: DataSource, offset: number): number {
+function filteredDistinctValues(source: DataSource, offset: number): number {
   const uid = source.columns[source.offsets.indexOf(offset)]?.uid ?? -1;
-  const own = source.conditions.filter((condition) => coveredBy(condition, new Set([uid])));
+  const own = source.conditions.filter((condition) => readsOnlyColumns(condition, new Set([uid])));
   if (own.length === 0) return Number.POSITIVE_INFINITY;
   return Math.max(1, source.figures.distinct([offset]) * selectivityOfAll(own, columnOrigins(source)));
 }
@@ -399,7 +400,7 @@ function estimateGroupCount(child: LogicalPlan, keys: readonly Expression[]): nu
   }
   for (const [source, offsets] of bySource) {
     const { figures } = source;
-    const allowed = [...offsets].reduce((product, offset) => product * allowedValues(source, offset), 1);
+    const allowed = [...offsets].reduce((product, offset) => product * filteredDistinctValues(source, offset), 1);
     const sampled = distinctInSample(figures.distinct([...offsets]), rows, figures.rows);
     combinations *= Math.max(1, Math.min(allowed, sampled));
   }

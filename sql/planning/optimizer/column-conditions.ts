@@ -31,7 +31,7 @@ import {
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
-export interface KeyFact {
+export interface SargablePredicate {
   /** The filter that it was derived from. */
   readonly source: Expression;
   readonly condition: KeyCondition;
@@ -39,7 +39,7 @@ export interface KeyFact {
   readonly exact: boolean;
 }
 
-export function sargablePredicates(source: DataSource): readonly KeyFact[] {
+export function sargablePredicates(source: DataSource): readonly SargablePredicate[] {
   const reader = new PredicateExtractor(source);
   return source.conditions.flatMap((condition) => {
     const found = reader.read(condition, false);
@@ -47,7 +47,7 @@ export function sargablePredicates(source: DataSource): readonly KeyFact[] {
   });
 }
 
-type DerivedPredicate = Omit<KeyFact, 'source'>;
+type DerivedPredicate = Omit<SargablePredicate, 'source'>;
 
 class PredicateExtractor {
   readonly #tableColumnIds: ReadonlySet<number>;

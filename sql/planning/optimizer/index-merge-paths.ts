@@ -12,14 +12,14 @@ import { arrayKeyPartPosition } from '../../schema/table/array-index.ts';
 import { columnUids, conjuncts as conjunctsIn, isVolatile } from '../plan/expressions.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
-import { findsRecords } from '../plan/physical-plan.ts';
+import { hasDynamicRanges } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
   type Conjunct,
   conjunctsOf,
   fullScanPath,
   offsetOf,
-  pathOver,
+  rangeAccessPath,
   usableIndexes,
 } from './access-path.ts';
 import { sargablePredicates } from './column-conditions.ts';
@@ -45,11 +45,11 @@ export function indexMergePaths(source: DataSource): readonly AccessPath[] {
       const facts = conjunctsOf(sargablePredicates(narrowed));
       const paths = [undefined, ...indexes]
         .flatMap((index) => indexPaths(narrowed, index, facts))
-        .filter((path) => findsRecords(path) || isRestricted(path.ranges));
+        .filter((path) => hasDynamicRanges(path) || isRestricted(path.ranges));
       if (paths.length === 0) return [];
       merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
     }
-    if (merged.every((path) => !findsRecords(path) && path.index === merged[0]?.index)) return [];
+    if (merged.every((path) => !hasDynamicRanges(path) && path.index === merged[0]?.index)) return [];
     const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
     const cost = SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST);
     return { ...fullScanPath(source, estimatedRows, cost), merged };
@@ -62,7 +62,7 @@ export function indexPaths(
   index: IndexInfo | undefined,
   conjuncts: readonly Conjunct[],
 ): readonly AccessPath[] {
-  if (index === undefined || isOrderedIndex(index)) return [pathOver(source, index, conjuncts)];
+  if (index === undefined || isOrderedIndex(index)) return [rangeAccessPath(source, index, conjuncts)];
   return index.kind === 'spatial' ? spatialPaths(source, index) : arrayPaths(source, index, conjuncts);
 }
 
@@ -98,7 +98,11 @@ const ELEMENT_SELECTIVITY = 0.01;
 function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
   const position = arrayKeyPartPosition(source.table, index);
   const offset = index.columns[position]?.columnOffset ?? -1;
-  const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
+  const leading = rangeAccessPath(
+    source,
+    { ...index, columns: index.columns.slice(0, position), unique: false },
+    conjuncts,
+  );
   const { points } = leading.ranges;
   if (points.length < position) return [];
   const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SELECTIVITY);

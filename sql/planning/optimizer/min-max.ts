@@ -21,7 +21,7 @@ export function minMaxRowsPlan({ child, groupBy, aggregates }: Aggregation): Log
   if (groupBy.length > 0 || aggregates.length === 0) return undefined;
   const extremes = aggregates.flatMap(({ descriptor }) => minMaxCallOf(descriptor, child) ?? []);
   if (extremes.length < aggregates.length || hasSideEffects(child) || usesAnyColumnar(child)) return undefined;
-  if (isCrossJoin(child)) return ofCrossJoin(child, extremes);
+  if (isCrossJoin(child)) return reduceCrossJoin(child, extremes);
   let cost = 0;
   for (const { column, descending } of extremes) {
     const rows = filterNotNull(child, column);
@@ -30,7 +30,7 @@ export function minMaxRowsPlan({ child, groupBy, aggregates }: Aggregation): Log
     const isFirstEntry = rows.kind === 'data-source' && ordered.path.residual.length === 0;
     if (!isFirstEntry) cost += ordered.cost / Math.max(1, estimateRows(rows));
   }
-  return cost <= readCost(child) ? firstRows(child, extremes, []) : undefined;
+  return cost <= readCost(child) ? extremeRows(child, extremes, []) : undefined;
 }
 
 function minMaxCallOf({ name, args: [value] }: AggregateDescriptor, input: LogicalPlan): MinMaxCall | undefined {
@@ -46,7 +46,7 @@ function filterNotNull(plan: LogicalPlan, column: PlanColumn): LogicalPlan {
 }
 
 /** Returns the row with each extreme value, followed by the rows of `others`. */
-function firstRows(plan: LogicalPlan, extremes: readonly MinMaxCall[], others: readonly LogicalPlan[]): LogicalPlan {
+function extremeRows(plan: LogicalPlan, extremes: readonly MinMaxCall[], others: readonly LogicalPlan[]): LogicalPlan {
   const rows = extremes.map(({ column, descending }) =>
     firstRow(sort(filterNotNull(plan, column), [{ expression: columnOf(column), descending }])),
   );
@@ -58,8 +58,9 @@ function isCrossJoin(plan: LogicalPlan): plan is Join {
 }
 
 /** Reduces each side on its own. A side must keep a row if it has one, even if all its values are NULL. */
-function ofCrossJoin(plan: LogicalPlan, extremes: readonly MinMaxCall[]): LogicalPlan {
-  if (isCrossJoin(plan)) return join('inner', ofCrossJoin(plan.left, extremes), ofCrossJoin(plan.right, extremes), []);
+function reduceCrossJoin(plan: LogicalPlan, extremes: readonly MinMaxCall[]): LogicalPlan {
+  if (isCrossJoin(plan))
+    return join('inner', reduceCrossJoin(plan.left, extremes), reduceCrossJoin(plan.right, extremes), []);
   const own = extremes.filter(({ column }) => plan.columns.some(({ uid }) => uid === column.uid));
-  return firstRows(plan, own, own.every(({ column }) => column.type.nullable) ? [firstRow(plan)] : []);
+  return extremeRows(plan, own, own.every(({ column }) => column.type.nullable) ? [firstRow(plan)] : []);
 }

@@ -13,15 +13,15 @@ import {
   type IndexMetric,
   isVectorIndex,
 } from '../../../engine/index.ts';
-import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import {
   argumentsOf,
   columnUids,
-  coveredBy,
   isExecutionConstant,
   isVolatile,
   readsAnyColumn,
   readsFallibleParameter,
+  readsOnlyColumns,
   rewrite,
   sameExpression,
   substituteColumns,
@@ -169,7 +169,7 @@ function indexedDistance(
     if (distance.name !== INDEX_FUNCTIONS[index.metric]) continue;
     const uid = source.columns[source.offsets.indexOf(index.columns[0]!.columnOffset)]?.uid;
     const column = distance.args.find((arg) => arg.kind === 'column' && arg.index === uid);
-    const query = distance.args.find((arg) => coveredBy(arg, new Set(outer.keys())));
+    const query = distance.args.find((arg) => readsOnlyColumns(arg, new Set(outer.keys())));
     if (column !== undefined && query !== undefined) return { distance, index, column, query };
   }
   return undefined;
@@ -180,7 +180,11 @@ function hasUseOrForceHint({ indexHints }: DataSource): boolean {
 }
 
 function prefersExactSearch(source: DataSource, { given }: BuildContext): boolean {
-  if (source.isColumnar !== undefined || given?.has(source) === true || pastReaderOf(source.table) !== undefined)
+  if (
+    source.isColumnar !== undefined ||
+    given?.has(source) === true ||
+    historicalSnapshotOf(source.table) !== undefined
+  )
     return true;
   const path = choosePath(source);
   if (path.isPoint || path.search !== undefined) return true;
@@ -208,7 +212,7 @@ function columnarReplicaFilter(source: DataSource, vectors: Expression, context:
   for (const uid of columnUids(vectors)) testable.delete(uid);
   const conditions = source.conditions.filter(
     (condition) =>
-      coveredBy(condition, testable) &&
+      readsOnlyColumns(condition, testable) &&
       !readsFallibleParameter(condition) &&
       !callsFunction(condition, ({ volatility, runsOn }) => volatility === 'volatile' || runsOn === 'gateway'),
   );

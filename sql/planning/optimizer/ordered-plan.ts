@@ -6,11 +6,11 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import { columnOf, coveredBy, isVolatile, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
+import { columnOf, isVolatile, readsAnyColumn, readsOnlyColumns, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { aggregation, bothJoinOrders, keep, limit, sort } from '../plan/plan-builders.ts';
+import { aggregation, bothJoinOrders, keepColumns, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
 import { type AccessPath, keyParts, usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
@@ -98,7 +98,7 @@ export function pushLimitIntoUnion(plan: LogicalPlan, order: readonly SortItem[]
   if (hasSideEffects(plan) || usesAnyColumnar(plan)) return plan;
   return mapChildren(plan, (branch) => {
     const below = orderBelowProjection({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
-    return below === undefined ? branch : keep(limit(sort(branch, below), count, undefined), branch.columns);
+    return below === undefined ? branch : keepColumns(limit(sort(branch, below), count, undefined), branch.columns);
   });
 }
 
@@ -199,7 +199,7 @@ function reducedOrder(plan: LogicalPlan, order: readonly SortItem[]): readonly S
 /** Returns the ordered plan of the left input, if that input has all columns of the order. */
 function orderedLeftInput(plan: Join | Apply, request: OrderRequest): OrderedPlan | undefined {
   const left = uidsOf(plan.left.columns);
-  const isLeft = ({ expression }: SortItem): boolean => coveredBy(expression, left);
+  const isLeft = ({ expression }: SortItem): boolean => readsOnlyColumns(expression, left);
   const order = request.order.every(isLeft) ? request.order : reducedOrder(plan, request.order);
   return order.every(isLeft) ? planInOrder(plan.left, { ...request, order }) : undefined;
 }

@@ -8,7 +8,7 @@ import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { type AccessPath, offsetOf, providesOrder } from './access-path.ts';
-import { type KeyFact, sargablePredicates } from './column-conditions.ts';
+import { type SargablePredicate, sargablePredicates } from './column-conditions.ts';
 import { keyConditionOver } from './index-conditions.ts';
 
 /**
@@ -49,7 +49,11 @@ export function partitionAccess(source: DataSource, map: ExpressionMap): Partiti
   };
 }
 
-function residualFilters(source: DataSource, facts: readonly KeyFact[], map: ExpressionMap): readonly Expression[] {
+function residualFilters(
+  source: DataSource,
+  facts: readonly SargablePredicate[],
+  map: ExpressionMap,
+): readonly Expression[] {
   const { offsets } = partitionFunction(source.table);
   const partitioning = uidsOf(source.columns.filter((_, at) => offsets.includes(source.offsets[at]!)));
   const analyzed = new Set(facts.map((fact) => fact.source));

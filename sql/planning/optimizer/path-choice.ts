@@ -8,7 +8,7 @@ import { memoized } from '../../../base/index.ts';
 import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
-import { findsRecords } from '../plan/physical-plan.ts';
+import { hasDynamicRanges } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
   conjunctsOf,
@@ -16,8 +16,8 @@ import {
   keyParts,
   offsetOf,
   ordersByUnsignedSuffix,
-  pathOver,
   providesOrder,
+  rangeAccessPath,
   usableIndexes,
   usesColumnar,
 } from './access-path.ts';
@@ -51,7 +51,7 @@ function findPaths(source: DataSource): readonly AccessPath[] {
     return [fullScanPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
   const facts = conjunctsOf(sargablePredicates(source));
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skipScanPaths(source, path, facts)];
-  const records = withSkipping(pathOver(source, undefined, facts));
+  const records = withSkipping(rangeAccessPath(source, undefined, facts));
   const indexes = usableIndexes(source).flatMap((index) => indexPaths(source, index, facts).flatMap(withSkipping));
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = fulltextAccessPath(source);
@@ -109,7 +109,7 @@ export function chooseOrderedLooseScan(source: DataSource, order: readonly SortI
 
 /** Returns whether the path reads only a part of the table. */
 export function isRestrictedPath(path: AccessPath): boolean {
-  return isRestricted(path.ranges) || findsRecords(path) || path.search !== undefined;
+  return isRestricted(path.ranges) || hasDynamicRanges(path) || path.search !== undefined;
 }
 
 /** Returns the paths that may be chosen for reading all rows that match. */
@@ -118,7 +118,7 @@ function preferredPaths(source: DataSource): readonly AccessPath[] {
   // The row count may lag far behind, and an index merge costs little if the table really is tiny.
   const isTiny = source.figures.rows <= TINY_TABLE_ROWS;
   if (source.lock === undefined)
-    return isTiny && paths.some(findsRecords) ? preferMatchingPaths(paths, isRestrictedPath) : paths;
+    return isTiny && paths.some(hasDynamicRanges) ? preferMatchingPaths(paths, isRestrictedPath) : paths;
   const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
   return avoidsScan ? preferMatchingPaths(paths, isRestrictedPath) : paths;
 }
@@ -153,7 +153,7 @@ export function pathProvidingGrouping(source: DataSource, groupBy: readonly Expr
 
 function providesGrouping(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
   const { index, ranges, isPoint } = path;
-  if (isPoint || findsRecords(path) || usesColumnar(source)) return false;
+  if (isPoint || hasDynamicRanges(path) || usesColumnar(source)) return false;
   if (source.table.partitioning !== undefined && !isGlobalIndex(index)) return false;
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));

@@ -13,7 +13,7 @@ import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
 import { type BuildContext, buildInnerPlan } from './physical-inner.ts';
-import { decidingRow, minMaxRows } from './quantified-subquery.ts';
+import { minMaxRows, planInSubqueryProbe } from './quantified-subquery.ts';
 import { ColumnResolver } from './resolve.ts';
 
 /** `asking` is the number of left rows that are expected to reach the operator. */
@@ -24,7 +24,7 @@ export function buildApply(
   asking = estimateRows(plan.left),
 ): PhysicalApply {
   const { mode } = plan;
-  const inner = buildInnerPlan(narrowedSubquery(plan, asking), left, context);
+  const inner = buildInnerPlan(reduceToDecidingRows(plan, asking), left, context);
   const pairs = new ColumnResolver([...left.columns, ...inner.right.columns], context.outer);
   const built: PhysicalApply = {
     kind: 'apply',
@@ -58,16 +58,18 @@ export function orderedApplyCost(plan: Apply, asking: number): number | undefine
   if (mode.kind !== 'quantified') return asUnordered;
   const outer = uidsOf(left.columns);
   if (refersTo(right, outer)) return asUnordered;
-  const deciding = decidingRow(left, right, mode.comparison, asking);
+  const deciding = planInSubqueryProbe(left, right, mode.comparison, asking);
   return deciding && refersTo(deciding.plan, outer) ? estimateRows(left) * deciding.cost : undefined;
 }
 
 /** Returns the rows of the subquery that can decide the result. */
-function narrowedSubquery({ left, right, mode }: Apply, asking: number): LogicalPlan {
+function reduceToDecidingRows({ left, right, mode }: Apply, asking: number): LogicalPlan {
   if (mode.kind === 'exists') return hasSideEffects(right) ? right : firstRow(right);
   if (mode.kind !== 'quantified') return right;
   return (
-    decidingRow(left, right, mode.comparison, asking)?.plan ?? minMaxRows(left, right, mode.comparison, true) ?? right
+    planInSubqueryProbe(left, right, mode.comparison, asking)?.plan ??
+    minMaxRows(left, right, mode.comparison, true) ??
+    right
   );
 }
 

@@ -10,7 +10,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../plan/physical-plan.ts';
-import { hasWholeKeys } from './access-path.ts';
+import { isUniqueKeyLookup } from './access-path.ts';
 import {
   APPLY_ROW_COST,
   COLUMNAR_COST_FACTOR,
@@ -190,7 +190,7 @@ function rowReadCost(rows: number, rowCost: number): PlanCost {
 
 function readsByFullKey(plan: PhysicalPlan): boolean {
   if (plan.kind === 'filter' || plan.kind === 'project') return readsByFullKey(plan.child);
-  return plan.kind === 'scan' && hasWholeKeys(plan);
+  return plan.kind === 'scan' && isUniqueKeyLookup(plan);
 }
 
 /** Whether the plan returns its first rows before it has read its last. */

@@ -7,7 +7,7 @@ import { columnUidsOfAll, readsAnyColumn, uidsOf } from '../plan/expressions.ts'
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import {
-  findsRecords,
+  hasDynamicRanges,
   type PhysicalHashJoin,
   type PhysicalIndexJoin,
   type PhysicalPlan,
@@ -68,7 +68,7 @@ function cheapestLookup(plan: Join): KeyLookup | undefined {
   if (source === undefined || asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
   const named = accessPaths(asked).filter(
-    (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => readsAnyColumn(value, left)),
+    (path) => !hasDynamicRanges(path) && rangeExpressions(path.ranges).some((value) => readsAnyColumn(value, left)),
   );
   const path = cheapest(named);
   if (path === undefined) return undefined;

@@ -4,7 +4,7 @@ import type { Expression } from '../../../engine/index.ts';
 import { columnUidsOfAll } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
+import { hasDynamicRanges, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
 import { type AccessPath, ordersByUnsignedSuffix, providesOrder, usesColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
@@ -85,7 +85,7 @@ function resolveKeyAccess({ index, ranges, array, window }: KeyAccess, values: C
 /** Omits the columns that are needed only by conditions that the ranges fully cover. */
 function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'columns' | 'offsets'> {
   const { columns, offsets, onlyTested, lock } = plan;
-  const isPlain = !path.isPoint && path.search === undefined && !findsRecords(path);
+  const isPlain = !path.isPoint && path.search === undefined && !hasDynamicRanges(path);
   if (onlyTested === undefined || lock !== undefined || !isPlain) return plan;
   const tested = columnUidsOfAll(path.residual);
   const isRead = columns.map(({ uid }) => !onlyTested.has(uid) || tested.has(uid));

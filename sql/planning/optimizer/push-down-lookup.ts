@@ -60,7 +60,7 @@ export function isLookup(plan: PhysicalPlan): plan is LookupReader {
 }
 
 /** Returns whether the index contains every column of the condition. */
-export function isForIndex(reader: PhysicalReader, condition: Expression): boolean {
+export function isCoveredByIndex(reader: PhysicalReader, condition: Expression): boolean {
   const { scan, dag } = reader;
   if (scan.index === undefined || reader.lookup === undefined) return false;
   if (dag.executors.some(({ kind }) => kind === 'projection')) return false;
@@ -69,13 +69,13 @@ export function isForIndex(reader: PhysicalReader, condition: Expression): boole
 }
 
 /** The reader with more conditions on the index half. */
-export function withConditions(reader: PhysicalReader, conditions: readonly Expression[]): PhysicalReader {
+export function withIndexConditions(reader: PhysicalReader, conditions: readonly Expression[]): PhysicalReader {
   const all = [...(reader.lookup?.conditions ?? []), ...conditions];
   return { ...reader, lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), all, undefined) };
 }
 
 /** Pushes a limit into the index half, provided that the table half filters nothing. */
-export function withLimit(reader: LookupReader, limit: DagLimit): PhysicalReader {
+export function withIndexLimit(reader: LookupReader, limit: DagLimit): PhysicalReader {
   if (reader.dag.executors.some(({ kind }) => kind === 'selection')) return reader;
   return { ...reader, lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), reader.lookup.conditions, limit) };
 }

@@ -18,7 +18,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { columnAt, isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
 import {
-  findsRecords,
+  hasDynamicRanges,
   mapPhysicalChildren,
   type PhysicalAggregate,
   type PhysicalDistinct,
@@ -31,10 +31,17 @@ import {
   type PhysicalTopN,
 } from '../plan/physical-plan.ts';
 import { sortKeys } from '../plan/plan-walk.ts';
-import { hasWholeKeys } from './access-path.ts';
+import { isUniqueKeyLookup } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { splitAggregation } from './partial-aggregation.ts';
-import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
+import {
+  handleColumn,
+  isCoveredByIndex,
+  isLookup,
+  lookupReader,
+  withIndexConditions,
+  withIndexLimit,
+} from './push-down-lookup.ts';
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
 const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
@@ -95,7 +102,7 @@ class PushDown {
       );
     }
     const limit = { kind: 'limit', count: plan.count, offset: plan.offset } as const;
-    if (isLookup(input)) return revertUselessPushdown(this.#ifSupported(withLimit(input, limit)) ?? input);
+    if (isLookup(input)) return revertUselessPushdown(this.#ifSupported(withIndexLimit(input, limit)) ?? input);
     const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
       this.#ifSupported(extendReader(reader, limit, { estimatedRows: plan.estimatedRows }));
     return acceptsMorePushdown(input) ? limited(input) : this.#pushBelowProjection(plan.child, limited);
@@ -126,7 +133,7 @@ class PushDown {
    * or partitions. Neither are scans that must stop after a few rows or restore an order that the keys lack.
    */
   #pushScan(plan: PhysicalScan): PhysicalPlan {
-    if (findsRecords(plan) || (plan.givenBy === undefined && hasWholeKeys(plan))) return plan;
+    if (hasDynamicRanges(plan) || (plan.givenBy === undefined && isUniqueKeyLookup(plan))) return plan;
     if (plan.ordersUnsignedHandles === true) return plan;
     if (plan.expectedRows !== undefined || plan.partitionOrder !== undefined) return plan;
     if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
@@ -151,15 +158,17 @@ class PushDown {
     const nearest: Expression[] = [];
     const computed = [...reader.computed];
     for (const condition of whole.conditions) {
-      const part = this.#coprocessorAbilities.filters(condition) ? this.#forStore(condition, computed) : undefined;
+      const part = this.#coprocessorAbilities.filters(condition)
+        ? this.#rewriteForStore(condition, computed)
+        : undefined;
       if (part === undefined) far.push(condition);
-      else if (isForIndex(reader, part)) nearest.push(part);
+      else if (isCoveredByIndex(reader, part)) nearest.push(part);
       else near.push(part);
     }
     const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SELECTIVITY);
     let below =
       far.length < whole.conditions.length ? { ...reader, estimatedRows: Math.round(rows), computed } : reader;
-    if (nearest.length > 0) below = withConditions(below, nearest);
+    if (nearest.length > 0) below = withIndexConditions(below, nearest);
     if (near.length > 0) below = extendReader(below, { kind: 'selection', conditions: near }, {});
     if (far.length === 0) return below;
     const { columns, estimatedRows } = whole;
@@ -168,7 +177,7 @@ class PushDown {
 
   #pushProjection(reader: PhysicalReader, { expressions, columns }: PhysicalProject): PhysicalReader | undefined {
     const computed = [...reader.computed];
-    const pushed = this.#allForStore(expressions, computed);
+    const pushed = this.#rewriteAllForStore(expressions, computed);
     if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
     const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
     const projection: DagExecutor = { kind: 'projection', expressions: [...pushed, ...handle] };
@@ -179,7 +188,7 @@ class PushDown {
     const computed = [...reader.computed];
     const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
-      all: (expressions) => this.#allForStore(expressions, computed),
+      all: (expressions) => this.#rewriteAllForStore(expressions, computed),
       computes: isPushableAggregate,
     });
     if (halves === undefined) return undefined;
@@ -191,7 +200,7 @@ class PushDown {
 
   #pushTopN(plan: PhysicalTopN, reader: PhysicalReader): PhysicalReader | undefined {
     const computed = [...reader.computed];
-    const keys = this.#allForStore(sortKeys(plan.items), computed);
+    const keys = this.#rewriteAllForStore(sortKeys(plan.items), computed);
     if (keys === undefined) return undefined;
     const items = plan.items.map(({ descending }, i) => ({ expression: keys[i] as Expression, descending }));
     const { count, offset } = plan;
@@ -199,10 +208,10 @@ class PushDown {
     return this.#ifSupported(extendReader(reader, { kind: 'top-n', items, count, offset }, options));
   }
 
-  #allForStore(expressions: readonly Expression[], computed: PrecomputedValue[]): Expression[] | undefined {
+  #rewriteAllForStore(expressions: readonly Expression[], computed: PrecomputedValue[]): Expression[] | undefined {
     const parts: Expression[] = [];
     for (const expression of expressions) {
-      const part = this.#forStore(expression, computed);
+      const part = this.#rewriteForStore(expression, computed);
       if (part === undefined) return undefined;
       parts.push(part);
     }
@@ -213,7 +222,7 @@ class PushDown {
    * Rewrites an expression for a store, and adds the subexpressions that the gateway must precompute to `computed`.
    * Returns undefined if the store cannot evaluate it.
    */
-  #forStore(expression: Expression, computed: PrecomputedValue[]): Expression | undefined {
+  #rewriteForStore(expression: Expression, computed: PrecomputedValue[]): Expression | undefined {
     if (this.#coprocessorAbilities.evaluates(expression)) return expression;
     const { length } = computed;
     const part = rewrite(expression, (node) => this.#asParameter(node, computed));

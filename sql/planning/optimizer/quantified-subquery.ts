@@ -5,8 +5,8 @@ import { columnOrigins } from '../plan/column-origins.ts';
 import {
   argumentsOf,
   columnUids,
+  combineConditions,
   conjuncts,
-  connected,
   isNotNull,
   isNull,
   isVolatile,
@@ -14,7 +14,7 @@ import {
   uidsOf,
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
-import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/plan-builders.ts';
+import { firstRow, join, pinnedSelect, select, sort, unionAll } from '../plan/plan-builders.ts';
 import { hasSideEffects, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { lookupCost, readCost } from './cost.ts';
@@ -33,7 +33,7 @@ export interface InSubqueryProbe {
  * match, or else a NULL, or else any row if the value is NULL. Returns undefined unless running it for `asking` left
  * rows is cheaper than reading the whole subquery.
  */
-export function decidingRow(
+export function planInSubqueryProbe(
   left: LogicalPlan,
   right: LogicalPlan,
   comparison: Expression,
@@ -53,7 +53,7 @@ export function decidingRow(
     cost += 2 * SUBPLAN_START_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
     branches.push(firstRow(nulls));
   }
-  if (mayBeNull(value, left)) branches.push(fixedSelect(firstRow(right), [isNull(value)]));
+  if (mayBeNull(value, left)) branches.push(pinnedSelect(firstRow(right), [isNull(value)]));
   if (asking * cost >= readCost(right)) return undefined;
   const compared = right.columns.filter(({ uid }) => uid === column.index);
   const rows = unionAll(branches, compared);
@@ -70,7 +70,7 @@ function planMultiColumnProbe(
   equalities: readonly Expression[],
   asking: number,
 ): InSubqueryProbe | undefined {
-  const comparison = connected('and', equalities);
+  const comparison = combineConditions('and', equalities);
   if (isVolatile(comparison) || hasSideEffects(right) || asking * SUBPLAN_START_COST >= readCost(right))
     return undefined;
   const where = (...conditions: Expression[]): LogicalPlan => pushDownPredicates(select(right, conditions));
@@ -89,7 +89,7 @@ function planMultiColumnProbe(
       cost += SUBPLAN_START_COST + untilMatch(where(isNull(column)));
     }
     if (mayBeNull(value, left)) {
-      branches.push(fixedSelect(firstRow(where(isUnknown)), [isNull(value)]));
+      branches.push(pinnedSelect(firstRow(where(isUnknown)), [isNull(value)]));
       cost += selectivityOf(isNull(value), columnOrigins(left)) * untilMatch(right);
     }
     if (asking * cost < readCost(right) && cost < (best?.cost ?? Number.POSITIVE_INFINITY))
@@ -104,13 +104,13 @@ function mayBeNull(value: Expression, input: LogicalPlan): boolean {
   return input.columns.find(({ uid }) => uid === value.index)?.type.nullable !== false;
 }
 
-/** Converts NOT IN to an anti join with a correlated right side, if `decidingRow` finds that worthwhile. */
+/** Converts NOT IN to an anti join with a correlated right side, if `planInSubqueryProbe` finds that worthwhile. */
 export function asAntiJoin(
   { left, right, conditions }: Join,
   asking: number,
 ): { readonly join: Join; readonly cost: number } | undefined {
   const [comparison, ...others] = conditions;
-  const deciding = comparison && others.length === 0 ? decidingRow(left, right, comparison, asking) : undefined;
+  const deciding = comparison && others.length === 0 ? planInSubqueryProbe(left, right, comparison, asking) : undefined;
   return deciding && { join: join('anti', left, deciding.plan, []), cost: deciding.cost };
 }
 

@@ -6,7 +6,7 @@
 import type { IndexInfo, TableInfo } from '../../../engine/index.ts';
 import { isRestricted, pointKeyPartMask } from '../plan/key-ranges.ts';
 import type { DataSource, LooseScanGroups } from '../plan/logical-plan.ts';
-import { findsRecords, type MinMaxSpec } from '../plan/physical-plan.ts';
+import { hasDynamicRanges, type MinMaxSpec } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
   type Conjunct,
@@ -28,7 +28,7 @@ export function skipScanPaths(
 ): readonly AccessPath[] {
   const { lock, figures, table, groups } = source;
   if (lock !== undefined || !figures.isCollected || path.cost <= 2 * SKIP_SCAN_READ_COST) return [];
-  if (findsRecords(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
+  if (hasDynamicRanges(path) || path.listedKeys !== undefined || (path.index === undefined && !table.isCommonHandle))
     return [];
   const parts = keyParts(table, path.index);
   const found: AccessPath[] = [];

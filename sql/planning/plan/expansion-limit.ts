@@ -37,7 +37,7 @@ export class ExpansionBudget {
   #namedQueryCount = 0;
   #repeatedQueryCount = 0;
 
-  get namedQueries(): number {
+  get namedQueryCount(): number {
     return this.#namedQueryCount;
   }
 

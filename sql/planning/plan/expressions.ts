@@ -54,9 +54,9 @@ export function uidsOf(columns: readonly PlanColumn[]): Set<number> {
 }
 
 /** True when every column of the expression is in `uids`. */
-export function coveredBy(expression: Expression, uids: ReadonlySet<number>): boolean {
+export function readsOnlyColumns(expression: Expression, uids: ReadonlySet<number>): boolean {
   if (expression.kind === 'column') return uids.has(expression.index);
-  return expression.kind !== 'call' || expression.args.every((arg) => coveredBy(arg, uids));
+  return expression.kind !== 'call' || expression.args.every((arg) => readsOnlyColumns(arg, uids));
 }
 
 export function readsAnyColumn(expression: Expression, uids: ReadonlySet<number>): boolean {
@@ -159,10 +159,13 @@ export function conjuncts(expression: Expression): Expression[] {
 }
 
 /** Joins conditions with AND or OR. The tree is balanced, so that its depth stays small for long lists. */
-export function connected(name: 'and' | 'or', conditions: readonly Expression[]): Expression {
+export function combineConditions(name: 'and' | 'or', conditions: readonly Expression[]): Expression {
   if (conditions.length === 1) return conditions[0] as Expression;
   const middle = conditions.length >> 1;
-  const args = [connected(name, conditions.slice(0, middle)), connected(name, conditions.slice(middle))];
+  const args = [
+    combineConditions(name, conditions.slice(0, middle)),
+    combineConditions(name, conditions.slice(middle)),
+  ];
   return { kind: 'call', name, args, type: { ...fieldTypes.boolean(), nullable: true } };
 }
 
@@ -206,7 +209,7 @@ export const NULL_CONSTANT: Expression = { kind: 'constant', value: null, type: 
 /** Returns `value` where all conditions are true, and NULL elsewhere. Unlike a resolved IF, it keeps the value's type. */
 export function nullUnless(conditions: readonly Expression[], value: Expression): Expression {
   if (conditions.length === 0) return value;
-  const args = [connected('and', conditions), value, NULL_CONSTANT];
+  const args = [combineConditions('and', conditions), value, NULL_CONSTANT];
   return { kind: 'call', name: 'if', args, type: { ...value.type, nullable: true } };
 }
 

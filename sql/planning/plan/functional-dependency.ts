@@ -195,7 +195,7 @@ export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expressi
   const fixed = new Set<number>();
   for (const condition of conditions) {
     const [left, right] = argumentsOf(condition, '=');
-    if (left === undefined || right === undefined || !isSameOrder(left, right)) continue;
+    if (left === undefined || right === undefined || !haveSameOrdering(left, right)) continue;
     if (left.kind === 'column' && own.has(left.index) && !readsAnyColumn(right, own)) fixed.add(left.index);
     if (right.kind === 'column' && own.has(right.index) && !readsAnyColumn(left, own)) fixed.add(right.index);
   }
@@ -203,7 +203,7 @@ export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expressi
 }
 
 /** Returns whether the comparison uses the same notion of equality as keys and grouping do. */
-export function isSameOrder({ type: left }: Expression, { type: right }: Expression): boolean {
+export function haveSameOrdering({ type: left }: Expression, { type: right }: Expression): boolean {
   return left.class === right.class && left.collation === right.collation;
 }
 

@@ -187,7 +187,7 @@ export interface MinMaxSpec {
 }
 
 /** Returns whether a scan or access path finds its ranges by reading an index, so that they are not known in advance. */
-export function findsRecords(scan: KeyAccess & Pick<PhysicalScan, 'merged' | 'skipping' | 'candidates'>): boolean {
+export function hasDynamicRanges(scan: KeyAccess & Pick<PhysicalScan, 'merged' | 'skipping' | 'candidates'>): boolean {
   return (scan.array ?? scan.window ?? scan.merged ?? scan.skipping ?? scan.candidates) !== undefined;
 }
 

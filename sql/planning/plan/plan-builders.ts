@@ -37,7 +37,7 @@ export function select(child: LogicalPlan, conditions: readonly Expression[]): L
 }
 
 /** Returns a filter that predicate pushdown leaves where it is. */
-export function fixedSelect(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+export function pinnedSelect(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   return conditions.length === 0
     ? child
     : { kind: 'selection', child, columns: child.columns, conditions, isFixed: true };
@@ -52,7 +52,7 @@ export function project(
 }
 
 /** Keeps some of the child's columns, in the given order. */
-export function keep(child: LogicalPlan, columns: readonly PlanColumn[]): Projection {
+export function keepColumns(child: LogicalPlan, columns: readonly PlanColumn[]): Projection {
   return project(child, columns, columns.map(columnOf));
 }
 
@@ -141,7 +141,7 @@ export function firstRow(child: LogicalPlan): Limit {
 export function unionAll(children: readonly LogicalPlan[], columns: readonly PlanColumn[]): LogicalPlan {
   const [only, second] = children;
   if (only !== undefined && second === undefined) return only;
-  const branches = children.map((child) => keep(child, columns));
+  const branches = children.map((child) => keepColumns(child, columns));
   return { kind: 'set-operation', operator: 'union', all: true, children: branches, columns };
 }
 

@@ -10,8 +10,8 @@ import {
   type Decimal,
   type FieldType,
   FLOAT_BYTES,
-  textFunction,
   unpackVector,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 
 export type Arrow = typeof import('apache-arrow');
@@ -48,7 +48,7 @@ export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
     case 'null':
       return { type: new arrow.Null(), data: ({ length }) => arrow.makeData({ type: new arrow.Null(), length }) };
     default: {
-      const textOf = textFunction(type);
+      const textOf = valueFormatterOf(type);
       return stringOrBinaryColumn(arrow, new arrow.Utf8(), (value) => Buffer.from(textOf(value), 'utf8'));
     }
   }

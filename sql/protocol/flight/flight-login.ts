@@ -111,7 +111,7 @@ export class FlightLogin {
   }
 
   /** Closes sessions that have been idle for too long, which rolls back their transactions. */
-  tidy(nowMs: number): void {
+  closeIdleSessions(nowMs: number): void {
     for (const session of [...this.#sessions]) {
       if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#dropSession(session);
     }

@@ -40,7 +40,7 @@ export class FlightSession {
   }
 
   /** Like `query`, with a string for each placeholder. */
-  queryWith(sql: string, values: readonly string[]): QueryResult {
+  queryWithParameters(sql: string, values: readonly string[]): QueryResult {
     return this.run((writer) => runWithValues(this.#session, sql, values, writer));
   }
 

@@ -3,7 +3,7 @@
  * enabled.
  */
 
-import { type Address, type Env, type Opened, PeriodicTask } from '../../../base/index.ts';
+import { type Address, type Env, PeriodicTask, type ResourceStack } from '../../../base/index.ts';
 import { flight, GrpcServer, type RpcCertificate } from '../../../base/rpc/index.ts';
 import type { SessionFactory } from '../mysql/session-port.ts';
 import { FlightService } from './flight-service.ts';
@@ -21,12 +21,14 @@ export interface FlightOptions {
 }
 
 /** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
-export async function openFlightServer(env: Env, options: FlightOptions, opened: Opened): Promise<Address> {
+export async function openFlightServer(env: Env, options: FlightOptions, opened: ResourceStack): Promise<Address> {
   const { address, sessions, certificate, version, newConnectionId } = options;
   const arrow = await import('apache-arrow');
   const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
   const logins = opened.add(new Logins(context, certificate !== undefined));
-  opened.add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.tidy() })).start();
+  opened
+    .add(new PeriodicTask({ timers: env.timers, intervalMs: IDLE_CHECK_MS, round: () => logins.closeIdle() }))
+    .start();
   const server = opened.add(new GrpcServer({ security: certificate }));
   server.add(flight.FlightServiceDefinition, new FlightService({ arrow, logins, version }).handlers);
   return server.listen(address);

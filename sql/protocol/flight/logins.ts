@@ -7,7 +7,11 @@ import { createHash } from 'node:crypto';
 import { LruCache } from '../../../base/index.ts';
 import { RpcError, type UnaryCall } from '../../../base/rpc/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import { type AdmittedCredentials, checkPlainPassword, isStillAdmitted } from '../mysql/auth/plain-password.ts';
+import {
+  areCredentialsStillValid,
+  checkPlainPassword,
+  type VerifiedCredentials,
+} from '../mysql/auth/plain-password.ts';
 import { FlightLogin, type LoginContext } from './flight-login.ts';
 import { LOGIN_IDLE_MS, MAX_LOGINS } from './limits.ts';
 
@@ -24,7 +28,7 @@ function hostOf(peer: string): string {
 
 interface AuthenticatedLogin {
   readonly login: FlightLogin;
-  readonly admission: AdmittedCredentials;
+  readonly admission: VerifiedCredentials;
 }
 
 export class Logins {
@@ -63,7 +67,7 @@ export class Logins {
       capabilities: 0,
     };
     const { sessions } = this.#context;
-    let admission: AdmittedCredentials;
+    let admission: VerifiedCredentials;
     try {
       admission = await checkPlainPassword(sessions, { user, password, host, tls: this.#isEncrypted });
     } catch (error) {
@@ -91,7 +95,7 @@ export class Logins {
       ? header.slice(BEARER.length)
       : createHash('sha256').update(`${host} ${header}`).digest('hex');
     const known = this.#logins.get(token);
-    if (known !== undefined && !(await isStillAdmitted(this.#context.sessions, known.admission)))
+    if (known !== undefined && !(await areCredentialsStillValid(this.#context.sessions, known.admission)))
       await this.#removeLogin(token);
     const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#addLogin(token, header, host));
     if (admitted === undefined)
@@ -106,10 +110,10 @@ export class Logins {
     await admitted?.login.close();
   }
 
-  tidy(): void {
+  closeIdle(): void {
     const nowMs = this.#context.clock.monotonicMs();
     for (const [token, { login }] of this.#logins.entries) {
-      login.tidy(nowMs);
+      login.closeIdleSessions(nowMs);
       if (nowMs - login.usedMs > LOGIN_IDLE_MS) void this.#removeLogin(token);
     }
   }

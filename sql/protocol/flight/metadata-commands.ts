@@ -39,7 +39,7 @@ export async function* metadataMessages(
 
 async function* batchesOf(arrow: Arrow, login: FlightLogin, query: CatalogQuery): AsyncGenerator<Batch> {
   const session = await login.session();
-  const result = session.queryWith(query.sql, query.values ?? []);
+  const result = session.queryWithParameters(query.sql, query.values ?? []);
   for (let batch = await result.next(); batch !== null; batch = await result.next()) {
     yield query.describesTables === true ? await withSchemas(arrow, session, batch) : batch;
   }

@@ -19,7 +19,7 @@ export class QueryResult implements ResultWriter {
   #batches: Batch[] = [];
   #spillBuffer: SpillableRowBuffer | undefined;
   #spillReader: Operator | undefined;
-  #hasReader = false;
+  #spillsRows = false;
   #isAbandoned = false;
   #outcome: { readonly error: unknown } | undefined;
   #resumeCallback: (() => void) | undefined;
@@ -43,7 +43,7 @@ export class QueryResult implements ResultWriter {
 
   rows(batch: Batch): ValueOrPromise<void> {
     if (this.#isExtraResultSet || this.#isAbandoned) return;
-    if (this.#hasReader) {
+    if (this.#spillsRows) {
       this.#spillBuffer ??= this.#createBuffer((this.#columns ?? []).map(({ type }) => type));
       return this.#spillBuffer.append(batch);
     }
@@ -75,7 +75,7 @@ export class QueryResult implements ResultWriter {
 
   /** Stops applying backpressure, because the session is needed for another statement. */
   release(): void {
-    this.#hasReader = true;
+    this.#spillsRows = true;
     this.#resumeQuery();
   }
 

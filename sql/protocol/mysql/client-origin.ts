@@ -86,7 +86,7 @@ export class ClientOrigin {
   }
 
   /** Returns whether a proxy has taken too long to send its header. Sending it byte by byte gains no time. */
-  isOverdue(nowMs: number): boolean {
+  hasProxyHeaderTimedOut(nowMs: number): boolean {
     if (this.#proxy === undefined || this.#proxyHeaderBytes === undefined) return false;
     if (this.#proxy.isHeaderOptional && this.#proxyHeaderBytes.length === 0) return false;
     return nowMs - this.#acceptedAtMs > this.#proxy.headerTimeoutMs;

@@ -106,7 +106,7 @@ export class CommandDispatcher {
     const option = new PayloadReader(payload, 1).u16();
     if (option !== MULTI_STATEMENTS_ON && option !== MULTI_STATEMENTS_OFF) throw sqlErrors.unknownCommand();
     session.setMultiStatements(option === MULTI_STATEMENTS_ON);
-    this.#writer.endWith(0, 0);
+    this.#writer.endWithStatus(0, 0);
   }
 
   async #dumpBinlog(payload: Buffer, session: SqlSession): Promise<void> {
@@ -151,7 +151,7 @@ export class CommandDispatcher {
       out.u8(0xfb);
       out.end();
     }
-    this.#writer.endWith(0, 0);
+    this.#writer.endWithStatus(0, 0);
   }
 }
 

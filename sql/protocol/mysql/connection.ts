@@ -425,7 +425,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     return this.#session?.resultCharset();
   }
 
-  describesColumns(): boolean {
+  sendsResultMetadata(): boolean {
     return this.#session?.protocolVariable('resultset_metadata') !== 'NONE';
   }
 
@@ -456,11 +456,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (transport.closed) {
       out.release();
     } else if (this.#compression !== undefined) {
-      transport.write(this.#compression.encode(out.built()));
+      transport.write(this.#compression.encode(out.contents()));
       out.release();
     } else if (out.isStream) {
       const { buffer } = out;
-      if (transport.writeLarge(out.built(), () => returnBufferToPool(buffer))) out.release();
+      if (transport.writeLarge(out.contents(), () => returnBufferToPool(buffer))) out.release();
       else out.detach();
     } else if (transport.write(out.buffer, out.position)) {
       out.release();
@@ -541,7 +541,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (this.#phase === 'handshake') {
       // While the server looks up the account, the client is not the one that is late.
       if (this.#packetWaiter === undefined && this.#busy) return;
-      if (idleMs > this.#host.options.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
+      if (idleMs > this.#host.options.connectTimeoutMs || this.#origin?.hasProxyHeaderTimedOut(nowMs) === true)
+        this.destroy();
       return;
     }
     if (this.#drainWaitStartedMs > 0) {
@@ -602,7 +603,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#rejectPacketWaiter(sqlErrors.netErrorOnWrite());
     this.onDrain();
     this.#binlogEventStream?.end();
-    if (this.#busy) this.#session?.clientLeft();
+    if (this.#busy) this.#session?.onClientDisconnected();
     else this.#closeSession();
   }
 

@@ -28,7 +28,7 @@ export class EventStream implements DumpClient {
     return this.#isDisconnected;
   }
 
-  onGone(wake: () => void): void {
+  onDisconnect(wake: () => void): void {
     if (this.#isDisconnected) wake();
     else this.#wakeWaiter = wake;
   }
@@ -36,7 +36,7 @@ export class EventStream implements DumpClient {
   send(event: Uint8Array): Promise<void> | undefined {
     if (this.#isDisconnected) return undefined;
     const { out } = this.#output;
-    if (this.#needsLargeBuffer && out.position === 0) out.ensureStream();
+    if (this.#needsLargeBuffer && out.position === 0) out.ensureStreamBuffer();
     out.begin();
     out.u8(0);
     out.bytes(event);

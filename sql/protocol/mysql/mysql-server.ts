@@ -8,12 +8,12 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
 import {
   type Address,
+  awaitWithTimeout,
   chain,
   type Env,
   listenOnSocket,
   PeriodicTask,
   type ValueOrPromise,
-  within,
 } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
@@ -150,7 +150,7 @@ export class MySqlServer {
       this.#onAllClosed = resolve;
     });
     for (const connection of this.#closingConnections) connection.leave();
-    if (this.#closingConnections.size > 0) await within(this.#host.env.timers, limitMs, isEmpty);
+    if (this.#closingConnections.size > 0) await awaitWithTimeout(this.#host.env.timers, limitMs, isEmpty);
   }
 
   #onConnectionClosed(connection: Connection): void {

@@ -124,7 +124,7 @@ export interface SqlSession {
   /** Aborts the running statement before the session is closed. */
   interrupt(): void;
   /** Reports a closed socket, which aborts the running statement unless `outlivesClient` is set. */
-  clientLeft(): void;
+  onClientDisconnected(): void;
   /** The running statement may commit changes, so it runs to its end even if its output must be discarded. */
   readonly outlivesClient: boolean;
   /** Handles KILL from another session. With `query`, this session survives. */

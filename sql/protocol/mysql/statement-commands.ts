@@ -122,7 +122,7 @@ export class StatementCommands {
     const { binaryWriters } = this.#writer.writeDefinitions(resultColumns, Status.CURSOR_EXISTS);
     statement.cursor = new Cursor(rowBuffer, binaryWriters);
     if ((this.#connection.capabilities & Capability.DEPRECATE_EOF) !== 0) {
-      this.#writer.endWith(cursorWriter.warnings, Status.CURSOR_EXISTS);
+      this.#writer.endWithStatus(cursorWriter.warnings, Status.CURSOR_EXISTS);
     }
   }
 
@@ -135,7 +135,7 @@ export class StatementCommands {
     if (cursor === undefined) throw sqlErrors.statementHasNoOpenCursor(id);
     return chain(cursor.fetch(count, this.#connection.out), () =>
       chain(cursor.exhausted ? closeCursor(statement) : undefined, () =>
-        this.#writer.endWith(0, cursor.exhausted ? Status.LAST_ROW_SENT : Status.CURSOR_EXISTS),
+        this.#writer.endWithStatus(0, cursor.exhausted ? Status.LAST_ROW_SENT : Status.CURSOR_EXISTS),
       ),
     );
   }

@@ -141,16 +141,18 @@ export class Transport {
     this.#asksForCertificate = requestCert;
     if (runtime === 'bun') {
       const relayed = { ...options, requestCert, rejectUnauthorized: false };
-      acceptTlsByRelay(plain, rest, relayed, (secure) => this.#continueOn(secure)).catch(
+      acceptTlsByRelay(plain, rest, relayed, (secure) => this.#switchToTlsSocket(secure)).catch(
         recoverWith(() => this.destroy()),
       );
       return;
     }
     if (rest.length > 0) plain.unshift(rest);
-    this.#continueOn(new TLSSocket(plain, { secureContext, requestCert, isServer: true, rejectUnauthorized: false }));
+    this.#switchToTlsSocket(
+      new TLSSocket(plain, { secureContext, requestCert, isServer: true, rejectUnauthorized: false }),
+    );
   }
 
-  #continueOn(secure: TLSSocket): void {
+  #switchToTlsSocket(secure: TLSSocket): void {
     this.#socket = secure;
     this.#plainSocket = undefined;
     this.#tls = true;

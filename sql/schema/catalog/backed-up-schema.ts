@@ -79,7 +79,10 @@ export interface SelectedObjects {
 }
 
 /** Returns undefined if the object does not exist. */
-export function select(databases: ReadonlyMap<string, CatalogDatabase>, name: ObjectName): SelectedObjects | undefined {
+export function selectObjectsByName(
+  databases: ReadonlyMap<string, CatalogDatabase>,
+  name: ObjectName,
+): SelectedObjects | undefined {
   const found = databases.get(name.database);
   if (found === undefined) return undefined;
   const programs = [...(found.programs?.values() ?? [])];
@@ -98,7 +101,7 @@ export async function rangesOfObjects(
   const databases = await readDatabases(reader);
   const ranges = [rangeOfKey(nextGlobalIdKey), policiesRange];
   for (const name of objects) {
-    const selection = select(databases, name);
+    const selection = selectObjectsByName(databases, name);
     if (selection === undefined) return undefined;
     ranges.push(rangeOfKey(databaseKey(selection.database.id)));
     for (const { id } of selection.programs) ranges.push(rangeOfKey(storedProgramKey(id)));
@@ -123,7 +126,7 @@ export async function containsExtendedSchema(
 ): Promise<boolean> {
   const databases = await readDatabases(reader);
   const names = objects ?? [...databases.keys()].map((database) => ({ database }));
-  if (names.some((name) => select(databases, name)?.tables.some(hasExtendedSchema))) return true;
+  if (names.some((name) => selectObjectsByName(databases, name)?.tables.some(hasExtendedSchema))) return true;
   // Only a backup of everything contains the shadow tables of running copies.
   if (objects !== undefined) return false;
   const jobs = await readRecords<DdlJob>(reader, runningJobs);
@@ -182,7 +185,7 @@ export class BackedUpSchema {
   /** Adds all definitions, with their ids, to the schema of a new store. */
   putInto(schema: SchemaEdit): void {
     const { transaction } = schema;
-    schema.skipIds(parseCounter(this.get(nextGlobalIdKey)));
+    schema.reserveIdsUpTo(parseCounter(this.get(nextGlobalIdKey)));
     for (const [key, value] of this.#values) if (rangeContains(policiesRange, key)) transaction.put(key, value);
     for (const { info, tables, programs } of this.databases.values()) {
       schema.putDatabase(info);

@@ -15,7 +15,7 @@ import type {
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import type { TransactionWriter } from './metadata-transaction.ts';
-import { beginReplicatedStep, finishStep } from './replica-progress.ts';
+import { beginReplicatedStep, finishReplicatedStep } from './replica-progress.ts';
 
 /** Holds a `BinlogStart`. */
 export const binlogStartKey: Key = keyOf('mshoal:binlog:start');
@@ -51,7 +51,7 @@ export const DEFAULT_EXPIRY_SECONDS = 2_592_000;
 export const DEFAULT_SLOT_RETENTION_BYTES = 107_374_182_400;
 
 /** An additional binlog, for readers that need another event format or a subset of the tables. */
-export interface SideLog {
+export interface SecondaryBinlog {
   /** The base name of its files. */
   readonly name: string;
   readonly start: BinlogStart;
@@ -85,7 +85,7 @@ export interface BinlogSettings {
   readonly slotMaxBytes?: number | undefined;
   /** The value of `binlog_replica_selections`. */
   readonly replicaSelections?: string | undefined;
-  readonly sides?: readonly SideLog[] | undefined;
+  readonly sides?: readonly SecondaryBinlog[] | undefined;
   /** The event format version, which every binlog writer must support. See `NEWEST_EVENT_FORMAT`. */
   readonly eventFormat?: number | undefined;
 }
@@ -114,16 +114,16 @@ export const MIN_FORMAT_FOR_GENERATED_KEYS = 8;
 /** From this format on, the log has `TimeZoneMetadataRecord`s, the time zone of replicated DDL, and the stopword setting. */
 export const MIN_FORMAT_FOR_TIME_ZONES = 8;
 /** From this format on, the log covers the commits of replication channels. */
-export const CHANNEL_FORMAT = 7;
+export const MIN_FORMAT_FOR_CHANNELS = 7;
 /** From this format on, `DdlMetadataRecord` and `RecoveredRowsRecord` are logged. */
 export const MIN_FORMAT_FOR_TABLE_RECOVERY = 7;
 /** From this format on, statements are normalized for MySQL replicas. */
 export const MIN_FORMAT_FOR_REPLICAS = 6;
 /** From this format on, the log records which columns a statement writes. */
-export const WRITES_FORMAT = 5;
-export const PARTITION_FORMAT = 4;
+export const MIN_FORMAT_FOR_WRITTEN_COLUMNS = 5;
+export const MIN_FORMAT_FOR_PARTITIONS = 4;
 /** From this format on, the log covers stored programs. */
-export const PROGRAM_FORMAT = 3;
+export const MIN_FORMAT_FOR_PROGRAMS = 3;
 /** From this format on, events that do not involve stored programs match MySQL's. */
 export const MIN_MYSQL_IDENTICAL_FORMAT = 2;
 
@@ -160,9 +160,9 @@ export type BinlogMetadataRecord =
    */
   | { readonly kind: 'image'; readonly key: Key; readonly value: Uint8Array | undefined }
   | StatementMetadata
-  | TextNote
+  | QueryMetadataRecord
   | SessionMetadataRecord
-  | XaNote
+  | XaMetadataRecord
   | DdlMetadataRecord
   | RecoveredRowsRecord
   | CascadeMetadataRecord
@@ -190,7 +190,7 @@ export interface SessionMetadataRecord {
 }
 
 /** Marks an XA transaction. */
-export interface XaNote {
+export interface XaMetadataRecord {
   readonly kind: 'xa';
   /** One character per byte. */
   readonly gtrid: string;
@@ -211,7 +211,7 @@ export interface XaNote {
 }
 
 /** A statement that is logged as SQL text, such as SAVEPOINT, account management, ANALYZE and FLUSH. */
-export interface TextNote {
+export interface QueryMetadataRecord {
   readonly kind: 'query';
   readonly text: string;
   readonly database: string | undefined;
@@ -264,7 +264,7 @@ export function putBinlogMetadata(transaction: Transaction, order: StatementOrde
  */
 export function statementLogger(
   notes: ChangeMetadata | undefined,
-  text: TextNote,
+  text: QueryMetadataRecord,
   step?: ReplicatedStep,
 ): TransactionWriter | undefined {
   const about = notes?.transaction;
@@ -276,23 +276,23 @@ export function statementLogger(
   if (step === undefined) return isLogged ? (transaction) => log(transaction) : undefined;
   return async (transaction) => {
     await beginReplicatedStep(transaction, step);
-    await finishStep(transaction, step);
+    await finishReplicatedStep(transaction, step);
     if (isLogged) log(transaction, { kind: 'transaction', ...about, serverId: step.serverId });
   };
 }
 
 /** Returns the key range of one transaction's records. */
-export function binlogNotesOf(startTs: Ts): KeyRange {
+export function binlogMetadataRangeOf(startTs: Ts): KeyRange {
   return prefixRange(`${METADATA_KEY_PREFIX}${encodeUint64(startTs)}` as Key);
 }
 
 /** Returns the key that the same record would have in the transaction `startTs`. */
-export function movedNoteKey(key: Key, startTs: Ts): Key {
+export function metadataKeyInTransaction(key: Key, startTs: Ts): Key {
   return `${METADATA_KEY_PREFIX}${encodeUint64(startTs)}${key.slice(METADATA_KEY_PREFIX.length + TS_BYTES)}` as Key;
 }
 
 /** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
-export function placeOfBinlogNote(key: Key): MetadataRecordPosition | undefined {
+export function metadataPositionOfKey(key: Key): MetadataRecordPosition | undefined {
   if (!key.startsWith(METADATA_KEY_PREFIX)) return undefined;
   const numbers = Buffer.from(key.slice(METADATA_KEY_PREFIX.length, KEY_TAG_OFFSET), 'latin1');
   return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };

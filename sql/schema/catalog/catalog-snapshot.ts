@@ -8,9 +8,9 @@ import { appendTo, type Ts } from '../../../base/index.ts';
 import {
   type DatabaseInfo,
   type ForeignKeyInfo,
+  physicalTableIds,
   sqlErrors,
   stableTableId,
-  storedIds,
   type TableInfo,
 } from '../../../engine/index.ts';
 import { type ProgramInfo, type ProgramKind, programKey } from '../../statement/program-info.ts';
@@ -142,7 +142,7 @@ export class CatalogSnapshot {
       this.#tablesById = new Map();
       for (const table of allTables(this.databases)) {
         this.#tablesById.set(table.id, table);
-        for (const id of storedIds(table)) this.#tablesById.set(id, table);
+        for (const id of physicalTableIds(table)) this.#tablesById.set(id, table);
       }
     }
     return this.#tablesById.get(id);
@@ -163,7 +163,7 @@ export class CatalogSnapshot {
   }
 
   /** Foreign keys of other tables (and of itself) that refer to `database`.`table`. */
-  referencing(database: string, table: string): readonly ReferencingKey[] {
+  referencingForeignKeys(database: string, table: string): readonly ReferencingKey[] {
     this.#referencingForeignKeys ??= this.#collectReferences();
     return this.#referencingForeignKeys.get(`${database}\0${table}`) ?? [];
   }

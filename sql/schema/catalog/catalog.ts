@@ -55,7 +55,7 @@ import { retryOnConflict } from './metadata-transaction.ts';
 import { PeerIdRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { scanAll } from './range-scans.ts';
-import { type DefinitionsBeforeChange, forgetOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
+import { type DefinitionsBeforeChange, pruneOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
 import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
 import { ddlLockKey } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
@@ -144,7 +144,7 @@ export class SchemaEdit {
   }
 
   /** Reserves all ids up to `last`, for objects that the change imports. */
-  skipIds(last: bigint): void {
+  reserveIdsUpTo(last: bigint): void {
     if (last <= this.#nextId) return;
     this.#nextId = last;
     this.transaction.put(nextGlobalIdKey, encodeCounter(last));
@@ -161,7 +161,7 @@ export class SchemaEdit {
    * Schedules a key range for deletion once no reader can need it. Returns the id of the record, which commits with the
    * change.
    */
-  discard(range: KeyRange): number {
+  discardRange(range: KeyRange): number {
     const id = this.allocateId();
     recordDiscarded(this.transaction, id, range);
     return id;
@@ -169,11 +169,11 @@ export class SchemaEdit {
 
   /** Schedules all rows and index entries of a table for deletion, and returns the ids of the records. */
   discardTable(table: TableInfo): readonly number[] {
-    return tableRanges(table).map((range) => this.discard(range));
+    return tableRanges(table).map((range) => this.discardRange(range));
   }
 
   discardIndex(table: TableInfo, index: IndexInfo): void {
-    for (const range of indexRanges(table, index)) this.discard(range);
+    for (const range of indexRanges(table, index)) this.discardRange(range);
   }
 
   /** The previous definitions of the changed objects. Empty if the change only allocated ids or discarded ranges. */
@@ -370,7 +370,7 @@ export class Catalog {
     const catalog = new Catalog(storage, new CatalogSnapshot(0, NO_TS, new Map(), new Map()), options);
     await catalog.reload();
     await options.sync?.start(catalog);
-    if (catalog.#keepsHistory) await catalog.history.mend(catalog.#snapshot.version);
+    if (catalog.#keepsHistory) await catalog.history.recoverCommitTimes(catalog.#snapshot.version);
     catalog.unfinished.start();
     return catalog;
   }
@@ -422,13 +422,13 @@ export class Catalog {
   }
 
   /** Runs `change` with exclusive access to the tables: no writes on any gateway, and no other DDL. */
-  withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+  withExclusiveTableLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     return this.withDefinitions(tableIds, wait, () => this.withoutWriters(tableIds, wait, change));
   }
 
   /** Runs `change` while no other DDL on this server can touch the tables. Writes continue. */
   withDefinitions<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
-    return this.#ddlLocks.withExclusive(tableIds, wait, change);
+    return this.#ddlLocks.withExclusiveLocks(tableIds, wait, change);
   }
 
   /**
@@ -444,7 +444,7 @@ export class Catalog {
     for (;;) {
       const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
       const locks = this.#sync ?? this.metadataLocks;
-      const done = await locks.withExclusive(tableIds, { ...wait, timeoutMs }, unlessPrepared);
+      const done = await locks.withExclusiveLocks(tableIds, { ...wait, timeoutMs }, unlessPrepared);
       if (done !== undefined) return done.result;
       await this.#untilXaEnds(conflicts, () => {
         wait.checkInterrupted?.();
@@ -473,7 +473,7 @@ export class Catalog {
    * Resolves when no gateway has an open transaction that wrote the table under an older schema version. `keepWaiting`
    * is called periodically and can abort the wait by throwing.
    */
-  async untilWritersFollow(tableId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+  async untilOldWritersEnd(tableId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const { version } = this.#snapshot;
     for (
       let waitMs = 1;
@@ -488,7 +488,7 @@ export class Catalog {
   }
 
   /** Resolves when the job has ended. For `NO_JOB`, it resolves after a short pause. */
-  async untilJobEnds(jobId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+  async waitForJobEnd(jobId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     do {
       await keepWaiting();
       await pause(this.#timers, MAX_RETRY_DELAY_MS);
@@ -501,7 +501,7 @@ export class Catalog {
    * table, and makes the commit conflict with a concurrent claim. The table must also have no LOCK TABLES lock other
    * than `own`.
    */
-  async enterTable(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
+  async checkTableUnlocked(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
     if (this.metadataLocks.isLocked(tableId, own)) throw new TableIsChanging(NO_JOB);
     if (this.#sync === undefined) return;
     const key = ddlLockKey(tableId);
@@ -510,7 +510,7 @@ export class Catalog {
   }
 
   /** Drops the cached id ranges of a table to which another gateway had exclusive access. */
-  forgetIds(tableId: number): void {
+  dropCachedIdRanges(tableId: number): void {
     const table = this.#snapshot.tableById(tableId);
     if (table?.id !== tableId) return;
     this.ids.forget(autoIncrementKey(table.databaseId, tableId));
@@ -562,13 +562,13 @@ export class Catalog {
       if (this.#keepsHistory) {
         const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
         await putDiff(transaction, { version, jobId }, schema.touched, mayCut);
-        this.history.putTimes(transaction);
-        await forgetOldVersions(transaction, version);
+        this.history.putCommitTimestamps(transaction);
+        await pruneOldVersions(transaction, version);
       }
       const { commitTs } = await transaction.commit();
       note?.committed();
       if (this.#keepsHistory) {
-        this.history.timesAreKept();
+        this.history.clearQueuedTimes();
         this.history.committed(version, commitTs);
       }
       this.#snapshot = new CatalogSnapshot(version, commitTs, schema.databases(), new Map(this.#virtualSchemas));
@@ -605,6 +605,6 @@ export async function databasesAt(
   const reader = storage.snapshot(now);
   const version = Number(parseCounter(await reader.get(schemaVersionKey)));
   const history = new SchemaHistory(storage, timers);
-  await history.mend(version);
+  await history.recoverCommitTimes(version);
   return history.databasesAt(ts, new CatalogSnapshot(version, now, await readDatabases(reader), new Map()));
 }

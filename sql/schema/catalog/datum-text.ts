@@ -9,13 +9,13 @@ import {
   parseDateTime,
   parseTime,
   parseVector,
-  textFunction,
   tryParseJson,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 
 export function datumToText(value: Datum, type: FieldType): string | null {
   if (value === null) return null;
-  const text = textFunction(type)(value);
+  const text = valueFormatterOf(type)(value);
   // The text of a FLOAT has only six digits.
   return type.class === 'real' && datumFromText(text, type) !== value ? String(value) : text;
 }

@@ -41,7 +41,7 @@ export interface ClusterWideLocks {
   announce(lock: LockRecord): Promise<void>;
   withdraw(name: string): Promise<void>;
   /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
-  untilAcknowledged(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
+  waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
   /** Returns the addresses of gateways that are too old to enforce locks. */
   outdatedGateways(): Promise<readonly string[]>;
   readonly gatewayId: string;
@@ -53,8 +53,8 @@ export interface ClusterWideLocks {
 export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveLockRequest {
   const { name, server, read = [], write = [] } = lock;
   const claims = [
-    ...read.map((tableId) => metadataLocks.claimLock(tableId, 'read', name)),
-    ...write.map((tableId) => metadataLocks.claimLock(tableId, 'write', name)),
+    ...read.map((tableId) => metadataLocks.requestTableLock(tableId, 'read', name)),
+    ...write.map((tableId) => metadataLocks.requestTableLock(tableId, 'write', name)),
     ...(server === undefined ? [] : [serverLocks.claim(server, name)]),
   ];
   return {
@@ -134,7 +134,7 @@ export class ExplicitLockManager {
         keepWaiting();
         await pause(timers, pollMs);
       }
-      await others?.untilAcknowledged(name, untilMs, () => wait.checkInterrupted());
+      await others?.waitForLockAcknowledgements(name, untilMs, () => wait.checkInterrupted());
       if (tables.size > 0) await untilXaEnds(conflicts, keepWaiting);
       return kept;
     } catch (error) {

@@ -67,12 +67,12 @@ export class GatewayRpc {
   }
 
   /** Sets the handler for requests from other gateways. It must return plain JSON. */
-  serve(answer: (body: unknown) => unknown): void {
+  setDefaultHandler(answer: (body: unknown) => unknown): void {
     this.#defaultHandler = answer;
   }
 
   /** Sets a handler that takes precedence for the requests whose `kind` field has this value. */
-  serveKind(kind: string, answer: (body: unknown) => unknown): void {
+  setHandlerForKind(kind: string, answer: (body: unknown) => unknown): void {
     this.#handlers.set(kind, answer);
   }
 

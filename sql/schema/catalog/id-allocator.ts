@@ -75,7 +75,7 @@ export interface AutoIncrementIdSource {
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
   rebase(key: Key, used: bigint): ValueOrPromise<void>;
   mark(key: Key): bigint;
-  giveBack(key: Key, mark: bigint, after: bigint): void;
+  returnUnusedId(key: Key, mark: bigint, after: bigint): void;
   /** Completes the `rebase` calls. It is called at the end of the statement. */
   flush?(key: Key): ValueOrPromise<void>;
 }
@@ -107,7 +107,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     this.#storage = storage;
     this.#peers = peers;
     this.#isOnlyGateway = peers === undefined;
-    peers?.serve(this);
+    peers?.registerHandlers(this);
   }
 
   /** Returns whether the table's ids come from `advance` instead of ranges. A single server is in order anyway. */
@@ -244,7 +244,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     await this.advance(key, () => used);
   }
 
-  /** Returns the allocator's position, for `giveBack`. */
+  /** Returns the allocator's position, for `returnUnusedId`. */
   mark(key: Key): bigint {
     return this.#ranges.get(key)?.next ?? 0n;
   }
@@ -253,7 +253,7 @@ export class IdAllocator implements AutoIncrementIdSource {
    * Returns an unused id by moving the position from `after` back to `mark`. Does nothing if another id was allocated
    * meanwhile.
    */
-  giveBack(key: Key, mark: bigint, after: bigint): void {
+  returnUnusedId(key: Key, mark: bigint, after: bigint): void {
     const range = this.#ranges.get(key);
     if (range !== undefined && range.next === after && mark >= range.first) range.next = mark;
   }
@@ -292,7 +292,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     this.#ranges.delete(key);
   }
 
-  forgetAll(): void {
+  dropAllCachedRanges(): void {
     this.#ranges.clear();
   }
 

@@ -5,7 +5,7 @@
  */
 
 import { type Key, type KeyRange, keyOf, LruCache, prefixRange, reportIfBug } from '../../../base/index.ts';
-import { MAX_SESSION_KIND, type Reader, type Storage } from '../../../tikv-lite/index.ts';
+import { MAX_SESSION_SETTINGS_ID, type Reader, type Storage } from '../../../tikv-lite/index.ts';
 import { decodeRecord } from './json-records.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanAll } from './range-scans.ts';
@@ -85,9 +85,10 @@ export class SettingsInterner {
       const taken = await readInternedSettings(transaction);
       const same = [...taken].find(([, settings]) => JSON.stringify(settings) === name);
       const number = same?.[0] ?? taken.size + 1;
-      if (same === undefined && number <= MAX_SESSION_KIND) transaction.put(settingsKey(number), Buffer.from(name));
+      if (same === undefined && number <= MAX_SESSION_SETTINGS_ID)
+        transaction.put(settingsKey(number), Buffer.from(name));
       return number;
     });
-    if (assigned <= MAX_SESSION_KIND) kind.number = assigned;
+    if (assigned <= MAX_SESSION_SETTINGS_ID) kind.number = assigned;
   }
 }

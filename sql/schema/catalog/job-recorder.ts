@@ -5,14 +5,14 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import type { TextNote } from './binlog-records.ts';
+import type { QueryMetadataRecord } from './binlog-records.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
 import { type BinlogRewrite, type DdlJob, hasEnded, type JobState } from './ddl-job.ts';
 import { isSameLease } from './job-lease.ts';
 import { encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import { beginReplicatedStep, finishStep } from './replica-progress.ts';
+import { beginReplicatedStep, finishReplicatedStep } from './replica-progress.ts';
 import type { DefinitionsBeforeChange } from './schema-history.ts';
 
 /** The fields of a job that are known before it starts. */
@@ -52,7 +52,7 @@ export class JobRecorder {
   /**
    * Sets what the binlog contains instead of the statement's text. Call it before the change that makes the job public.
    */
-  logAs(logged: BinlogRewrite | undefined): void {
+  setBinlogRewrite(logged: BinlogRewrite | undefined): void {
     this.#binlogRewrite = logged;
   }
 
@@ -61,7 +61,7 @@ export class JobRecorder {
   }
 
   /** The binlog record for a statement that changed nothing, or undefined if there is nothing to log. */
-  get text(): TextNote | undefined {
+  get text(): QueryMetadataRecord | undefined {
     const { query, session: variables, connectionId } = this.#statement;
     const text = this.#binlogRewrite === undefined ? query : this.#binlogRewrite.statements[0];
     if (text === undefined || this.#binlogRewrite?.hasRows === true) return undefined;
@@ -70,7 +70,7 @@ export class JobRecorder {
   }
 
   /** Returns a recorder for a follow-up statement of this one. */
-  leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobRecorder {
+  forFollowUp(statement: Pick<Statement, 'type' | 'query'>): JobRecorder {
     return new JobRecorder({ ...this.#statement, replicated: undefined, ...statement });
   }
 
@@ -80,7 +80,7 @@ export class JobRecorder {
   }
 
   /** Continues an orphaned job. This server must already be its owner. */
-  adopt(job: DdlJob): void {
+  adoptOrphanedJob(job: DdlJob): void {
     this.#job = job;
     const { state, schemaState, rowCount, work } = job;
     this.#progress = { state, schemaState, rowCount, work };
@@ -89,7 +89,7 @@ export class JobRecorder {
   /**
    * Returns the job id, so that the first change can store it in the schema. Call it once per attempt of the change.
    */
-  idFor(schema: { allocateId(): number }): number {
+  ensureJobId(schema: { allocateId(): number }): number {
     if (this.#job !== undefined) return this.#job.id;
     this.#ownJobId = schema.allocateId();
     return this.#ownJobId;
@@ -147,27 +147,27 @@ export class JobRecorder {
 }
 
 /** Thrown when this server no longer owns the job. Another server has resumed or finished it, or will do so. */
-export class JobLost extends Error {
+export class JobOwnershipLostError extends Error {
   override readonly name = 'JobLost';
 }
 
-/** Rethrows the error. `JobLost` becomes a SQL error that says the outcome is unknown. */
+/** Rethrows the error. `JobOwnershipLostError` becomes a SQL error that says the outcome is unknown. */
 export function rethrowMappingJobLost(error: unknown): never {
-  if (!(error instanceof JobLost)) throw error;
+  if (!(error instanceof JobOwnershipLostError)) throw error;
   throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
 }
 
 /** A replicated job starts only while its applier owns the channel, and moves the channel's position as it succeeds. */
 async function storeJob(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): Promise<void> {
   if (job.replicated !== undefined && before === undefined) await beginReplicatedStep(transaction, job.replicated);
-  if (job.replicated !== undefined && job.state === 'synced') await finishStep(transaction, job.replicated);
+  if (job.replicated !== undefined && job.state === 'synced') await finishReplicatedStep(transaction, job.replicated);
   putJob(transaction, job, before);
 }
 
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
   const current = await readRecord<DdlJob>(transaction, runningJobKey(job.id));
   if (current === undefined || !isSameLease(current, job))
-    throw new JobLost(`job ${job.id} is no longer owned by this server`);
+    throw new JobOwnershipLostError(`job ${job.id} is no longer owned by this server`);
   const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
   if (current.state === 'cancelling' && !goesBack) throw sqlErrors.cancelledDdlJob();
 }

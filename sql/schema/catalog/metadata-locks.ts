@@ -170,7 +170,7 @@ export class MetadataLocks {
     return this.#tablesByOwner.get(owner)?.includes(tableId) === true;
   }
 
-  heldBy(owner: object): readonly HeldTableLock[] {
+  locksHeldBy(owner: object): readonly HeldTableLock[] {
     return (this.#tablesByOwner.get(owner) ?? []).map((id) => {
       const { holders, readers } = this.#lockOf(id);
       return { id, version: holders.get(owner) ?? 0, mode: readers.has(owner) ? 'read' : 'write' };
@@ -178,7 +178,7 @@ export class MetadataLocks {
   }
 
   /** Transfers the shared locks of `owner` to `next`, which must have none. */
-  passOn(owner: object, next: object): void {
+  transferLocks(owner: object, next: object): void {
     const tables = this.#tablesByOwner.get(owner);
     if (tables === undefined) return;
     this.#tablesByOwner.delete(owner);
@@ -210,7 +210,7 @@ export class MetadataLocks {
   }
 
   /** Runs `change` while holding exclusive locks on the tables. */
-  async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+  async withExclusiveLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     const sorted = [...new Set(tableIds)].sort((a, b) => a - b);
     const taken: number[] = [];
     try {
@@ -229,7 +229,7 @@ export class MetadataLocks {
   }
 
   /** Queues for a table's exclusive lock on behalf of DDL on another gateway, and holds it until `release`. */
-  claimExclusive(tableId: number, own?: string): ExclusiveLockRequest {
+  requestExclusive(tableId: number, own?: string): ExclusiveLockRequest {
     return this.#requestLock(tableId, (lock) => {
       if (!isFree(lock, own)) return undefined;
       lock.exclusive = true;
@@ -240,7 +240,7 @@ export class MetadataLocks {
   }
 
   /** Queues for a LOCK TABLES lock with the given name, and holds it until `release`. */
-  claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveLockRequest {
+  requestTableLock(tableId: number, mode: TableLockMode, name: string): ExclusiveLockRequest {
     return this.#requestLock(tableId, (lock) => {
       const isGranted =
         mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
@@ -255,7 +255,7 @@ export class MetadataLocks {
   }
 
   /** Whether any table has a LOCK TABLES … WRITE lock. */
-  get keepsReadersAway(): boolean {
+  get hasWriteLocks(): boolean {
     return this.#writeLockedTableCount > 0;
   }
 
@@ -271,7 +271,7 @@ export class MetadataLocks {
   }
 
   /** Resolves when the tables are readable. Rejects with 1205 on timeout. */
-  async untilReadable(tableIds: readonly number[], own: string | undefined, wait: LockWaitOptions): Promise<void> {
+  async waitUntilReadable(tableIds: readonly number[], own: string | undefined, wait: LockWaitOptions): Promise<void> {
     const deadlineMs = this.#clock.monotonicMs() + wait.timeoutMs;
     for (const tableId of tableIds) {
       for (;;) {

@@ -69,7 +69,7 @@ export class OrderedIds implements AutoIncrementIdSource {
     return this.#nextId;
   }
 
-  giveBack(_key: Key, mark: bigint, after: bigint): void {
+  returnUnusedId(_key: Key, mark: bigint, after: bigint): void {
     if (this.#nextId === after && mark >= this.#firstReservedId) this.#nextId = mark;
   }
 }

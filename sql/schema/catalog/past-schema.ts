@@ -31,6 +31,6 @@ export class HistoricalSchema extends CatalogSnapshot {
 }
 
 /** Returns the snapshot for a table of a `HistoricalSchema`, and undefined for a table that the statement's reader serves. */
-export function pastReaderOf(table: TableInfo): Snapshot | undefined {
+export function historicalSnapshotOf(table: TableInfo): Snapshot | undefined {
   return (table as Partial<HistoricalTable>).pastReader;
 }

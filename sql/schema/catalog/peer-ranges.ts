@@ -24,7 +24,7 @@ export interface IdInterval {
 export interface IdRangeOwner {
   /** Ensures that `id` is not generated from now on, and returns the reserved ids that remain. */
   skip(key: Key, id: bigint): Promise<IdInterval>;
-  forgetAll(): void;
+  dropAllCachedRanges(): void;
 }
 
 interface SkipIdsRequest {
@@ -44,12 +44,12 @@ export class PeerIdRanges {
   }
 
   /** Handles the requests of other gateways. */
-  serve(owner: IdRangeOwner): void {
+  registerHandlers(owner: IdRangeOwner): void {
     this.#sync.onLost(() => {
-      owner.forgetAll();
+      owner.dropAllCachedRanges();
       return false;
     });
-    this.#sync.rpc.serveKind('skip-id', async (body) => {
+    this.#sync.rpc.setHandlerForKind('skip-id', async (body) => {
       const { key, id } = body as SkipIdsRequest;
       const { first, last } = await owner.skip(key, BigInt(id));
       return [`${first}`, `${last}`];

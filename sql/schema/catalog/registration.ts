@@ -57,7 +57,7 @@ export class GatewayRegistration implements CommitTsUpperBound {
    * Returns why its transactions cannot continue, given the records as read after the gateway registered again.
    * `hasOlderWrites`: one of them wrote under an earlier schema version, which an index backfill must wait for.
    */
-  obstacleIn(
+  whyCannotContinue(
     { schemaVersion, claims, gateways }: SchemaRecords,
     hasOlderWrites: boolean,
   ): TransactionError | undefined {

@@ -22,7 +22,7 @@ export function putProgress(transaction: Transaction, channel: string, progress:
 }
 
 /** Returns the record that `transaction` writes in order to move a channel to `position`. */
-export function movedTo(position: AppliedPosition, epoch: string, { startTs }: Transaction): ReplicaProgress {
+export function progressAt(position: AppliedPosition, epoch: string, { startTs }: Transaction): ReplicaProgress {
   return { ...position, epoch, version: String(startTs) };
 }
 
@@ -40,7 +40,10 @@ export async function beginReplicatedStep(transaction: Transaction, { channel, e
  * Moves the position past a statement, unless it has been moved since the statement began. The epoch may have changed,
  * because another gateway can finish a DDL job.
  */
-export async function finishStep(transaction: Transaction, { channel, version, after }: ReplicatedStep): Promise<void> {
+export async function finishReplicatedStep(
+  transaction: Transaction,
+  { channel, version, after }: ReplicatedStep,
+): Promise<void> {
   const stored = await readProgress(transaction, channel);
-  if (stored?.version === version) putProgress(transaction, channel, movedTo(after, stored.epoch, transaction));
+  if (stored?.version === version) putProgress(transaction, channel, progressAt(after, stored.epoch, transaction));
 }

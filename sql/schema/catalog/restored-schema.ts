@@ -12,7 +12,14 @@ import {
   nextKey,
   prefixRange,
 } from '../../../base/index.ts';
-import { isGlobalIndex, isVector, sqlErrors, storedIds, type TableInfo, tableIdOfKey } from '../../../engine/index.ts';
+import {
+  isGlobalIndex,
+  isVector,
+  physicalTableIds,
+  sqlErrors,
+  type TableInfo,
+  tableIdOfKey,
+} from '../../../engine/index.ts';
 import { rangeContains, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
@@ -44,7 +51,12 @@ const META_KEY_PREFIX = 'm';
 /** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
 const INTERNAL_KEY_PREFIX = 'mshoal:';
 /** The only keys under that prefix that are restored. */
-const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
+const RESTORED_INTERNAL_PREFIXES = [
+  'mshoal:account:',
+  'mshoal:binding:',
+  'mshoal:resource:records',
+  'mshoal:variable:',
+] as const;
 /** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
 const SCHEMA_HISTORY_RANGES = [endedJobs, schemaHistoryPins, recycleBin, schemaDiffs, schemaVersionTimesRange];
 
@@ -53,7 +65,7 @@ export function isSchemaKey(key: Key): boolean {
 }
 
 function shouldRestoreKey(key: Key): boolean {
-  if (key.startsWith(INTERNAL_KEY_PREFIX)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
+  if (key.startsWith(INTERNAL_KEY_PREFIX)) return RESTORED_INTERNAL_PREFIXES.some((prefix) => key.startsWith(prefix));
   if (key === schemaVersionKey || key === nextGlobalIdKey || key === oldestVersionKey) return false;
   return !SCHEMA_HISTORY_RANGES.some((range) => rangeContains(range, key));
 }
@@ -71,7 +83,7 @@ export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | und
     const definition = parseSchemaKey(key);
     if (definition?.kind !== 'table') continue;
     const table = decodeTable(definition.databaseId as DatabaseId, value);
-    if (storedIds(table).some((id) => id === storedId)) return table.name;
+    if (physicalTableIds(table).some((id) => id === storedId)) return table.name;
   }
   return undefined;
 }
@@ -83,7 +95,7 @@ export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | und
 export function reserveTableIds(catalog: Catalog, last: bigint): Promise<boolean> {
   return catalog.change((schema) => {
     if (schema.snapshot.databases.size > 0) return false;
-    schema.skipIds(last);
+    schema.reserveIdsUpTo(last);
     return true;
   });
 }
@@ -162,14 +174,14 @@ function withoutSpatialEntries(table: TableInfo): TableInfo {
 
 async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
   const { transaction } = schema;
-  for (const prefix of KEPT_SERVICE) await clearRange(transaction, prefixRange(keyOf(prefix)));
+  for (const prefix of RESTORED_INTERNAL_PREFIXES) await clearRange(transaction, prefixRange(keyOf(prefix)));
   const databases = pairs
     .filter(({ key }) => rangeContains(databasesRange, key))
     .map(({ value }) => decodeDatabase(value));
   const byId = new Map(databases.map((info) => [info.id as number, info]));
   for (const info of databases) schema.putDatabase(info);
   for (const { key, value } of pairs) {
-    if (key === nextGlobalIdKey) schema.skipIds(parseCounter(value));
+    if (key === nextGlobalIdKey) schema.reserveIdsUpTo(parseCounter(value));
     if (key === binlogSettingsKey) await putBinlogSettings(transaction, decodeBinlogSettings(value));
     if (!shouldRestoreKey(key) || rangeContains(databasesRange, key)) continue;
     const definition = parseSchemaKey(key);

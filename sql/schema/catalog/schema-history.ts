@@ -119,7 +119,7 @@ export async function readDiffs(reader: Reader, first: number, last: number): Pr
 }
 
 /** Prunes versions that are no longer needed, together with the jobs that finished in them. */
-export async function forgetOldVersions(transaction: Transaction, newest: number): Promise<void> {
+export async function pruneOldVersions(transaction: Transaction, newest: number): Promise<void> {
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
@@ -153,7 +153,7 @@ export class SchemaHistory {
 
   /**
    * Queues a version's commit timestamp, which its own transaction cannot know, to be persisted with the next change or
-   * after a short delay. `mend` recovers timestamps that a crash loses.
+   * after a short delay. `recoverCommitTimes` recovers timestamps that a crash loses.
    */
   committed(version: number, commitTs: Ts): void {
     this.#unwrittenVersionTimes.set(version, commitTs);
@@ -163,13 +163,13 @@ export class SchemaHistory {
   }
 
   /** Writes the queued commit timestamps of earlier versions in the transaction of a schema change. */
-  putTimes(transaction: Transaction): void {
+  putCommitTimestamps(transaction: Transaction): void {
     for (const [version, time] of this.#unwrittenVersionTimes)
       transaction.put(schemaTimeKey(version), encodeCounter(time));
   }
 
-  /** Call this after the transaction passed to `putTimes` has committed. */
-  timesAreKept(): void {
+  /** Call this after the transaction passed to `putCommitTimestamps` has committed. */
+  clearQueuedTimes(): void {
     this.#unwrittenVersionTimes.clear();
   }
 
@@ -200,7 +200,7 @@ export class SchemaHistory {
   }
 
   /** Recovers the commit timestamps that a crashed process did not persist. */
-  async mend(newest: number): Promise<void> {
+  async recoverCommitTimes(newest: number): Promise<void> {
     for (let version = newest; version > 0 && version > newest - VERSIONS_CHECKED_AT_STARTUP; version--) {
       const ts = await this.#storage.currentTs();
       const reader = this.#storage.snapshot(ts);

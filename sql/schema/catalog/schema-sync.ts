@@ -98,7 +98,7 @@ const LOGIN_LEASE_MARGIN_MS = 4000;
 interface SchemaSyncHost extends LocalLocks {
   snapshot(): CatalogSnapshot;
   reload(): Promise<CatalogSnapshot>;
-  forgetIds(tableId: number): void;
+  dropCachedIdRanges(tableId: number): void;
 }
 
 /** The local lock that is held for another gateway's claim. */
@@ -269,7 +269,7 @@ export class SchemaSync implements ClusterWideLocks {
       this.#storage.getLatest(lastDdlLockKey),
     ]);
     const lastClaim = claimValue && Buffer.from(claimValue).toString();
-    const isSameSchema = Number(parseCounter(version)) === this.#requireHost().snapshot().version;
+    const isSameSchema = Number(parseCounter(version)) === this.#requireCatalog().snapshot().version;
     if (isSameSchema && lastClaim === this.#lastDdlLockId && !this.#isRecordStale()) return;
     this.#lastDdlLockId = lastClaim;
     await this.#poll();
@@ -279,7 +279,7 @@ export class SchemaSync implements ClusterWideLocks {
    * Runs `change` while no transaction on any gateway writes the tables. While it waits, it blocks new writers only for
    * short periods.
    */
-  async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+  async withExclusiveLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     if (tableIds.length === 0) return change();
     const { clock, timers } = this.#env;
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
@@ -320,8 +320,8 @@ export class SchemaSync implements ClusterWideLocks {
         await this.#waitForOtherGateways(wants, untilMs, checkInterrupted);
         return change();
       };
-      const { metadataLocks } = this.#requireHost();
-      return await metadataLocks.withExclusive(tableIds, { timeoutMs, checkInterrupted, own }, begin);
+      const { metadataLocks } = this.#requireCatalog();
+      return await metadataLocks.withExclusiveLocks(tableIds, { timeoutMs, checkInterrupted, own }, begin);
     } finally {
       this.#runningChangeCount--;
       this.#ownDdlLockIds.delete(claimId);
@@ -355,7 +355,7 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   /** Resolves when all other gateways that enforce locks have acknowledged this one. Rejects with 1205 on timeout. */
-  untilAcknowledged(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
+  waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
       !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
     return this.#waitForOtherGateways(isDone, untilMs, () => {
@@ -385,11 +385,11 @@ export class SchemaSync implements ClusterWideLocks {
   leasedAccountsVersion(): string | undefined {
     const { isLost, runsUntilMs } = this.#registration;
     if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_LEASE_MARGIN_MS) return undefined;
-    const isPolled = this.#polledSchemaVersion === this.#requireHost().snapshot().version;
+    const isPolled = this.#polledSchemaVersion === this.#requireCatalog().snapshot().version;
     return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
   }
 
-  async accountsPublished(): Promise<void> {
+  async untilAccountsLoaded(): Promise<void> {
     this.#storage.notices?.publish('schema');
     await this.#poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
     const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
@@ -508,8 +508,8 @@ export class SchemaSync implements ClusterWideLocks {
 
   #takeOverRegistration(former: GatewayRegistration, records: SchemaRecords): void {
     for (const lost of this.#leaseLostListeners) if (lost()) former.outcome ??= locksLostError();
-    const hasOlderWrites = Object.keys(this.#requireHost().metadataLocks.olderWrites()).length > 0;
-    former.outcome ??= former.obstacleIn(records, hasOlderWrites) ?? this.#registration;
+    const hasOlderWrites = Object.keys(this.#requireCatalog().metadataLocks.olderWrites()).length > 0;
+    former.outcome ??= former.whyCannotContinue(records, hasOlderWrites) ?? this.#registration;
     const { outcome } = former;
     const next = outcome instanceof GatewayRegistration ? 'continue' : `fail: ${outcome.message}`;
     this.logger?.warn(
@@ -536,7 +536,7 @@ export class SchemaSync implements ClusterWideLocks {
 
   /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
   async #applyRecords(records: SchemaRecords): Promise<void> {
-    const host = this.#requireHost();
+    const host = this.#requireCatalog();
     if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
     this.#polledSchemaVersion = records.schemaVersion;
     this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
@@ -547,7 +547,7 @@ export class SchemaSync implements ClusterWideLocks {
       const key = `${claimId}/${tableId}`;
       claimed.add(key);
       if (gatewayId !== this.gatewayId && !this.#remoteDdlLocks.has(key))
-        this.#remoteDdlLocks.set(key, { claimId, tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
+        this.#remoteDdlLocks.set(key, { claimId, tableId, lock: host.metadataLocks.requestExclusive(tableId, own) });
     }
     for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
     this.#otherGatewayLocks.follow(
@@ -566,7 +566,7 @@ export class SchemaSync implements ClusterWideLocks {
     const claim = this.#remoteDdlLocks.get(key);
     this.#remoteDdlLocks.delete(key);
     if (claim === undefined) return;
-    this.#requireHost().forgetIds(claim.tableId);
+    this.#requireCatalog().dropCachedIdRanges(claim.tableId);
     claim.lock.release();
   }
 
@@ -579,9 +579,9 @@ export class SchemaSync implements ClusterWideLocks {
 
   #isRecordStale(): boolean {
     const written = this.#ownRecord;
-    if (written === undefined || written.schemaVersion !== this.#requireHost().snapshot().version) return true;
+    if (written === undefined || written.schemaVersion !== this.#requireCatalog().snapshot().version) return true;
     if ((written.locks ?? NO_LOCKS) !== this.#locks || written.accountsVersion !== this.#accountsVersion) return true;
-    if (JSON.stringify(written.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
+    if (JSON.stringify(written.olderWrites) !== JSON.stringify(this.#requireCatalog().metadataLocks.olderWrites()))
       return true;
     return written.acknowledged.join() !== this.#acknowledgedLockIds().join();
   }
@@ -594,12 +594,12 @@ export class SchemaSync implements ClusterWideLocks {
       hasClients: this.#hasClients ? undefined : false,
       registeredTs,
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
-      schemaVersion: this.#requireHost().snapshot().version,
+      schemaVersion: this.#requireCatalog().snapshot().version,
       accountsVersion: this.#accountsVersion,
       acknowledged: this.#acknowledgedLockIds(),
       featureVersion: NEWEST_FEATURE_VERSION,
       holdsUpgrade: this.holdsUpgrade ? true : undefined,
-      olderWrites: this.#requireHost().metadataLocks.olderWrites(),
+      olderWrites: this.#requireCatalog().metadataLocks.olderWrites(),
       locks: this.#locks === NO_LOCKS ? undefined : this.#locks,
     };
   }
@@ -729,7 +729,7 @@ export class SchemaSync implements ClusterWideLocks {
     return { ts, records };
   }
 
-  #requireHost(): SchemaSyncHost {
+  #requireCatalog(): SchemaSyncHost {
     if (this.#host === undefined) throw new Error('the schema is not loaded yet');
     return this.#host;
   }

@@ -56,8 +56,8 @@ export class ServerLocks {
   }
 
   /** Runs a step that the global read lock blocks like a commit. Rejects with 1205 if it cannot start in time. */
-  async asCommit<T>(wait: LockWaitOptions, step: () => Promise<T>): Promise<T> {
-    while (!this.enterCommit()) await this.untilOpen(wait, 'Waiting for commit lock');
+  async withCommitLock<T>(wait: LockWaitOptions, step: () => Promise<T>): Promise<T> {
+    while (!this.enterCommit()) await this.untilCommitsAllowed(wait, 'Waiting for commit lock');
     try {
       return await step();
     } finally {
@@ -69,7 +69,7 @@ export class ServerLocks {
    * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
    * waiting.
    */
-  async untilOpen(wait: LockWaitOptions, stage = WAIT_STATE_BY_MODE.read): Promise<void> {
+  async untilCommitsAllowed(wait: LockWaitOptions, stage = WAIT_STATE_BY_MODE.read): Promise<void> {
     await this.#untilFree(() => !this.isClosed, wait, stage);
   }
 

@@ -86,8 +86,8 @@ export class AutoRandomIds implements AutoIncrementIdSource {
     return this.#counter.mark(key);
   }
 
-  giveBack(key: Key, mark: bigint, after: bigint): void {
-    this.#counter.giveBack(key, mark, after);
+  returnUnusedId(key: Key, mark: bigint, after: bigint): void {
+    this.#counter.returnUnusedId(key, mark, after);
   }
 
   flush(key: Key): ValueOrPromise<void> {

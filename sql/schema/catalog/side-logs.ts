@@ -6,31 +6,35 @@
 import { createHash } from 'node:crypto';
 import type { Ts } from '../../../base/index.ts';
 import type { GtidSet } from '../../../engine/index.ts';
-import { type BinlogSettings, MARIADB_LOG, type SideLog } from './binlog-records.ts';
+import { type BinlogSettings, MARIADB_LOG, type SecondaryBinlog } from './binlog-records.ts';
 
 /** The starting point for a new side log: the timestamp `after`, and the main log's GTID set at that time. */
-export interface SideLogOrigin {
+export interface SecondaryBinlogOrigin {
   readonly uuid: string;
   readonly after: Ts;
   readonly executed: GtidSet;
 }
 
 /** Derives a deterministic GTID source UUID for a side log. */
-function uuidOf({ uuid, after }: SideLogOrigin, name: string): string {
+function sideLogUuid({ uuid, after }: SecondaryBinlogOrigin, name: string): string {
   const hex = createHash('sha256').update(`${uuid} ${after} ${name}`).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-function newSecondaryBinlog(place: SideLogOrigin, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
+function newSecondaryBinlog(
+  place: SecondaryBinlogOrigin,
+  { sides: _, ...settings }: BinlogSettings,
+  name: string,
+): SecondaryBinlog {
   // One purged GTID represents all older data.
   const purged = place.executed.isEmpty ? 0 : 1;
   return {
     name,
-    start: { uuid: uuidOf(place, name), after: String(place.after), purged, firstFile: 1, settings },
+    start: { uuid: sideLogUuid(place, name), after: String(place.after), purged, firstFile: 1, settings },
   };
 }
 
-export function withMariaDbLog(settings: BinlogSettings, place: SideLogOrigin, isOn: boolean): BinlogSettings {
+export function withMariaDbLog(settings: BinlogSettings, place: SecondaryBinlogOrigin, isOn: boolean): BinlogSettings {
   const { sides = [] } = settings;
   const others = sides.filter(({ name }) => name !== MARIADB_LOG);
   if (!isOn) return { ...settings, sides: others };
@@ -39,15 +43,19 @@ export function withMariaDbLog(settings: BinlogSettings, place: SideLogOrigin, i
     : { ...settings, sides: [...others, newSecondaryBinlog(place, settings, MARIADB_LOG)] };
 }
 
-export function binlogStreamsOf({ sides = [] }: BinlogSettings): readonly SideLog[] {
+export function binlogStreamsOf({ sides = [] }: BinlogSettings): readonly SecondaryBinlog[] {
   return sides.filter(({ part }) => part !== undefined);
 }
 
 /** Configures the logs `stream1` to `stream<count>`. Changing the count restarts all of them. */
-export function withBinlogStreams(settings: BinlogSettings, place: SideLogOrigin, count: number): BinlogSettings {
+export function withBinlogStreams(
+  settings: BinlogSettings,
+  place: SecondaryBinlogOrigin,
+  count: number,
+): BinlogSettings {
   if (binlogStreamsOf(settings).length === count) return settings;
   const others = (settings.sides ?? []).filter(({ part }) => part === undefined);
-  const syncUuid = uuidOf(place, 'streams');
+  const syncUuid = sideLogUuid(place, 'streams');
   const streams = Array.from({ length: count }, (_, index) => ({
     ...newSecondaryBinlog(place, settings, `stream${index + 1}`),
     part: { index, count },
@@ -58,8 +66,8 @@ export function withBinlogStreams(settings: BinlogSettings, place: SideLogOrigin
 
 /** Restarts all side logs together with the main log. */
 export function restartSecondaryBinlogs(
-  sides: readonly SideLog[] | undefined,
+  sides: readonly SecondaryBinlog[] | undefined,
   after: string,
-): readonly SideLog[] | undefined {
+): readonly SecondaryBinlog[] | undefined {
   return sides?.map((side) => ({ ...side, start: { ...side.start, after, purged: 0 } }));
 }

@@ -82,14 +82,14 @@ export class TableStatistics {
     count.changed = changed + count.newChanges;
   }
 
-  /** Returns the current counts, to be passed to `recounted` after the table has been scanned. */
+  /** Returns the current counts, to be passed to `recordRecount` after the table has been scanned. */
   mark(tableId: number): TableChanges {
     const { rows = 0, changed = 0 } = this.#tables.get(tableId) ?? {};
     return { rows, changed };
   }
 
   /** Records that the table had `rows` rows when `mark` was taken. Later changes are added on top. */
-  recounted(tableId: number, rows: number, mark: TableChanges): void {
+  recordRecount(tableId: number, rows: number, mark: TableChanges): void {
     const count = this.#rowCountersOf(tableId);
     if (count === undefined) return;
     count.isKnown = true;

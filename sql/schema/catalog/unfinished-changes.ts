@@ -61,24 +61,24 @@ export class UnfinishedChanges {
     ]);
     for (const id of ids) {
       if (this.#cleanupTask.isClosed) return;
-      await this.#catalog.withTables([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
+      await this.#catalog.withExclusiveTableLocks([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
     }
   }
 
   /** Returns whether the table has leftovers. A running blocking change looks the same. */
-  async hasLeftovers(tableId: number): Promise<boolean> {
+  async needsCleanup(tableId: number): Promise<boolean> {
     const table = this.#catalog.snapshot().tableById(tableId);
     return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copiedTableIds()).includes(tableId);
   }
 
   /** Cleans up one table. The caller must hold it exclusively. */
   async settle(tableId: number): Promise<void> {
-    if (!(await this.hasLeftovers(tableId))) return;
+    if (!(await this.needsCleanup(tableId))) return;
     const copies = (await this.#readUnfinishedCopies()).filter((copy) => copy.of === tableId);
     await this.#catalog.change((schema) => {
       for (const { id } of copies) {
         endTableCopy(schema, id);
-        schema.discard(tableRange(id));
+        schema.discardRange(tableRange(id));
       }
       dropUnfinishedIndexes(schema, tableId);
     });
@@ -96,7 +96,7 @@ export class UnfinishedChanges {
       const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
       for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
         endTableCopy(schema, id);
-        if (!areDestroyed) schema.discard(rangeOf(id));
+        if (!areDestroyed) schema.discardRange(rangeOf(id));
       }
     });
   }

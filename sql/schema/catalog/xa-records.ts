@@ -11,7 +11,7 @@
 import { type Key, type KeyRange, keyOf, prefixRange, rangesOverlap, type Ts } from '../../../base/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
-import type { XaNote } from './binlog-records.ts';
+import type { XaMetadataRecord } from './binlog-records.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import type { HeldTableLock } from './metadata-locks.ts';
 import { scanAll } from './range-scans.ts';
@@ -39,7 +39,7 @@ export interface XaRecord {
   readonly locks?: (Omit<PreparedLocks, 'startTs'> & { readonly startTs: string }) | undefined;
   readonly hasWrites?: boolean | undefined;
   /** In state 'committing', the binlog record that commits with it. */
-  readonly note?: XaNote | undefined;
+  readonly note?: XaMetadataRecord | undefined;
 }
 
 /** Returns the part of an XID that must be unique, which excludes the format id. */

@@ -8,10 +8,10 @@ import {
   type Handle,
   IndexCodec,
   type IndexEntry,
-  keyUnder,
   recordPrefix,
   type TimeZone,
   tablePrefix,
+  withTablePrefix,
 } from '../../../engine/index.ts';
 
 const PARTITION_ID_LENGTH = 8;
@@ -43,11 +43,14 @@ function partitionPrefixOfHandle(handle: Handle): Key {
 export class LocalIndexCodec extends IndexCodec {
   override encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
     const entry = super.encode(row, handle.slice(0, -PARTITION_ID_LENGTH), zone);
-    return { ...entry, key: keyUnder(partitionPrefixOfHandle(handle), entry.key) };
+    return { ...entry, key: withTablePrefix(partitionPrefixOfHandle(handle), entry.key) };
   }
 
   override encodeKey(row: readonly Datum[], handle: Handle, zone: TimeZone): Key {
-    return keyUnder(partitionPrefixOfHandle(handle), super.encodeKey(row, handle.slice(0, -PARTITION_ID_LENGTH), zone));
+    return withTablePrefix(
+      partitionPrefixOfHandle(handle),
+      super.encodeKey(row, handle.slice(0, -PARTITION_ID_LENGTH), zone),
+    );
   }
 
   override decodeHandle(key: Key, value: Uint8Array): Handle {

@@ -6,7 +6,7 @@ import {
   type FieldType,
   parseDateTime,
   parseTime,
-  textFunction,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { parseExpression, quotePartitionValue } from '../../../parser/index.ts';
@@ -22,7 +22,7 @@ export function valueText(value: Datum, type: FieldType): string {
     case 'bytes':
       return `_binary 0x${Buffer.from(value as Uint8Array).toString('hex')}`;
     default:
-      return quotePartitionValue(textFunction(type)(value));
+      return quotePartitionValue(valueFormatterOf(type)(value));
   }
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
-import { rangeIds, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
+import { keyRangeTableIds, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
@@ -51,8 +51,8 @@ export class PlacementSync implements PlacementHook {
     const { tables } = schema.touched;
     const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
     const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));
-    const kept = new Set(after.flatMap(rangeIds));
-    const dropped = before.flatMap(rangeIds).filter((id) => !kept.has(id));
+    const kept = new Set(after.flatMap(keyRangeTableIds));
+    const dropped = before.flatMap(keyRangeTableIds).filter((id) => !kept.has(id));
     const updateRules = await this.#syncChangedRules(schema, before, after);
     return async () => {
       this.#reportDroppedRanges(dropped);

@@ -134,7 +134,8 @@ export class AccountAccess implements SessionAccess, Principal {
     if (this.#rights === undefined) {
       const roles = withInherited(this.#store, this.activeRoles());
       const account = this.#store.get(this.user, this.host);
-      const own = roles.length === 0 ? this.#store.fitting(this.user, this.clientHost, account) : account && [account];
+      const own =
+        roles.length === 0 ? this.#store.matchingAccounts(this.user, this.clientHost, account) : account && [account];
       this.#rights = new EffectivePrivileges({ own: own ?? [], roles, global: this.#globalPrivileges });
     }
     return this.#rights;
@@ -153,7 +154,7 @@ export class AccountAccess implements SessionAccess, Principal {
     return anyOf.some((name) => global.has(name));
   }
 
-  holdsInDatabase(database: string, privilege: string): boolean {
+  hasDatabasePrivilege(database: string, privilege: string): boolean {
     return this.rights.global.has(privilege) || this.inDatabase(database).has(privilege);
   }
 
@@ -168,7 +169,7 @@ export class AccountAccess implements SessionAccess, Principal {
       rights.global.has('SHOW DATABASES') ||
       rights.holdsOnDatabases() ||
       this.inDatabase(database).size > 0 ||
-      rights.holdsSomethingIn(database)
+      rights.hasAnyInDatabase(database)
     );
   }
 
@@ -176,7 +177,7 @@ export class AccountAccess implements SessionAccess, Principal {
     return (
       isInformationSchema(database) ||
       isReadableByAll(database, table) ||
-      this.rights.holdsSomethingOn({ database, table, inDatabase: this.inDatabase(database) })
+      this.rights.hasAnyOnTable({ database, table, inDatabase: this.inDatabase(database) })
     );
   }
 
@@ -204,7 +205,7 @@ export const fullAccess: SessionAccess = {
   roleText: () => 'NONE',
   check: () => undefined,
   holdsGlobally: () => true,
-  holdsInDatabase: () => true,
+  hasDatabasePrivilege: () => true,
   holdsOnRoutine: () => true,
   seesDatabase: () => true,
   seesTable: () => true,

@@ -11,10 +11,10 @@ import type {
   UserSpecification,
 } from '../../../parser/index.ts';
 import {
-  type AccountNeed,
-  type GuardedTable,
-  NO_NEEDS,
+  type AccountRequirement,
+  NO_REQUIREMENTS,
   type PrivilegeRequirement,
+  type PrivilegeTargetTable,
 } from '../../statement/required-privileges.ts';
 import { allPrivilegesAt, levelOf } from './grants.ts';
 import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege } from './privilege-names.ts';
@@ -33,11 +33,11 @@ function accountChangePrivileges(
   names: readonly AccountName[],
   orOnSystem: 'UPDATE' | 'DELETE',
   mayBeOwn = false,
-): readonly AccountNeed[] {
+): readonly AccountRequirement[] {
   return names.map((name) => ({ kind: 'account', account: keyOf(name), anyOf: CREATE_USER, orOnSystem, mayBeOwn }));
 }
 
-function dropRolePrivileges({ roles }: RoleStatement): readonly AccountNeed[] {
+function dropRolePrivileges({ roles }: RoleStatement): readonly AccountRequirement[] {
   const anyOf = ['CREATE USER', 'DROP ROLE'];
   return roles.map((role) => ({
     kind: 'account',
@@ -108,7 +108,7 @@ export const accountStatementPrivileges = {
       ...second,
     ];
   },
-  'set-role': () => NO_NEEDS,
+  'set-role': () => NO_REQUIREMENTS,
   'set-default-role': ({ accounts }) => accountChangePrivileges(accounts, 'UPDATE', true),
   grant: (statement, database) => [
     ...privilegesForGrant(statement, database),
@@ -161,7 +161,7 @@ function privilegesForGrant(
 
 /** Requires each privilege on some part of the table first, and then on exactly the table or columns being granted. */
 function privilegesForTableGrant(
-  place: GuardedTable,
+  place: PrivilegeTargetTable,
   names: readonly string[],
   privileges: readonly Privilege[],
 ): readonly PrivilegeRequirement[] {

@@ -164,7 +164,7 @@ export interface AccountsLease {
   /** Returns a version that includes every completed change, or undefined if only a store can tell. */
   leasedAccountsVersion(): string | undefined;
   /** Resolves when every gateway knows of the changes that are committed, or has lost its lease. */
-  accountsPublished(): Promise<void>;
+  untilAccountsLoaded(): Promise<void>;
 }
 
 export class AccountStore {
@@ -219,7 +219,7 @@ export class AccountStore {
   }
 
   /** Invalidates cached privileges after a change outside the accounts, such as to mandatory_roles. */
-  rightsChanged(): void {
+  invalidatePrivileges(): void {
     this.#generation++;
   }
 
@@ -242,7 +242,7 @@ export class AccountStore {
    * Returns the accounts whose database and table grants apply to a client, as in MySQL: the one it logged in as, then
    * those with the same or an empty user name that match its host.
    */
-  fitting(user: string, host: string, account: Account | undefined): readonly Account[] {
+  matchingAccounts(user: string, host: string, account: Account | undefined): readonly Account[] {
     const names = user === '' ? [''] : [user, ''];
     const others = names.flatMap((name) => this.#byUser.get(name) ?? []).filter((each) => hostMatches(each.host, host));
     return account === undefined ? others : [account, ...others.filter((each) => each !== account)];
@@ -262,7 +262,7 @@ export class AccountStore {
   }
 
   /** Whether the loaded accounts are known, without a request, to include every completed change. */
-  get areCurrent(): boolean {
+  get isUpToDate(): boolean {
     return this.#lease?.leasedAccountsVersion() === this.#version;
   }
 
@@ -299,7 +299,7 @@ export class AccountStore {
     }
     this.#version = version;
     this.#indexAccounts(accounts);
-    await this.#lease?.accountsPublished();
+    await this.#lease?.untilAccountsLoaded();
   }
 }
 

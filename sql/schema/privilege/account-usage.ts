@@ -86,13 +86,13 @@ export class AccountUsage {
   }
 
   /** FLUSH USER_RESOURCES. */
-  forgetHours(): void {
+  resetHourlyUsage(): void {
     this.#hourlyUsage.clear();
   }
 
   /** FLUSH PRIVILEGES. */
-  forgetAll(): void {
-    this.forgetHours();
+  dropAllCachedRanges(): void {
+    this.resetHourlyUsage();
     this.#loginFailures.clear();
   }
 }

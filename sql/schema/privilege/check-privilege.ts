@@ -2,8 +2,8 @@
 
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type {
-  AccountNeed,
-  AllGlobalNeed,
+  AccountRequirement,
+  AllGlobalRequirement,
   AnyPrivilegeRequirement,
   ColumnRequirement,
   DatabaseRequirement,
@@ -13,7 +13,7 @@ import type {
   RoleAdminRequirement,
   RoutineName,
   RoutineRequirement,
-  TableNeed,
+  TableRequirement,
   ViewRequirement,
 } from '../../statement/required-privileges.ts';
 import { type Account, type AccountStore, accountName, splitAccountName } from './account-store.ts';
@@ -47,7 +47,7 @@ type Check<Need> = (need: Need, holder: Principal, store: AccountStore) => void;
 
 const CHECKS: { readonly [Need in PrivilegeRequirement as Need['kind']]: Check<Need> } = {
   global: checkGlobal,
-  everywhere: checkEverywhere,
+  everywhere: checkAllGlobalPrivileges,
   database: checkDatabase,
   presence: checkAnyDatabasePrivilege,
   table: checkTable,
@@ -93,7 +93,11 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalRequi
   }
 }
 
-function checkEverywhere({ privileges, isDynamic }: AllGlobalNeed, holder: Principal, store: AccountStore): void {
+function checkAllGlobalPrivileges(
+  { privileges, isDynamic }: AllGlobalRequirement,
+  holder: Principal,
+  store: AccountStore,
+): void {
   const { global } = holder.rights;
   if (privileges.every((name) => (isDynamic === true ? mayGrant(global, name) : global.has(name)))) return;
   throw isDynamic === true ? sqlErrors.specificAccessDenied(GRANT_OPTION) : accessDenied(holder, store);
@@ -121,11 +125,11 @@ function checkDatabase({ database, privileges, isPattern }: DatabaseRequirement,
 
 function checkAnyDatabasePrivilege({ database }: AnyPrivilegeRequirement, holder: Principal): void {
   if (isInformationSchema(database) || holder.rights.holdsOnDatabases()) return;
-  if (holder.rights.holdsSomethingIn(database)) return;
+  if (holder.rights.hasAnyInDatabase(database)) return;
   throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
 }
 
-function checkTable(need: TableNeed, holder: Principal): void {
+function checkTable(need: TableRequirement, holder: Principal): void {
   const { database, table, privileges, anyOfFor } = need;
   const { rights, user, clientHost } = holder;
   const onlyReads = privileges.length === 1 && privileges[0] === 'SELECT';
@@ -191,7 +195,7 @@ function checkSystemUser(account: string | undefined, { rights }: Principal, sto
 }
 
 function checkAccount(
-  { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountNeed,
+  { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountRequirement,
   holder: Principal,
   store: AccountStore,
 ): void {

@@ -11,13 +11,13 @@ import {
   type TableName,
 } from '../../../parser/index.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
-import { NO_NEEDS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import { NO_REQUIREMENTS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { PrivilegeRules } from './privilege-rules.ts';
 import {
-  eachTable,
-  eachVisibleTable,
   qualifiedTable,
   readPrivileges,
+  tablePrivileges,
+  tablePrivilegesUnlessTemporary,
   tablesRead,
   waivedForTemporaryTable,
   wholeTablePrivileges,
@@ -28,7 +28,9 @@ function databaseLevelPrivileges(database: string, ...privileges: readonly strin
 }
 
 function definerPrivileges(definer: AccountName | undefined): readonly PrivilegeRequirement[] {
-  return definer?.kind === 'account' ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }] : NO_NEEDS;
+  return definer?.kind === 'account'
+    ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }]
+    : NO_REQUIREMENTS;
 }
 
 /** Foreign keys need REFERENCES on their parents. `database` is the child table's, where unqualified parents are looked up. */
@@ -39,7 +41,7 @@ function referencesPrivileges(
 ): readonly PrivilegeRequirement[] {
   const inColumns = columns.flatMap(({ options }) => options.filter((option) => option.kind === 'references'));
   const keys = [...inColumns, ...constraints.filter((constraint) => constraint.kind === 'foreign-key')];
-  return eachTable(
+  return tablePrivileges(
     keys.map((key) => key.references.table),
     database,
     'REFERENCES',
@@ -52,7 +54,7 @@ function renamePrivileges(
   to: TableName,
   database: string | null,
 ): readonly PrivilegeRequirement[] {
-  return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
+  return [...source, ...tablePrivileges([to], database, 'INSERT', 'CREATE')];
 }
 
 const EXCHANGE_PRIVILEGES = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
@@ -65,18 +67,18 @@ function alterActionPrivileges(
 ): readonly PrivilegeRequirement[] {
   switch (action.kind) {
     case 'rename-table':
-      return renamePrivileges(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
+      return renamePrivileges(tablePrivilegesUnlessTemporary([table], database, 'DROP', 'ALTER'), action.to, database);
     case 'drop-partition':
-      return eachVisibleTable([table], database, 'DROP', 'ALTER');
+      return tablePrivilegesUnlessTemporary([table], database, 'DROP', 'ALTER');
     case 'truncate-partition':
-      return eachVisibleTable([table], database, 'DROP');
+      return tablePrivilegesUnlessTemporary([table], database, 'DROP');
     case 'exchange-partition':
       return [
-        ...eachVisibleTable([table], database, ...EXCHANGE_PRIVILEGES),
-        ...eachTable([action.table], database, ...EXCHANGE_PRIVILEGES),
+        ...tablePrivilegesUnlessTemporary([table], database, ...EXCHANGE_PRIVILEGES),
+        ...tablePrivileges([action.table], database, ...EXCHANGE_PRIVILEGES),
       ];
     default:
-      return NO_NEEDS;
+      return NO_REQUIREMENTS;
   }
 }
 
@@ -104,15 +106,15 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
   'create-table': ({ temporary, table, columns, constraints, as }, database) => {
     const own = temporary
       ? databaseLevelPrivileges(qualifiedTable(table, database).database, 'CREATE TEMPORARY TABLES')
-      : eachTable([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
+      : tablePrivileges([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
     const parents = referencesPrivileges(columns, constraints, qualifiedTable(table, database).database);
     return [...own, ...parents, ...readPrivileges(as, database)];
   },
   'create-table-like': ({ temporary, table, like }, database) => {
     const own = temporary
       ? databaseLevelPrivileges(qualifiedTable(table, database).database, 'CREATE TEMPORARY TABLES')
-      : eachTable([table], database, 'CREATE');
-    return [...own, ...eachVisibleTable([like], database, 'SELECT')];
+      : tablePrivileges([table], database, 'CREATE');
+    return [...own, ...tablePrivilegesUnlessTemporary([like], database, 'SELECT')];
   },
   'alter-table': (statement, database) => {
     const { table, actions } = statement;
@@ -122,13 +124,17 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
     const includesAlter = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
-    return isOnlyTruncation || includesAlter ? more : [...eachVisibleTable([table], database, 'ALTER'), ...more];
+    return isOnlyTruncation || includesAlter
+      ? more
+      : [...tablePrivilegesUnlessTemporary([table], database, 'ALTER'), ...more];
   },
   'drop-table': ({ temporary, tables }, database) =>
-    temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
+    temporary ? NO_REQUIREMENTS : tablePrivilegesUnlessTemporary(tables, database, 'DROP'),
   'rename-table': ({ renames }, database) =>
-    renames.flatMap(({ from, to }) => renamePrivileges(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
-  'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
+    renames.flatMap(({ from, to }) =>
+      renamePrivileges(tablePrivileges([from], database, 'DROP', 'ALTER'), to, database),
+    ),
+  'truncate-table': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'DROP'),
   /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
   'flashback-table': (statement, database) => [
     ...wholeTablePrivileges([statement.table], database, 'SELECT', 'DROP'),
@@ -138,35 +144,35 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     ...databaseLevelPrivileges(name.name, 'SELECT', 'DROP'),
     ...databaseLevelPrivileges(to.name, 'INSERT', 'CREATE'),
   ],
-  'create-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
-  'drop-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
+  'create-index': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'INDEX'),
+  'drop-index': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'INDEX'),
   'create-view': ({ mode, view, definer, query }, database) => {
     const looks = { kind: 'table', privileges: ['SELECT', 'INSERT', 'UPDATE', 'DELETE'], anyOfFor: 'ANY' } as const;
     return [
-      ...eachTable([view], database, 'CREATE VIEW'),
-      ...(mode === 'create' ? NO_NEEDS : eachTable([view], database, 'DROP')),
+      ...tablePrivileges([view], database, 'CREATE VIEW'),
+      ...(mode === 'create' ? NO_REQUIREMENTS : tablePrivileges([view], database, 'DROP')),
       ...tablesRead(query, database).map((table) => waivedForTemporaryTable({ ...looks, ...table })),
       ...definerPrivileges(definer),
     ];
   },
-  'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),
+  'drop-view': ({ views }, database) => tablePrivileges(views, database, 'DROP'),
   /** The table of a trigger is looked up in the trigger's database, not in the current one. */
   'create-program': ({ name, definition, definer }, database) => {
     const home = givenOrCurrentDatabase(name.schema, database);
     const own =
       definition.kind === 'trigger'
-        ? eachTable([definition.table], home, 'TRIGGER')
+        ? tablePrivileges([definition.table], home, 'TRIGGER')
         : databaseLevelPrivileges(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
     return [...own, ...definerPrivileges(definer)];
   },
   /** The privileges for an existing routine depend on the catalog. See `catalogPrivileges`. */
   'alter-program': ({ name, changes, definer }, database) => {
-    if (!('kind' in changes)) return NO_NEEDS;
+    if (!('kind' in changes)) return NO_REQUIREMENTS;
     const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
     return [...definerPrivileges(definer), ...names.flatMap((each) => eventPrivileges(each, database))];
   },
   /** For routines and triggers see `catalogPrivileges`. */
-  'drop-program': ({ type, name }, database) => (type === 'event' ? eventPrivileges(name, database) : NO_NEEDS),
+  'drop-program': ({ type, name }, database) => (type === 'event' ? eventPrivileges(name, database) : NO_REQUIREMENTS),
   sequence: ({ action, names }, database) =>
-    eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
+    tablePrivileges(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
 };

@@ -11,9 +11,9 @@ import type {
   Update,
   WithClause,
 } from '../../../parser/index.ts';
-import type { PrivilegeRequirement, TableNeed } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement, TableRequirement } from '../../statement/required-privileges.ts';
 import type { PrivilegeRule } from './privilege-rules.ts';
-import { eachVisibleTable, readPrivileges } from './read-tables.ts';
+import { readPrivileges, tablePrivilegesUnlessTemporary } from './read-tables.ts';
 
 const FILE_PRIVILEGE: PrivilegeRequirement = { kind: 'global', anyOf: ['FILE'] };
 
@@ -42,14 +42,17 @@ export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => 
   if (statement.onDuplicateKeyUpdate.length > 0) privileges.push('UPDATE');
   if (statement.replace) privileges.push('DELETE');
   return [
-    ...eachVisibleTable([statement.table], database, ...privileges),
+    ...tablePrivilegesUnlessTemporary([statement.table], database, ...privileges),
     ...readPrivileges([statement.source, statement.onDuplicateKeyUpdate], database),
   ];
 };
 
 export const loadDataPrivileges: PrivilegeRule<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
-  const needs = [...eachVisibleTable([table], database, ...privileges), ...readPrivileges(assignments, database)];
+  const needs = [
+    ...tablePrivilegesUnlessTemporary([table], database, ...privileges),
+    ...readPrivileges(assignments, database),
+  ];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 
@@ -61,9 +64,12 @@ export const updatePrivileges: PrivilegeRule<Update> = (
   const named = joinedBaseTables(tables, ctes);
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
   const names = namesOf(named);
-  const targets: readonly TableNeed[] = isSingle
-    ? eachVisibleTable(names, database, 'UPDATE')
-    : eachVisibleTable(names, database, 'SELECT', 'UPDATE').map((need) => ({ ...need, anyOfFor: 'SELECT' }));
+  const targets: readonly TableRequirement[] = isSingle
+    ? tablePrivilegesUnlessTemporary(names, database, 'UPDATE')
+    : tablePrivilegesUnlessTemporary(names, database, 'SELECT', 'UPDATE').map((need) => ({
+        ...need,
+        anyOfFor: 'SELECT',
+      }));
   const own = new Set(named);
   const others = tables.map((reference) => withoutHandledTables(reference, own));
   return [...targets, ...readPrivileges({ with: ctes, from: others, where, assignments, orderBy }, database)];
@@ -80,7 +86,7 @@ function withoutHandledTables(reference: TableReference, known: ReadonlySet<Base
 export const deletePrivileges: PrivilegeRule<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
   if (targets !== undefined) return readPrivileges({ with: ctes, from, where }, database);
   return [
-    ...eachVisibleTable(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
+    ...tablePrivilegesUnlessTemporary(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
     ...readPrivileges({ with: ctes, where, orderBy }, database),
   ];
 };

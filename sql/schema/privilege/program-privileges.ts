@@ -38,7 +38,7 @@ export function seesRoutine(access: StatementAccess, program: ProgramInfo): bool
   if (kind !== 'procedure' && kind !== 'function') return false;
   return (
     mayReadRoutineBody(access, program) ||
-    access.holdsInDatabase(database, 'CREATE ROUTINE') ||
+    access.hasDatabasePrivilege(database, 'CREATE ROUTINE') ||
     ['EXECUTE', 'ALTER ROUTINE'].some((privilege) => access.holdsOnRoutine({ type: kind, database, name }, privilege))
   );
 }

@@ -8,7 +8,7 @@ import {
   type TableQuery,
 } from '../../../parser/index.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
-import type { GuardedTable, TableNeed } from '../../statement/required-privileges.ts';
+import type { PrivilegeTargetTable, TableRequirement } from '../../statement/required-privileges.ts';
 
 /** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
 type CteScope = ReadonlySet<string>;
@@ -20,16 +20,16 @@ function isNode(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 /** Returns the table that a name stands for. Throws 1046. */
-export function qualifiedTable({ schema, name }: TableName, database: string | null): GuardedTable {
+export function qualifiedTable({ schema, name }: TableName, database: string | null): PrivilegeTargetTable {
   return { database: givenOrCurrentDatabase(schema, database), table: name.name };
 }
 
-export interface NamedTable extends GuardedTable {
+export interface NamedTable extends PrivilegeTargetTable {
   /** The table's alias in the statement. */
   readonly alias: string | undefined;
 }
 
-export function tablesRead(node: unknown, database: string | null): readonly GuardedTable[] {
+export function tablesRead(node: unknown, database: string | null): readonly PrivilegeTargetTable[] {
   return tablesNamed(node, database).map(({ alias: _, ...table }) => table);
 }
 
@@ -77,39 +77,39 @@ function visitWithClause(
   return scope;
 }
 
-export function readPrivileges(node: unknown, database: string | null): readonly TableNeed[] {
+export function readPrivileges(node: unknown, database: string | null): readonly TableRequirement[] {
   return tablesRead(node, database).map((table) =>
     waivedForTemporaryTable({ kind: 'table', ...table, privileges: ['SELECT'] }),
   );
 }
 
 /** Requires all of the privileges on each named permanent table. */
-export function eachTable(
+export function tablePrivileges(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]
-): readonly TableNeed[] {
+): readonly TableRequirement[] {
   return tables.map((name) => ({ kind: 'table', ...qualifiedTable(name, database), privileges }));
 }
 
-/** Like `eachTable`, for statements in which a temporary table hides the permanent table of its name. */
-export function eachVisibleTable(
+/** Like `tablePrivileges`, for statements in which a temporary table hides the permanent table of its name. */
+export function tablePrivilegesUnlessTemporary(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]
-): readonly TableNeed[] {
-  return eachTable(tables, database, ...privileges).map(waivedForTemporaryTable);
+): readonly TableRequirement[] {
+  return tablePrivileges(tables, database, ...privileges).map(waivedForTemporaryTable);
 }
 
-/** Like `eachTable`, for statements for which privileges on single columns do not suffice. */
+/** Like `tablePrivileges`, for statements for which privileges on single columns do not suffice. */
 export function wholeTablePrivileges(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]
-): readonly TableNeed[] {
-  return eachTable(tables, database, ...privileges).map((need) => ({ ...need, isOnWhole: true }));
+): readonly TableRequirement[] {
+  return tablePrivileges(tables, database, ...privileges).map((need) => ({ ...need, isOnWhole: true }));
 }
 
-export function waivedForTemporaryTable(need: TableNeed): TableNeed {
+export function waivedForTemporaryTable(need: TableRequirement): TableRequirement {
   return { ...need, waivedByTemporary: need.table };
 }

@@ -5,7 +5,11 @@
 
 import { stableTableId } from '../../../engine/index.ts';
 import type { Statement, TableName } from '../../../parser/index.ts';
-import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../statement/required-privileges.ts';
+import {
+  NO_REQUIREMENTS,
+  type PrivilegeRequirement,
+  type TableRequirement,
+} from '../../statement/required-privileges.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { routinePrivilege } from './program-privileges.ts';
@@ -56,20 +60,24 @@ function catalogPrivileges(
         return ownerPrivileges(catalog.table(place.database, place.table)?.view?.definer);
       });
     case 'show':
-      if (statement.what.kind !== 'create trigger') return NO_NEEDS;
+      if (statement.what.kind !== 'create trigger') return NO_REQUIREMENTS;
       return triggerPrivileges(statement.what.name, database, catalog).map((need) => ({ ...need, hidesTable: true }));
     default:
-      return NO_NEEDS;
+      return NO_REQUIREMENTS;
   }
 }
 
 /** Only system users change the objects of a system user. */
 function ownerPrivileges(definer: string | undefined): readonly PrivilegeRequirement[] {
-  return definer === undefined ? NO_NEEDS : [{ kind: 'system-user', account: definer }];
+  return definer === undefined ? NO_REQUIREMENTS : [{ kind: 'system-user', account: definer }];
 }
 
 /** There are none for a trigger that does not exist, which the statement reports itself. */
-function triggerPrivileges(named: TableName, current: string | null, catalog: CatalogSnapshot): readonly TableNeed[] {
+function triggerPrivileges(
+  named: TableName,
+  current: string | null,
+  catalog: CatalogSnapshot,
+): readonly TableRequirement[] {
   const { database, table: name } = qualifiedTable(named, current);
   const trigger = catalog.program('trigger', database, name)?.trigger;
   if (trigger === undefined) return [];

@@ -99,7 +99,7 @@ export class EffectivePrivileges {
   }
 
   /** Returns whether any privilege is held on the database or on a table in it. */
-  holdsSomethingIn(database: string): boolean {
+  hasAnyInDatabase(database: string): boolean {
     const { own, roles } = this.#source;
     return this.onDatabase(database).size > 0 || hasTableGrants([...own, ...roles], database);
   }
@@ -124,7 +124,7 @@ export class EffectivePrivileges {
   }
 
   /** Returns whether any privilege applies to the table or to one of its columns. */
-  holdsSomethingOn({ database, table, inDatabase }: TableWithDatabasePrivileges): boolean {
+  hasAnyOnTable({ database, table, inDatabase }: TableWithDatabasePrivileges): boolean {
     const isInherited = TABLE_PRIVILEGES.some((name) => this.global.has(name) || inDatabase.has(name));
     return isInherited || this.onTable(database, table) !== undefined;
   }

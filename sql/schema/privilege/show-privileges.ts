@@ -2,12 +2,16 @@
 
 import type { AccountName, ShowStatement } from '../../../parser/index.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
-import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../statement/required-privileges.ts';
+import {
+  NO_REQUIREMENTS,
+  type PrivilegeRequirement,
+  type TableRequirement,
+} from '../../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { eachTable, eachVisibleTable, waivedForTemporaryTable } from './read-tables.ts';
+import { tablePrivileges, tablePrivilegesUnlessTemporary, waivedForTemporaryTable } from './read-tables.ts';
 
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
-export function describePrivilege(database: string, table: string): TableNeed {
+export function describePrivilege(database: string, table: string): TableRequirement {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
 }
 
@@ -16,8 +20,11 @@ function showEventsPrivileges(database: string): readonly PrivilegeRequirement[]
 }
 
 /** Showing another account requires the privilege to read the system tables. */
-function ofAccount(account: AccountName | undefined, otherwise: PrivilegeRequirement): readonly PrivilegeRequirement[] {
-  if (account === undefined || account.kind === 'current-user') return NO_NEEDS;
+function unlessOwnAccount(
+  account: AccountName | undefined,
+  otherwise: PrivilegeRequirement,
+): readonly PrivilegeRequirement[] {
+  if (account === undefined || account.kind === 'current-user') return NO_REQUIREMENTS;
   return [{ kind: 'self', account: `${account.user}@${account.host.toLowerCase()}`, otherwise }];
 }
 
@@ -67,7 +74,7 @@ type UnrestrictedKind =
 
 /** A kind of SHOW that has no case here and is not in the list does not compile. */
 function noPrivilegesRequired(_kind: UnrestrictedKind): readonly PrivilegeRequirement[] {
-  return NO_NEEDS;
+  return NO_REQUIREMENTS;
 }
 
 export function showStatementPrivileges(
@@ -77,22 +84,25 @@ export function showStatementPrivileges(
   switch (what.kind) {
     case 'columns':
     case 'index':
-      return eachTable([what.table], database).map((place) =>
+      return tablePrivileges([what.table], database).map((place) =>
         waivedForTemporaryTable(describePrivilege(place.database, place.table)),
       );
     case 'create table':
-      return eachVisibleTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
+      return tablePrivilegesUnlessTemporary([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
         ...need,
         anyOfFor: 'SHOW',
         isOnWhole: true,
       }));
     case 'create view':
-      return [...eachTable([what.table], database, 'SELECT'), ...eachTable([what.table], database, 'SHOW VIEW')];
+      return [
+        ...tablePrivileges([what.table], database, 'SELECT'),
+        ...tablePrivileges([what.table], database, 'SHOW VIEW'),
+      ];
     case 'table regions':
     case 'table next_row_id':
-      return eachTable([what.table], database, 'SELECT');
+      return tablePrivileges([what.table], database, 'SELECT');
     case 'placement of table':
-      return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
+      return tablePrivileges([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     case 'create database':
     case 'placement of database':
       return [{ kind: 'presence', database: what.database.name, isLookedUp: false }];
@@ -106,14 +116,19 @@ export function showStatementPrivileges(
       return showEventsPrivileges(givenOrCurrentDatabase(what.name.schema, database));
     case 'create trigger':
       // The catalog knows the trigger's table: see `catalogPrivileges`.
-      return NO_NEEDS;
+      return NO_REQUIREMENTS;
     case 'grants':
-      return ofAccount(what.account, { kind: 'table', database: 'mysql', table: 'user', privileges: ['SELECT'] });
+      return unlessOwnAccount(what.account, {
+        kind: 'table',
+        database: 'mysql',
+        table: 'user',
+        privileges: ['SELECT'],
+      });
     case 'create user':
-      return ofAccount(what.account, { kind: 'database', database: 'mysql', privileges: ['SELECT'] });
+      return unlessOwnAccount(what.account, { kind: 'database', database: 'mysql', privileges: ['SELECT'] });
     case 'bindings':
       // A global binding shows the names and values of another account's statement.
-      return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_NEEDS;
+      return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_REQUIREMENTS;
     case 'engine':
       return [{ kind: 'global', anyOf: ['PROCESS'] }];
     case 'backups':

@@ -5,7 +5,11 @@
  */
 
 import type { Statement, TableName } from '../../../parser/index.ts';
-import { type GlobalRequirement, NO_NEEDS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import {
+  type GlobalRequirement,
+  NO_REQUIREMENTS,
+  type PrivilegeRequirement,
+} from '../../statement/required-privileges.ts';
 import type { StatementOf } from '../../statement/traits.ts';
 import { accountStatementPrivileges } from './account-privileges.ts';
 import { ddlPrivileges } from './ddl-privileges.ts';
@@ -18,13 +22,13 @@ import {
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
 import type { PrivilegeRule, PrivilegeRules } from './privilege-rules.ts';
-import { eachTable, eachVisibleTable, wholeTablePrivileges } from './read-tables.ts';
+import { tablePrivileges, tablePrivilegesUnlessTemporary, wholeTablePrivileges } from './read-tables.ts';
 import { GLOBAL_VARIABLE_PRIVILEGES, setStatementPrivileges } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
 type Kind = Statement['kind'];
 
-const noPrivileges = (): readonly PrivilegeRequirement[] => NO_NEEDS;
+const noPrivileges = (): readonly PrivilegeRequirement[] => NO_REQUIREMENTS;
 
 function requiresGlobal(...anyOf: readonly string[]): () => readonly GlobalRequirement[] {
   const needs: readonly GlobalRequirement[] = [{ kind: 'global', anyOf }];
@@ -75,7 +79,7 @@ const flushPrivileges: PrivilegeRule<StatementOf<'flush'>> = ({ targets, tables,
 };
 
 function lockPrivileges(tables: readonly TableName[], database: string | null): readonly PrivilegeRequirement[] {
-  return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
+  return tablePrivilegesUnlessTemporary(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
     { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
     need,
   ]);
@@ -92,28 +96,31 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   'flashback-to-timestamp': ({ tables }, database) =>
     wholeTablePrivileges(tables, database, 'SELECT', 'INSERT', 'UPDATE', 'DELETE'),
   explain: ({ target }, database) =>
-    target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_NEEDS,
+    target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_REQUIREMENTS,
   batch: ({ statement }, database) => statementPrivileges(statement, database),
   handler: ({ table, action }, database) =>
-    action === 'open' ? eachVisibleTable([table], database, 'SELECT') : NO_NEEDS,
+    action === 'open' ? tablePrivilegesUnlessTemporary([table], database, 'SELECT') : NO_REQUIREMENTS,
   // DDL
   ...ddlPrivileges,
   // Accounts
   ...accountStatementPrivileges,
   // Maintenance
   'table-maintenance': ({ tables, operation, isLocal }, database) => {
-    if (operation === 'checksum') return eachVisibleTable(tables, database, 'SELECT');
+    if (operation === 'checksum') return tablePrivilegesUnlessTemporary(tables, database, 'SELECT');
     if (operation === 'assign_to_keycache' || operation === 'preload_keys')
-      return eachVisibleTable(tables, database, 'INDEX');
+      return tablePrivilegesUnlessTemporary(tables, database, 'INDEX');
     if (operation === 'optimize' && isLocal)
-      return eachVisibleTable(tables, database, 'SELECT', 'INSERT').map((need) => ({
+      return tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT').map((need) => ({
         ...need,
         orGlobally: 'OPTIMIZE_LOCAL_TABLE',
       }));
-    if (operation !== 'check') return eachVisibleTable(tables, database, 'SELECT', 'INSERT');
-    return eachVisibleTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
+    if (operation !== 'check') return tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT');
+    return tablePrivilegesUnlessTemporary(tables, database, 'SELECT').map((need) => ({
+      ...need,
+      orAnythingOnTable: true,
+    }));
   },
-  'analyze-table': ({ tables }, database) => eachVisibleTable(tables, database, 'SELECT', 'INSERT'),
+  'analyze-table': ({ tables }, database) => tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT'),
   flush: flushPrivileges,
   reset: ({ target }) =>
     target.startsWith('persist') ? [GLOBAL_VARIABLE_PRIVILEGES] : [{ kind: 'global', anyOf: ['RELOAD'] }],
@@ -126,14 +133,14 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   /** RESTORE also restores accounts, so it requires SUPER. */
   backup: (statement, database) =>
     statement.action === 'restore' ? restorePrivileges(statement, database) : BACKUP_PRIVILEGES,
-  split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
+  split: ({ table }, database) => tablePrivileges([table], database, 'SELECT', 'INSERT'),
   admin: requiresGlobal('SUPER'),
   binding: requiresGlobal('SUPER'),
   'set-resource-group': () => [RESOURCE_GROUP_PRIVILEGE],
   'resource-group': requiresGlobal('RESOURCE_GROUP_ADMIN'),
   'query-watch': requiresGlobal('RESOURCE_GROUP_ADMIN'),
   /** The rest are refused as not supported. */
-  other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_NEEDS),
+  other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_REQUIREMENTS),
   // Locks
   'lock-tables': ({ tables }, database) =>
     lockPrivileges(
@@ -154,7 +161,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   'get-diagnostics': noPrivileges,
   // Session state
   set: setStatementPrivileges,
-  'set-transaction': ({ scope }) => (scope === 'global' ? [GLOBAL_VARIABLE_PRIVILEGES] : NO_NEEDS),
+  'set-transaction': ({ scope }) => (scope === 'global' ? [GLOBAL_VARIABLE_PRIVILEGES] : NO_REQUIREMENTS),
   /** The session checks USE itself, because it captures the database's privileges. */
   use: noPrivileges,
   /** Its expressions are checked when they are planned, like those of SET and KILL. */
@@ -174,7 +181,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   savepoint: noPrivileges,
   'rollback-to-savepoint': noPrivileges,
   'release-savepoint': noPrivileges,
-  xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_NEEDS),
+  xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_REQUIREMENTS),
 };
 
 export function statementPrivileges(statement: Statement, database: string | null): readonly PrivilegeRequirement[] {

@@ -233,7 +233,7 @@ class CollectedColumnEstimates implements ColumnEstimates {
     return rows;
   }
 
-  shareWithin(other: ColumnEstimates): number {
+  overlapFraction(other: ColumnEstimates): number {
     if (!(other instanceof CollectedColumnEstimates)) return 1;
     const [own, its] = [this.#type, other.#type];
     if (own.class !== its.class || own.unsigned !== its.unsigned || (own.class !== 'int' && own.class !== 'datetime'))

@@ -66,7 +66,7 @@ export class StatementPlanValues implements PlanTimeValues {
     this.#evaluation = new SessionlessEvaluation(parameters ?? [], settings);
   }
 
-  uses(table: TableInfo): void {
+  trackTable(table: TableInfo): void {
     this.#tables.set(table, this.#source.stateOf(table));
   }
 

@@ -149,7 +149,7 @@ interface KeyRangeProbe {
 
 async function sampleByProbing(sampling: SamplingOptions, rowBytes: number): Promise<RowSample> {
   const keySpace = new KeySpace(sampling);
-  await keySpace.explore();
+  await keySpace.probeRange();
   const { rows } = keySpace;
   const most = sampling.mayBeLarge ? LARGE_ROWS_PER_PAGE : PAGE_ROWS;
   const perPage = Math.max(1, Math.min(most, Math.floor(PAGE_BYTES / Math.max(1, rowBytes))));
@@ -200,7 +200,7 @@ class KeySpace {
     this.#sampling = sampling;
   }
 
-  async explore(): Promise<void> {
+  async probeRange(): Promise<void> {
     const { range, reader, mayBeLarge } = this.#sampling;
     const head = await readPage(this.#sampling, range.start, PROBE_ROWS);
     const probeRows = mayBeLarge ? LARGE_ROWS_PER_PAGE : PROBE_ROWS;

@@ -4,7 +4,7 @@
  */
 
 import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
-import { bytesOfPacked, type PackedRows } from '../../../engine/index.ts';
+import { type PackedRows, packedRowsBytes } from '../../../engine/index.ts';
 
 /** The memory limit of a sample. */
 export const SAMPLE_BYTES = 16 << 20;
@@ -64,7 +64,7 @@ export class EvenPageSampler {
     for (let from = 0; from < count; from += this.rowsPerPage) {
       const to = Math.min(count, from + this.rowsPerPage);
       this.rows += to - from;
-      this.bytes += bytesOfPacked(rows, from, to);
+      this.bytes += packedRowsBytes(rows, from, to);
       if (to < count && this.#pageNumber % this.#pageStride !== 0) {
         this.#pageNumber++;
         continue;

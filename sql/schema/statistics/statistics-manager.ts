@@ -57,7 +57,7 @@ const ANALYZE_COOLDOWN_FACTOR = 50;
  * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
  * stale.
  */
-const FILLING_SHARE = 0.01;
+const BULK_LOAD_CHANGE_FRACTION = 0.01;
 const BULK_LOAD_CHECKS = 10;
 const BULK_LOAD_CHECK_MS = 50;
 /** The longest time that a collection is postponed during a load. */
@@ -170,7 +170,7 @@ export class StatisticsManager {
   }
 
   /** Returns the values for planning one statement. */
-  valuesOf({ parameterValues, sqlMode, fixedNowMicros }: PlanRequest): StatementPlanValues {
+  createPlanValues({ parameterValues, sqlMode, fixedNowMicros }: PlanRequest): StatementPlanValues {
     const nowMicros = fixedNowMicros ?? this.#options.env.clock.nowMicros();
     return new StatementPlanValues(this, { parameters: parameterValues, sqlMode, nowMicros });
   }
@@ -308,7 +308,7 @@ export class StatisticsManager {
       });
       const counts = validateTableStatistics({ ...fresh, rows: bestRowCount(fresh, counted) }).value;
       const collected = withHistograms(counts, await this.#loadStatistics(table), table);
-      statistics.recounted(table.id, collected.rows, mark);
+      statistics.recordRecount(table.id, collected.rows, mark);
       await this.save(table, collected);
       this.#analyzeDurationsMs.set(table.id, task.workMs);
     } finally {
@@ -523,7 +523,8 @@ export class StatisticsManager {
     for (let step = 0; step < BULK_LOAD_CHECKS && !this.#isClosed; step++) await pause(env.timers, BULK_LOAD_CHECK_MS);
     const rows = catalog.statistics.rows(tableId) ?? 0;
     const changed = catalog.statistics.changes(tableId) - before;
-    const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < MAX_BULK_LOAD_WAIT_SECONDS;
+    const isGrowing =
+      changed > 0 && changed > rows * BULK_LOAD_CHANGE_FRACTION && nowSeconds - since < MAX_BULK_LOAD_WAIT_SECONDS;
     const isUncommitted =
       before > rows * UNCOMMITTED_ROWS_FRACTION &&
       nowSeconds - since < MAX_UNCOMMITTED_WAIT_SECONDS &&

@@ -49,7 +49,7 @@ export interface ColumnEstimates {
   /** Rows whose text is LIKE the pattern. */
   rowsLike(pattern: Expression): number;
   /** Returns the fraction of rows between the least and the greatest value of `other`, or 1 if that is unknown. */
-  shareWithin?(other: ColumnEstimates): number;
+  overlapFraction?(other: ColumnEstimates): number;
 }
 
 /** Inclusive unless `open`. */

@@ -9,7 +9,7 @@ export class MaxKeyTracker {
   #greatest = '' as Key;
 
   /** Returns whether `key` is greater than all keys passed so far. */
-  isAbove(key: Key): boolean {
+  advanceIfGreater(key: Key): boolean {
     if (key <= this.#greatest) return false;
     this.#greatest = key;
     return true;

@@ -69,7 +69,7 @@ class BucketChecksums {
   }
 
   /** The first bucket that is not zero. */
-  get unbalanced(): number | undefined {
+  get firstMismatchedBucket(): number | undefined {
     const at = this.#sums.findIndex((sum) => sum !== 0);
     return at < 0 ? undefined : at >> 1;
   }
@@ -116,7 +116,7 @@ export async function checkIndexes(host: IndexCheckContext, table: TableInfo): P
       tally.entries++;
       tally.add(key, handle, -1);
     });
-    const bucket = tally.unbalanced;
+    const bucket = tally.firstMismatchedBucket;
     const faults = bucket === undefined ? [] : await findMismatches(host, table, index, bucket);
     indexes.push({ index: codec.index.name, entries: tally.entries, faults });
   }

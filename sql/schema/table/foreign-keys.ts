@@ -70,9 +70,9 @@ export class ForeignKeys {
       return { foreignKey, own: namedOffsets(table, foreignKey.columns), parent, referenced };
     });
     this.children = schema
-      .referencing(database, table.name)
+      .referencingForeignKeys(database, table.name)
       .map((key) => childKey(table, key))
-      .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+      .sort((a, b) => (qualifiedConstraintName(a) < qualifiedConstraintName(b) ? -1 : 1));
   }
 
   isParentNeeded(session: WriteSession): boolean {
@@ -165,7 +165,7 @@ export class ForeignKeys {
   }
 
   /** Returns whether one of the columns is a part of a foreign key of this table. */
-  refersWith(columns: ReadonlySet<number>): boolean {
+  usesColumns(columns: ReadonlySet<number>): boolean {
     return this.#parents.some(({ own }) => own.some((offset) => columns.has(offset)));
   }
 
@@ -208,7 +208,7 @@ function childKey(parent: TableInfo, { database, table, foreignKey }: Referencin
   return { database, table, foreignKey, own, referenced: namedOffsets(parent, foreignKey.referencedColumns) };
 }
 
-function nameOf({ database, foreignKey }: ChildKey): string {
+function qualifiedConstraintName({ database, foreignKey }: ChildKey): string {
   return `${database}/${foreignKey.name}`;
 }
 
@@ -268,7 +268,7 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     const { handle } = path;
     const key = codec.recordKey(handle);
     if (!needsRows)
-      return (locks.sharedValue(key) ?? (await reader.get(key))) === undefined ? [] : [{ handle, values: [] }];
+      return (locks.shareLockedValue(key) ?? (await reader.get(key))) === undefined ? [] : [{ handle, values: [] }];
     const row = await writer.read(session, handle);
     if (row === undefined && locks.hasSharedLocks && (await reader.get(key)) !== undefined)
       return findRows(session, search, ts);
@@ -306,7 +306,7 @@ async function requireParent(session: WriteSession, search: RowSearch): Promise<
   if (path.kind === 'record') {
     const record = tableCodec(search.table).recordKey(path.handle);
     if (references.hasParent(record)) return true;
-    if (locks.sharedValue(record) !== undefined) {
+    if (locks.shareLockedValue(record) !== undefined) {
       references.requireParent(record, locks.forUpdateTs);
       return true;
     }

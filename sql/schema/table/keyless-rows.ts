@@ -15,12 +15,12 @@ import {
   isGlobalIndex,
   isOrderedIndex,
   Json,
-  keyUnder,
   parseJsonText,
+  physicalTableIds,
   RowEncoder,
   recordPrefix,
-  storedIds,
   tablePrefix,
+  withTablePrefix,
 } from '../../../engine/index.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
@@ -155,8 +155,8 @@ export class KeylessRowFinder {
           zone,
         )
       : undefined;
-    const ids = storedIds(table).filter((_, i) => leaf === undefined || i === leaf);
-    return ids.map((id) => (prefix === undefined ? recordPrefix(id) : keyUnder(tablePrefix(id), prefix)));
+    const ids = physicalTableIds(table).filter((_, i) => leaf === undefined || i === leaf);
+    return ids.map((id) => (prefix === undefined ? recordPrefix(id) : withTablePrefix(tablePrefix(id), prefix)));
   }
 
   /** `missing` counts the identical rows that are still to be found. The scan ends when there are none. */

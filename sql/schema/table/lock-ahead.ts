@@ -30,21 +30,21 @@ export function mayLockAhead({ transaction, locks }: WriteSession, changer: RowC
   return !changer.hasTriggers && !isTemporaryTable(changer.table);
 }
 
-export interface RowSteps {
+export interface LockAheadSteps {
   /** Locks ahead for the leading rows from `from` to `end`, and returns their number. */
   lock(from: number, end: number): Promise<number>;
   process(at: number): ValueOrPromise<void>;
 }
 
 /** Processes `count` rows in order, batch by batch. */
-export async function forEachLockingAhead(session: WriteSession, count: number, steps: RowSteps): Promise<void> {
+export async function forEachLockingAhead(session: WriteSession, count: number, steps: LockAheadSteps): Promise<void> {
   for (let at = 0; at < count; ) {
     try {
       const locked = await steps.lock(at, Math.min(count, at + LOCK_BATCH_ROWS));
       const end = Math.min(count, at + (locked > 0 ? locked : UNBATCHED_ROWS_AFTER_FAILURE));
       for (; at < end; at++) await steps.process(at);
     } finally {
-      await session.locks.releaseAhead();
+      await session.locks.releaseTentativeLocks();
     }
   }
 }
@@ -123,12 +123,12 @@ export async function lockNewRows(
     }
     if (!isReady && exclusive.size > 0) {
       // This row goes alone. Its lock gives the transaction the primary key that tentative locks need.
-      await locks.shareAhead(new Map([...shared].slice(0, sharedBefore)));
+      await locks.shareLockAhead(new Map([...shared].slice(0, sharedBefore)));
       return count;
     }
   }
   const areLocked = await locks.lockAhead([...exclusive], values);
-  if (areLocked) await locks.shareAhead(shared);
+  if (areLocked) await locks.shareLockAhead(shared);
   await lockStoredRows(session, writer, existing, onDuplicate === 'replace');
   return count;
 }
@@ -147,7 +147,7 @@ async function lockStoredRows(
   if (records === undefined || !(await locks.lockAhead(keys, records))) return false;
   if (!withKeys || !codec.hasUniqueIndex) return true;
   const rows = Array.from(records, ([key, value]) => writer.decode(session, codec.handleOf(key), value));
-  return locks.lockAhead(rows.flatMap((row) => writer.heldKeys(session, row)));
+  return locks.lockAhead(rows.flatMap((row) => writer.uniqueKeysToLock(session, row)));
 }
 
 /** The search for the children of several parents under one foreign key. */
@@ -183,7 +183,7 @@ export async function lockChildRows(
       if (path?.kind === 'record') return 0;
       targets.push(path && { range: prefixRange(path.prefix), handleOf: path.handleOf });
     }
-    const previews = (await reader.preview(targets.flatMap((target) => target?.range ?? []))).values();
+    const previews = (await reader.prefetchRanges(targets.flatMap((target) => target?.range ?? []))).values();
     const child = changer.childChanger(key);
     const cannotFail = isCascading(key.foreignKey.onDelete) && child.isWithoutChildren(session);
     const found: ChildRowSearch['found'][number][] = [];
@@ -197,7 +197,7 @@ export async function lockChildRows(
   }
   const ownKeys = rows
     .slice(0, count)
-    .flatMap((row) => (row === undefined ? [] : changer.writer.heldKeys(session, row)));
+    .flatMap((row) => (row === undefined ? [] : changer.writer.uniqueKeysToLock(session, row)));
   if (!(await locks.lockAhead(ownKeys))) return count;
   for (const { writer, found } of searches) {
     const handles = found.slice(0, count).flatMap((children) => children.handles);

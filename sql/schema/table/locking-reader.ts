@@ -74,7 +74,7 @@ export class LockingReader implements Reader {
     this.#options = options;
     this.#waitTimeoutMs = options.waitTimeoutMs ?? locks.waitTimeoutMs;
     this.#locksGaps = locks.locksGaps || options.locksGaps === true;
-    const readsUnlocked = locks.readsMore && !locks.locksReads && locks.isCareful;
+    const readsUnlocked = locks.readsMore && !locks.locksReads && locks.mayRetryForConsistency;
     this.#retriesOnChange = options.isCheck !== true && (!locks.locksGaps || readsUnlocked);
   }
 
@@ -133,24 +133,24 @@ export class LockingReader implements Reader {
    * Like `batchGet`, with pessimistic locks on the keys that exist, because the caller expects to write them or the stores
    * have no shared locks.
    */
-  claimAll(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+  batchGetForUpdate(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
     return chain(reader.batchGet(keys, maxBytes), (found) => {
       const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
       const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
       const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
       const locked = chain(this.#tryLockKeys(existing, found, ts), (taken) => taken !== undefined && lockMissing());
-      return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys, maxBytes)));
+      return chain(locked, (isUnchanged) => (isUnchanged ? found : this.batchGetForUpdate(keys, maxBytes)));
     });
   }
 
-  /** Like `claimAll`, for the rows of locked index entries. They exist, so a single one can be locked before it is read. */
-  claimExisting(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+  /** Like `batchGetForUpdate`, for the rows of locked index entries. They exist, so a single one can be locked before it is read. */
+  batchGetExistingForUpdate(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
     if (keys.length !== 1 || reader.prefetcher === undefined || this.#retriesOnChange || !this.#locks.hasSharedLocks)
-      return this.claimAll(keys, maxBytes);
+      return this.batchGetForUpdate(keys, maxBytes);
     return chain(this.#tryLockKeys(keys, undefined, ts), (taken) =>
-      taken === undefined ? this.claimAll(keys, maxBytes) : new Map(taken.values),
+      taken === undefined ? this.batchGetForUpdate(keys, maxBytes) : new Map(taken.values),
     );
   }
 
@@ -205,7 +205,7 @@ export class LockingReader implements Reader {
     if (this.#locksGaps) return lock(locks, false);
     const kept = keepsRows ? locks.filter(({ mode }) => mode !== 'gap') : [];
     const awaited = keepsRows ? locks.filter(({ mode }) => mode === 'gap') : locks;
-    const waits = this.#locks.isCareful || !this.#retriesOnChange;
+    const waits = this.#locks.mayRetryForConsistency || !this.#retriesOnChange;
     return chain(!waits || lock(awaited, true), (isUnchanged) => isUnchanged && lock(kept, false));
   }
 
@@ -220,7 +220,7 @@ export class LockingReader implements Reader {
    * Prefetches the leading ranges, and returns their pairs with the locks that a scan of each would take. The list ends
    * before the first range that has too many pairs for one page.
    */
-  async preview(ranges: readonly KeyRange[]): Promise<readonly PrefetchedRange[]> {
+  async prefetchRanges(ranges: readonly KeyRange[]): Promise<readonly PrefetchedRange[]> {
     const { reader } = this.view;
     const pages = (await reader.prefetcher?.ranges(ranges, RANGE_PREFETCH_KEYS, false)) ?? [];
     const previews: PrefetchedRange[] = [];

@@ -31,7 +31,7 @@ const MAX_TRACKED_WRITTEN_ROWS = 4096;
 const ROWS_PER_READ = 512;
 
 /** A table or one partition. The partitions of a table with a global index share one. */
-interface WrittenTable {
+interface TrackedTable {
   readonly table: IndexedTable;
   /** The key ranges that have written rows. */
   readonly ids: TableId[];
@@ -59,7 +59,7 @@ export interface IndexRepairOptions {
 
 export class IndexRepairReader implements Reader {
   readonly #options: IndexRepairOptions;
-  readonly #tables = new Map<TableId, WrittenTable>();
+  readonly #tables = new Map<TableId, TrackedTable>();
   #repairs = newKeyTree<IndexEntryRepair>();
   /** Where the transaction's writes stood at the last comparison. */
   #checkedSavepoint: Checkpoint | undefined;
@@ -136,7 +136,7 @@ export class IndexRepairReader implements Reader {
     return request.ranges.some(isWritten) ? undefined : this.#options.view().select?.(request);
   }
 
-  #writtenTableOfKey(key: Key): WrittenTable | undefined {
+  #writtenTableOfKey(key: Key): TrackedTable | undefined {
     return this.#tables.get(tableIdOfKey(key) as TableId);
   }
 
@@ -175,7 +175,7 @@ export class IndexRepairReader implements Reader {
     return written.checking;
   }
 
-  *#writtenRecords({ ids }: WrittenTable): Generator<Key> {
+  *#writtenRecords({ ids }: TrackedTable): Generator<Key> {
     for (const id of ids) for (const [key] of this.#options.transaction().writes?.(recordRange(id)) ?? []) yield key;
   }
 

@@ -146,7 +146,7 @@ export class RowChanger {
   }
 
   /** Computes the generated columns for BEFORE triggers to see. `complete` computes them again afterwards. */
-  showGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
+  previewGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
     previewGeneratedColumns(this.table, this.rules, values, session.evaluation, rowNumber);
   }
 
@@ -161,11 +161,11 @@ export class RowChanger {
   /** Inserts a complete row. Throws errors 1062 and 1452. */
   insert(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const claimed = this.writer.claim(session, row);
-    return isPromise(claimed) ? claimed.then(() => this.insertClaimed(session, row)) : this.insertClaimed(session, row);
+    return isPromise(claimed) ? claimed.then(() => this.insertLocked(session, row)) : this.insertLocked(session, row);
   }
 
   /** Like `insert`, for a row whose unique keys are already locked and known to be free. */
-  insertClaimed(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+  insertLocked(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const written = this.#write(session, row);
     if (!this.triggers.has('INSERT')) return written;
     return chain(written, () => this.triggers.after(session, 'INSERT', undefined, row.values));
@@ -197,7 +197,8 @@ export class RowChanger {
       }
     }
     if (!triggers.has('UPDATE')) return this.#update(session, row, values, rowNumber);
-    if (triggers.hasBefore('UPDATE') && !isSameRow(row.values, values)) this.showGenerated(session, values, rowNumber);
+    if (triggers.hasBefore('UPDATE') && !isSameRow(row.values, values))
+      this.previewGenerated(session, values, rowNumber);
     return chain(triggers.before(session, 'UPDATE', row.values, values), () => {
       afterTriggers?.();
       checkNulls(this.table, values);
@@ -208,7 +209,7 @@ export class RowChanger {
     });
   }
 
-  /** Detects that a trigger has taken back the change from which `showGenerated` computed its values. */
+  /** Detects that a trigger has taken back the change from which `previewGenerated` computed its values. */
   #differsOnlyInGenerated(before: readonly Datum[], after: readonly Datum[]): boolean {
     const restored = after.slice();
     for (const { offset } of this.rules.generated) restored[offset] = before[offset] ?? null;
@@ -218,24 +219,24 @@ export class RowChanger {
   #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
     if (isSameRow(row.values, values)) return false;
     this.complete(session, values, rowNumber);
-    const handle = this.handleAfter(session, row, values);
+    const handle = this.handleAfterUpdate(session, row, values);
     if (isPromise(handle)) return handle.then((moved) => this.overwrite(session, row, { handle: moved, values }));
     return this.overwrite(session, row, { handle, values });
   }
 
   /** Returns the handle that a row has with its new values. Throws errors 1526 and 1748. */
-  handleAfter(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<Handle> {
+  handleAfterUpdate(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<Handle> {
     const { codec } = this.writer;
     const handle = codec.handleAfter(row.handle, values, session.zone);
     this.checkPartition(session, values);
-    return codec.hasRowId && handle !== row.handle ? this.#freeHandle(session, { handle, values }) : handle;
+    return codec.hasRowId && handle !== row.handle ? this.#findUnusedHandle(session, { handle, values }) : handle;
   }
 
   /**
    * A row keeps its hidden row id in another partition, unless EXCHANGE PARTITION has left a row with the same id there.
    * Its new id is negative, so that BATCH, which goes through the ids in ascending order, does not reach it again.
    */
-  async #freeHandle({ transaction, locks, zone }: WriteSession, { handle, values }: StoredRow): Promise<Handle> {
+  async #findUnusedHandle({ transaction, locks, zone }: WriteSession, { handle, values }: StoredRow): Promise<Handle> {
     const { table, codec } = this.writer;
     const key = codec.recordKey(handle);
     const buffered = transaction.buffered(key);
@@ -281,7 +282,7 @@ export class RowChanger {
 
   #replace(session: WriteSession, after: StoredRow, step: CascadeStep): ValueOrPromise<void> {
     if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
-      const change = this.writer.claimChange(session, step.row, after);
+      const change = this.writer.lockChangedKeys(session, step.row, after);
       if (isPromise(change)) return change.then((claimed) => this.writer.replace(session, claimed));
       return this.writer.replace(session, change);
     }
@@ -291,12 +292,12 @@ export class RowChanger {
   async #replaceWithForeignKeys(session: WriteSession, after: StoredRow, step: CascadeStep): Promise<void> {
     const { row, foreignKey } = step;
     await this.#cascadeToChildren(session, step);
-    const change = await this.writer.claimChange(session, row, after);
+    const change = await this.writer.lockChangedKeys(session, row, after);
     // A row whose clustered key changes is new to all its indexes, so MySQL checks all its parents again.
     const known =
       after.handle === row.handle && keepsClusteredKey(this.table, row.values, after.values) ? row.values : undefined;
     await this.foreignKeys.checkParents(session, after.values, known, foreignKey);
-    session.takeOrder(step.order);
+    session.useReservedOrder(step.order);
     this.writer.replace(session, change);
   }
 
@@ -322,7 +323,7 @@ export class RowChanger {
   }
 
   /** Returns whether changing the columns, or deleting a row, can neither lock nor read anything but that row. */
-  needsOnlyRow(columns?: ReadonlySet<number>): boolean {
+  accessesOnlyOwnRow(columns?: ReadonlySet<number>): boolean {
     const { table, foreignKeys } = this;
     const isChanged = (offset: number): boolean => columns?.has(offset) !== false;
     if (this.hasTriggers || foreignKeys.children.some(({ referenced }) => referenced.some(isChanged))) return false;
@@ -330,11 +331,11 @@ export class RowChanger {
     // A row that moves to another partition rewrites its entries in global indexes.
     if (table.indexes.some(isGlobalIndex) && partitionFunction(table).offsets.some(isChanged)) return false;
     const uniqueParts = table.indexes.flatMap((index) => (index.unique || index.primary ? index.columns : []));
-    return !foreignKeys.refersWith(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
+    return !foreignKeys.usesColumns(columns) && !uniqueParts.some(({ columnOffset }) => columns.has(columnOffset));
   }
 
   /** Returns whether a row change has no cascades or triggers. */
-  changesAlone(session: WriteSession): boolean {
+  hasNoSideEffects(session: WriteSession): boolean {
     return this.isWithoutChildren(session) && !this.hasTriggers;
   }
 
@@ -368,7 +369,7 @@ export class RowChanger {
 
   async #remove(session: WriteSession, step: CascadeStep): Promise<void> {
     await this.#cascadeToChildren(session, step);
-    session.takeOrder(step.order);
+    session.useReservedOrder(step.order);
     const remove = async (): Promise<void> => this.#removeRows(session, [step.row]);
     // MySQL 8.0 refuses to delete a row that restricts itself, so a replica must apply this like a cascaded change.
     await (step.depth === 0 && step.restrictsItself === true ? session.recordCascade(remove) : remove());
@@ -419,7 +420,7 @@ export class RowChanger {
     if (depth >= MAX_CASCADE_DEPTH) throw sqlErrors.fkDepthExceeded(MAX_CASCADE_DEPTH);
     const isCascade = (cause.after === undefined ? foreignKey.onDelete : foreignKey.onUpdate) === 'CASCADE';
     const { statistics } = this.#relatedChangers.homeOf(this.table);
-    const order = this.isWithoutChildren(session) ? undefined : session.orderAhead();
+    const order = this.isWithoutChildren(session) ? undefined : session.reserveOrder();
     if (cause.after === undefined && isCascade) {
       session.countRows(statistics, this.table, -1);
       return this.#remove(session, { table: this.table, row, after: undefined, foreignKey, cause, depth, order });
@@ -431,16 +432,20 @@ export class RowChanger {
       if (!fitsColumn(this.table, offset, value)) throw rowIsReferencedError(session, key);
       after[offset] = value;
     });
-    for (const { offset, value } of generatedFrom(this.table, this.rules, key.own))
+    for (const { offset, value } of dependentGeneratedColumns(this.table, this.rules, key.own))
       after[offset] = value(after, session.evaluation, 1);
     statistics.updated(this.table.id, 1);
-    const changed = { handle: await this.handleAfter(session, row, after), values: after };
+    const changed = { handle: await this.handleAfterUpdate(session, row, after), values: after };
     await this.#replace(session, changed, { table: this.table, row, after, foreignKey, cause, depth, order });
   }
 }
 
 /** Returns the generated columns that may depend on the given ones. The others could change with the time zone. */
-function generatedFrom({ columns }: TableInfo, rules: TableRules, offsets: readonly number[]): TableRules['generated'] {
+function dependentGeneratedColumns(
+  { columns }: TableInfo,
+  rules: TableRules,
+  offsets: readonly number[],
+): TableRules['generated'] {
   const changed = [...offsets];
   return rules.generated.filter(({ offset }) => {
     const text = columns[offset]?.generated?.text.toLowerCase() ?? '';

@@ -58,7 +58,7 @@ export class StatementLocks {
   first: ReadView;
   /** The newest view that a lock has called for. */
   latest: ReadView;
-  /** The committed values of keys on which `shareAhead` has taken shared locks for the current batch of rows. */
+  /** The committed values of keys on which `shareLockAhead` has taken shared locks for the current batch of rows. */
   #shareLockedValues: ReadonlyMap<Key, Uint8Array> | undefined;
   readonly #statementTransaction: StatementTransaction;
 
@@ -98,7 +98,7 @@ export class StatementLocks {
   }
 
   /** The statement may still be retried where that only makes its result more consistent. */
-  get isCareful(): boolean {
+  get mayRetryForConsistency(): boolean {
     return (this.#statementTransaction.attempt ?? 1) <= MAX_OPTIONAL_RETRY_ATTEMPTS;
   }
 
@@ -151,7 +151,7 @@ export class StatementLocks {
   }
 
   /**
-   * Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareAhead`. Returns undefined if they are
+   * Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareLockAhead`. Returns undefined if they are
    * too large to be held together.
    */
   async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
@@ -165,7 +165,7 @@ export class StatementLocks {
 
   /**
    * Locks keys in batches that the statement is expected to lock one by one. Returns whether all are locked.
-   * `releaseAhead` releases those that it has not requested by then.
+   * `releaseTentativeLocks` releases those that it has not requested by then.
    */
   async lockAhead(keys: readonly Key[], values?: ReadonlyMap<Key, Uint8Array>): Promise<boolean> {
     const { lockAhead } = this.transaction;
@@ -191,25 +191,25 @@ export class StatementLocks {
    * Like `lockRangesAhead`, for shared locks on keys with the values that `readAhead` has returned. On TiKV the keys are
    * parents, and it only checks that no other transaction is writing them.
    */
-  async shareAhead(values: ReadonlyMap<Key, Uint8Array>): Promise<void> {
+  async shareLockAhead(values: ReadonlyMap<Key, Uint8Array>): Promise<void> {
     const locks = keyLocks([...values.keys()], () => 'shared');
     if (values.size === 0) return;
     if (await this.lockRangesAhead(locks, this.forUpdateTs, !this.hasSharedLocks)) this.#shareLockedValues = values;
   }
 
-  /** Returns the value of a key that `shareAhead` has locked and that the transaction has not written. */
-  sharedValue(key: Key): Uint8Array | undefined {
+  /** Returns the value of a key that `shareLockAhead` has locked and that the transaction has not written. */
+  shareLockedValue(key: Key): Uint8Array | undefined {
     const value = this.#shareLockedValues?.get(key);
     return value !== undefined && this.transaction.buffered(key) === undefined ? value : undefined;
   }
 
-  releaseAhead(): ValueOrPromise<void> {
+  releaseTentativeLocks(): ValueOrPromise<void> {
     this.#shareLockedValues = undefined;
     return this.transaction.lockAhead?.releaseTentative();
   }
 
   /** Takes shared locks on rows that were read at `forUpdateTs`. Throws a write conflict if one has changed since. */
-  shareKeys(keys: readonly Key[], waitTimeoutMs: number): ValueOrPromise<void> {
+  shareLockKeys(keys: readonly Key[], waitTimeoutMs: number): ValueOrPromise<void> {
     const locks = keyLocks(keys, () => 'shared');
     return chain(this.lockRanges(locks, this.forUpdateTs, waitTimeoutMs), (isUnchanged) => {
       if (!isUnchanged) throw changedWhileLockingError();

@@ -14,10 +14,10 @@ import {
   type IndexInfo,
   isGlobalIndex,
   isStoredInHandle,
+  physicalTableIds,
   RowDecoder,
   RowEncoder,
   recordPrefix,
-  storedIds,
   type TableInfo,
   type TimeZone,
 } from '../../../engine/index.ts';
@@ -85,7 +85,7 @@ export class TableCodec {
    * Returns the key at which a transaction records that it changed the row, or undefined if no online DDL is tracking
    * changes.
    */
-  noteKey(handle: Handle, startTs: Ts): Key | undefined {
+  changeLogKey(handle: Handle, startTs: Ts): Key | undefined {
     const { notesId } = this.table;
     return notesId === undefined ? undefined : ((recordPrefix(notesId) + handle + encodeUint64(startTs)) as Key);
   }
@@ -153,7 +153,7 @@ class PartitionedTableCodec extends TableCodec {
   constructor(table: TableInfo) {
     super(table);
     this.#partitionFunction = partitionFunction(table);
-    this.#encodedPartitionIds = storedIds(table).map(encodePartitionId);
+    this.#encodedPartitionIds = physicalTableIds(table).map(encodePartitionId);
   }
 
   override recordKey(handle: Handle): Key {

@@ -1,7 +1,13 @@
 /** Scans all records of a table, partition by partition. */
 
 import type { Key, KeyRange, KvPair, TableId, ValueOrPromise } from '../../../base/index.ts';
-import { type EvaluationContext, recordRange, recordRanges, storedIds, type TableInfo } from '../../../engine/index.ts';
+import {
+  type EvaluationContext,
+  physicalTableIds,
+  recordRange,
+  recordRanges,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import {
   RangesScanner,
   type Reader,
@@ -43,11 +49,13 @@ export function recordsInKeyOrder(
   reader: Reader,
   table: TableInfo,
 ): { readonly reader: Reader; readonly range: KeyRange } {
-  const ranges = recordRangesFrom(storedIds(table));
+  const ranges = recordRangesFrom(physicalTableIds(table));
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {
-    const rest = recordRangesFrom(storedIds(table), start).filter((range) => end === undefined || range.start < end);
+    const rest = recordRangesFrom(physicalTableIds(table), start).filter(
+      (range) => end === undefined || range.start < end,
+    );
     return new RangesScanner(reader, rest, options);
   };
   const joined: Reader = { get: (key) => reader.get(key), batchGet: (keys) => reader.batchGet(keys), scan };

@@ -2,7 +2,7 @@
  * Translates row changes to key-value writes: the record, all index entries, and the duplicate checks for unique keys.
  *
  * Before a unique key is written, its latest version is locked ("claimed"), which also detects a duplicate.
- * `putUnclaimed` instead defers that check to the commit. A unique key that is removed is locked too. Other
+ * `putWithDeferredCheck` instead defers that check to the commit. A unique key that is removed is locked too. Other
  * transactions that want the key then wait until this one ends, and the commit never meets another transaction's lock.
  */
 
@@ -19,8 +19,8 @@ import {
   type TableInfo,
   type TimeZone,
   takeCodePoints,
-  textFunction,
   UTC,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import {
   type StatementOrder,
@@ -126,7 +126,7 @@ export class TableWriter {
    * whose key an earlier row or this transaction already has. Returns the number of rows that `put` may now write. On
    * any conflict it returns 0, and the caller inserts row by row to find the cause. Keys that were locked stay locked.
    */
-  async claimAhead(session: WriteSession, rows: readonly NewRow[]): Promise<number> {
+  async lockUniqueKeysAhead(session: WriteSession, rows: readonly NewRow[]): Promise<number> {
     const { transaction, forUpdateTs } = session;
     const claims = new Map<IndexCodec | undefined, Key[]>();
     const claimed = new Set<Key>();
@@ -162,7 +162,7 @@ export class TableWriter {
 
   #nextWriteSequence(session: WriteSession): StatementOrder {
     if (this.#isTemporary) return 0;
-    const order = session.nextOrder();
+    const order = session.nextWriteSequence();
     if (this.codec.dependsOnZone) session.recordTimeZone();
     return order;
   }
@@ -187,8 +187,8 @@ export class TableWriter {
     return entries;
   }
 
-  /** Whether `putUnclaimed` may write rows of the transaction. */
-  maySkipClaims({ transaction }: WriteSession): boolean {
+  /** Whether `putWithDeferredCheck` may write rows of the transaction. */
+  mayDeferUniqueCheck({ transaction }: WriteSession): boolean {
     return !this.#isTemporary && transaction.insertUnlocked !== undefined;
   }
 
@@ -196,7 +196,7 @@ export class TableWriter {
    * Writes a row without locking its unique keys. The commit checks them, and fails with a write conflict on a
    * duplicate. Throws that conflict now if an earlier row of the statement has the key.
    */
-  putUnclaimed(session: WriteSession, row: NewRow): void {
+  putWithDeferredCheck(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
     const { codec } = this;
     const order = this.#nextWriteSequence(session);
@@ -230,20 +230,20 @@ export class TableWriter {
   }
 
   /** Backfills the FULLTEXT entries of an existing row. */
-  addWords(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
+  addFulltextEntries(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
     const words = this.codec.texts.find((text) => text.index.id === index.id);
     for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
   }
 
   /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
   note(transaction: Transaction, handle: Handle): void {
-    if (this.codec.isBeingIndexed) transaction.shareKeys?.();
-    const key = this.codec.noteKey(handle, transaction.startTs);
+    if (this.codec.isBeingIndexed) transaction.shareLockKeys?.();
+    const key = this.codec.changeLogKey(handle, transaction.startTs);
     if (key !== undefined) transaction.put(key, CHANGE_LOG_MARKER_VALUE);
   }
 
   /** Deletes a row from a shadow table that no statement can see yet. */
-  erase(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
+  deleteShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     transaction.delete(this.codec.recordKey(row.handle));
     this.#deleteEntries(transaction, row, zone);
   }
@@ -284,7 +284,7 @@ export class TableWriter {
    * Locks the unique keys that the update takes and gives up. `before` is already locked. Throws error 1062 on a
    * duplicate.
    */
-  claimChange(session: WriteSession, before: StoredRow, after: StoredRow): ValueOrPromise<RowChange> {
+  lockChangedKeys(session: WriteSession, before: StoredRow, after: StoredRow): ValueOrPromise<RowChange> {
     const { zone } = session;
     const moves = before.handle !== after.handle;
     const entries: IndexEntryChange[] = [];
@@ -367,7 +367,7 @@ export class TableWriter {
   }
 
   #removeBatch(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
-    const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.heldKeys(session, row)) : [];
+    const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.uniqueKeysToLock(session, row)) : [];
     const locked = keys.length === 0 ? undefined : this.#lock(session, keys);
     return chain(locked, () => {
       for (const row of rows) this.#deleteRow(session, row);
@@ -475,7 +475,7 @@ export class TableWriter {
   /**
    * Returns the unique index keys that deleting `row` removes, except those that the transaction has already written.
    */
-  heldKeys(session: WriteSession, row: StoredRow): Key[] {
+  uniqueKeysToLock(session: WriteSession, row: StoredRow): Key[] {
     const keys: Key[] = [];
     for (const index of this.codec.indexes) {
       if (!index.index.unique) continue;
@@ -543,7 +543,7 @@ export class TableWriter {
       .map(({ columnOffset, prefixLength }) => {
         const value = row.values[columnOffset] ?? null;
         if (value === null) return 'NULL';
-        const text = textFunction(this.table.columns[columnOffset]?.type as FieldType)(value);
+        const text = valueFormatterOf(this.table.columns[columnOffset]?.type as FieldType)(value);
         return prefixLength < 0 ? text : takeCodePoints(text, prefixLength);
       })
       .join('-');

@@ -16,7 +16,7 @@ export async function lockAndRead(locks: StatementLocks, key: Key): Promise<Uint
 /** Like `lockAndRead`, but a key that exists gets a shared lock, for a statement that leaves its row alone. */
 export async function lockNewOrShareExisting(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
   const { transaction, waitTimeoutMs } = locks;
-  const shared = locks.sharedValue(key);
+  const shared = locks.shareLockedValue(key);
   if (shared !== undefined) return shared;
   for (;;) {
     try {
@@ -42,7 +42,7 @@ export async function lockNewOrShareExisting(locks: StatementLocks, key: Key): P
 export function shareLockDuplicate({ locks, statement }: WriteSession, key: Key): ValueOrPromise<void> {
   if (statement.transaction.isAutocommit || !locks.protectsRanges) return undefined;
   const { transaction, forUpdateTs, waitTimeoutMs } = locks;
-  if (locks.hasSharedLocks) return locks.shareKeys([key], waitTimeoutMs);
+  if (locks.hasSharedLocks) return locks.shareLockKeys([key], waitTimeoutMs);
   const options = { forUpdateTs, waitTimeoutMs, isShared: true, returnValues: true, onlyIfExists: true };
   return chain(transaction.lockKeys([key], options), ({ values }) => {
     if (!values.has(key)) throw changedWhileLockingError();

@@ -96,7 +96,7 @@ export class WriteSession {
    * Records which columns of `table` the statement assigns, if the binlog needs that. Call it before the first change.
    * Undefined `offsets` means that there is no column list.
    */
-  gives(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
+  recordAssignedColumns(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
     const note = this.statement.changeNotes;
     if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
     // Triggers and functions share this statement's record, and may assign other columns.
@@ -127,7 +127,7 @@ export class WriteSession {
   }
 
   /** Returns the order number for the next row change. */
-  nextOrder(): StatementOrder {
+  nextWriteSequence(): StatementOrder {
     if (!this.#hasChanged) {
       this.#hasChanged = true;
       this.#beginChanges();
@@ -137,7 +137,7 @@ export class WriteSession {
       this.#pinnedWriteSequence = undefined;
       return this.#lastWriteSequence;
     }
-    if (!this.#reusesLastWriteSequence) this.#lastWriteSequence = this.transaction.nextOrder();
+    if (!this.#reusesLastWriteSequence) this.#lastWriteSequence = this.transaction.nextWriteSequence();
     this.#reusesLastWriteSequence = false;
     if (this.#cascadeWriteSequenceRange !== undefined) {
       this.#cascadeWriteSequenceRange.first ??= this.#lastWriteSequence;
@@ -195,13 +195,13 @@ export class WriteSession {
    * Reserves an order number for a row that is written after its cascades but logged before them. Returns undefined if
    * the binlog format logs changes in write order.
    */
-  orderAhead(): StatementOrder | undefined {
+  reserveOrder(): StatementOrder | undefined {
     const notes = this.#hasChanged ? this.#binlogMetadata : this.statement.changeNotes;
-    return notes?.session?.putsParentsFirst === true ? this.nextOrder() : undefined;
+    return notes?.session?.putsParentsFirst === true ? this.nextWriteSequence() : undefined;
   }
 
-  /** Gives the next change the order number that `orderAhead` reserved. */
-  takeOrder(order: StatementOrder | undefined): void {
+  /** Gives the next change the order number that `reserveOrder` reserved. */
+  useReservedOrder(order: StatementOrder | undefined): void {
     this.#pinnedWriteSequence = order;
   }
 
@@ -223,7 +223,7 @@ export class WriteSession {
   }
 
   /** Gives the next change the same order number as the last one, because the new row replaces the deleted one. */
-  repeatOrder(): void {
+  reuseWriteSequence(): void {
     this.#reusesLastWriteSequence = true;
   }
 

@@ -102,7 +102,7 @@ export class RoutedStorage implements Storage {
   }
 
   /** Extends a reader to the session's temporary tables. */
-  joinReader(reader: Reader): Reader {
+  wrapReader(reader: Reader): Reader {
     return new RoutedReader(reader, this.#temporary.begin(this.#temporary.currentTs(), { mode: 'pessimistic' }));
   }
 
@@ -137,7 +137,7 @@ interface RoutedSavepoint {
 
 /** False for a transaction that wrote temporary tables only. */
 export function writesPersistentTables(transaction: Transaction): boolean {
-  return !(transaction instanceof RoutedTransaction) || transaction.changesCluster;
+  return !(transaction instanceof RoutedTransaction) || transaction.hasPersistentWrites;
 }
 
 class RoutedTransaction extends RoutedReader implements Transaction {
@@ -169,7 +169,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return this.#main.isDirty || this.#temporary.isDirty;
   }
 
-  get changesCluster(): boolean {
+  get hasPersistentWrites(): boolean {
     return this.#main.isDirty;
   }
 
@@ -181,8 +181,8 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return isTemporary(key) ? this.#temporary : this.#main;
   }
 
-  shareKeys(): void {
-    this.#main.shareKeys?.();
+  shareLockKeys(): void {
+    this.#main.shareLockKeys?.();
   }
 
   currentReader(forUpdateTs: Ts): Reader {
@@ -193,8 +193,8 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return this.#main.beginStatement(sessionKind);
   }
 
-  nextOrder(): StatementOrder {
-    return this.#main.nextOrder();
+  nextWriteSequence(): StatementOrder {
+    return this.#main.nextWriteSequence();
   }
 
   put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
@@ -235,7 +235,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     if (ranges === undefined) return undefined;
     return {
       areLocked: ranges.areLocked,
-      announceWrites: () => ranges.announceWrites(),
+      flushWriteIntents: () => ranges.flushWriteIntents(),
       forgetSince: (ts) => ranges.forgetSince(ts),
       lockingScan: (range, mode) => (isTemporary(range.start) ? undefined : ranges.lockingScan(range, mode)),
       prefetch: (range, readTs) => (isTemporary(range.start) ? undefined : ranges.prefetch(range, readTs)),

@@ -223,7 +223,7 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
     return 0;
   }
 
-  nextOrder(): StatementOrder {
+  nextWriteSequence(): StatementOrder {
     return 0;
   }
 

@@ -32,9 +32,9 @@ class SessionSchema extends CatalogSnapshot {
     return this.#temporarySchema.table(database, name) ?? this.#baseSchema.table(database, name);
   }
 
-  override referencing(database: string, table: string): readonly ReferencingKey[] {
+  override referencingForeignKeys(database: string, table: string): readonly ReferencingKey[] {
     return this.#temporarySchema.table(database, table) === undefined
-      ? this.#baseSchema.referencing(database, table)
+      ? this.#baseSchema.referencingForeignKeys(database, table)
       : [];
   }
 }
@@ -78,14 +78,14 @@ export class TemporaryTables {
   }
 
   /** Like `over`, and the permanent table `database.name` can be reached as `alias` although a temporary table hides it. */
-  overWithAlias(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+  overlayWithPermanentAlias(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
     const schema = this.#renamedSchema(base, database);
     schema.renamed.set(alias, base.table(database, name));
     return schema;
   }
 
   /** Like `over` before the temporary table `database.name` was created. That table can be reached as `alias`. */
-  overWithNewAs(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+  overlayWithTemporaryAlias(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
     const schema = this.#renamedSchema(base, database);
     schema.renamed.set(alias, this.catalog.snapshot().table(database, name)).set(name, base.table(database, name));
     return schema;
@@ -126,7 +126,7 @@ export class TemporaryTables {
   }
 
   /** Frees the memory of dropped tables immediately, because no other session can read them. */
-  async sweep(): Promise<void> {
+  async freeDroppedTables(): Promise<void> {
     await this.catalog.discarded.collect();
   }
 

@@ -45,7 +45,7 @@ export interface ClusterLocksOptions {
   readonly cut: (connectionId: number) => void;
 }
 
-export class ClusterLocks {
+export class ClusterUserLocks {
   readonly #options: ClusterLocksOptions;
   /** The locks whose record this gateway owns or is writing. */
   readonly #heldLockNames = new Set<string>();
@@ -78,12 +78,12 @@ export class ClusterLocks {
     const { env, local } = this.#options;
     const isOwn = local.holder(name) === connectionId;
     const deadlineMs = env.clock.monotonicMs() + timeoutMs;
-    if (!local.tryTake(name, connectionId)) {
+    if (!local.tryAcquire(name, connectionId)) {
       if (timeoutMs === 0) return 0;
       await this.#beginWait(name, connectionId);
       if (signal.aborted) return 0;
       const isFirst =
-        local.tryTake(name, connectionId) || (await this.#waitLocally(name, connectionId, timeoutMs, signal));
+        local.tryAcquire(name, connectionId) || (await this.#waitLocally(name, connectionId, timeoutMs, signal));
       if (!isFirst) return 0;
     }
     if (isOwn) return 1;

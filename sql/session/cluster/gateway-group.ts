@@ -4,7 +4,7 @@
  * a zero bit.
  */
 
-import { type Clock, reportIfBug, type Timers, within } from '../../../base/index.ts';
+import { awaitWithTimeout, type Clock, reportIfBug, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
@@ -92,7 +92,7 @@ export class GatewayGroup {
   constructor(sync: SchemaSync, local: LocalGatewayServices) {
     this.#sync = sync;
     this.#local = local;
-    sync.rpc.serve((body) => this.#handleRequest(body as GatewayRequest));
+    sync.rpc.setDefaultHandler((body) => this.#handleRequest(body as GatewayRequest));
   }
 
   /** This gateway's id in the cluster's records. */
@@ -177,7 +177,7 @@ export class GatewayGroup {
    * Adopts the SET GLOBAL values from before this gateway started, from the first gateway that responds. A late
    * response is applied when it arrives.
    */
-  async takeGlobals(timers: Timers): Promise<void> {
+  async fetchGlobals(timers: Timers): Promise<void> {
     const { gatewayId: own } = this.#sync;
     const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
     const answers = others.map(async ({ gatewayId }) => {
@@ -189,7 +189,7 @@ export class GatewayGroup {
       // A value that was received or set in the meantime is newer.
       for (const [name, value] of values) if (!this.#globals.has(name)) this.#applyGlobal(name, value);
     }, reportIfBug);
-    await within(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
+    await awaitWithTimeout(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
   }
 
   #applyGlobal(name: string, value: string): void {

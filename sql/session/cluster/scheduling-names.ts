@@ -10,6 +10,6 @@ export function settingDisplayName(name: string): string {
 }
 
 /** Strips the optional section prefix from a setting's name. */
-export function settingNamed(name: string): string {
+export function withoutSectionPrefix(name: string): string {
   return name.replace(/^(?:schedule|replication)\./, '');
 }

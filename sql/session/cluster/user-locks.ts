@@ -33,7 +33,7 @@ export class UserLocks {
   }
 
   /** True when the connection holds the lock now. */
-  tryTake(name: string, connectionId: number): boolean {
+  tryAcquire(name: string, connectionId: number): boolean {
     const lock = this.#locks.get(name);
     if (lock === undefined) {
       this.#locks.set(name, { holder: connectionId, count: 1, waiting: [] });

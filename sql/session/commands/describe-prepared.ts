@@ -32,7 +32,7 @@ export function describePrepared(
   const describePlaceholder = (index: number, type: FieldType): void => void (types[index] ??= type);
   const { planner } = session;
   const describing = { ...request, describePlaceholder };
-  const plan = session.plans.withLog(() =>
+  const plan = session.plans.withBinlogCatchUp(() =>
     isLong(statement)
       ? session.plans.runSteps(planner.planInSteps(lookedUp, source, describing))
       : planner.plan(lookedUp, source, describing),

@@ -22,7 +22,7 @@ export const SESSION_COMMANDS = {
 function runPrepare(session: Session, statement: PrepareStatement, answer: ResultDestination): ValueOrPromise<void> {
   const { name, source } = statement;
   // A previous statement of this name is deallocated even if the new one fails to prepare.
-  session.prepared.forgetNamed(name.name);
+  session.prepared.deleteNamedIfExists(name.name);
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
   const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
   if (!traitsOf(prepared.statement).isPreparable) throw sqlErrors.unsupportedPs();

@@ -10,7 +10,7 @@ import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { OpenTable, OrderColumn, Position } from '../state/open-handlers.ts';
+import type { HandlerPosition, OpenTable, OrderColumn } from '../state/open-handlers.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 
 const ROW_ID = '_tidb_rowid';
@@ -96,7 +96,7 @@ const FALSE_CONDITION: Condition = { text: 'FALSE', parameters: [] };
 
 async function seekConditionOf(
   session: Session,
-  position: Position,
+  position: HandlerPosition,
   order: readonly OrderColumn[],
   index: IndexInfo | undefined,
   { to }: HandlerRead,

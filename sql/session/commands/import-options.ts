@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ImportClauses, LoadData } from '../../../parser/index.ts';
-import { asBytes } from '../../execution/files/file-format.ts';
+import { toBinaryString } from '../../execution/files/file-format.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
 import type { Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
@@ -87,7 +87,7 @@ export function withImportOptions(session: Session, statement: LoadData): Load {
       linesTerminatedBy: text('lines_terminated_by'),
     },
     ignoreLines: Number(values.get('skip_rows') ?? 0),
-    nullField: nullText === undefined ? undefined : asBytes(nullText),
+    nullField: nullText === undefined ? undefined : toBinaryString(nullText),
     newColumns: text('create_table'),
   };
 }

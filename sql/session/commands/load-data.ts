@@ -29,7 +29,7 @@ import {
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader } from '../../execution/files/delimited-rows.ts';
-import { asBytes, fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
+import { fileFormat, hasNonAsciiSeparator, toBinaryString } from '../../execution/files/file-format.ts';
 import { FileFieldDecoder } from '../../execution/files/file-text.ts';
 import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
@@ -91,7 +91,7 @@ async function createTableAndLoad(
   const definition = parse(source, unpreparedParseOptions(plans.parsing));
   if (definition.kind !== 'create-table' || definition.as !== undefined || definition.options.length > 0)
     throw sqlErrors.invalidImportOption('create_table');
-  session.access.check(planner.needsOf(definition, state.database));
+  session.access.check(planner.requiredPrivilegesOf(definition, state.database));
   const run = new StatementRun(session, [], 'insert', false, 0);
   await planner.loadIntoNewTable(definition, source, plans.request([]), run, load);
 }
@@ -128,9 +128,10 @@ async function loadParquet(session: Session, statement: Load, destination: LoadD
         throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
       return { kind: 'column', schema: undefined, table: undefined, name: { name, quoted: true }, start, end };
     };
-    const columns = statement.columns.length === 0 ? source.namesFor(table.columns).map(columnFor) : statement.columns;
+    const columns =
+      statement.columns.length === 0 ? source.importedFieldNames(table.columns).map(columnFor) : statement.columns;
     const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' }, destination);
-    await source.convertFor(loader.targetTypes, session.state.timeZone);
+    await source.setTargetTypes(loader.targetTypes, session.state.timeZone);
     await loader.load(source);
     for (const warning of source.warnings) addWarning(session, warning);
   });
@@ -196,8 +197,8 @@ function xmlReader(statement: LoadData, targets: readonly Target[], charset: Cha
   const { rowsIdentifiedBy, fields, ignoreLines } = statement;
   // Strip the tag's first and last character, whether or not they are angle brackets.
   const rowTag = (fields.linesTerminatedBy ?? rowsIdentifiedBy ?? '<row>').slice(1, -1);
-  const names = xmlNames(statement, targets).map(asBytes);
-  return new XmlReader({ rowTag: asBytes(rowTag), names, charset }, ignoreLines);
+  const names = xmlNames(statement, targets).map(toBinaryString);
+  return new XmlReader({ rowTag: toBinaryString(rowTag), names, charset }, ignoreLines);
 }
 
 function readerOf(format: DelimitedFormat, targets: readonly Target[], ignoredLines: number): RowReader {

@@ -30,7 +30,7 @@ async function unlockTables(session: Session): Promise<void> {
  */
 export async function flushTables(session: Session, { tables, lock }: FlushStatement): Promise<void> {
   const { locks } = session;
-  if (lock === undefined) return locks.checkFlushed();
+  if (lock === undefined) return locks.checkFlushAllowed();
   if (locks.hasTables) throw sqlErrors.lockOrActiveTransaction();
   if (tables.length === 0) return locks.lockServer('read');
   await locks.lockTables(tables.map((table) => ({ table, alias: undefined, mode: 'read' })));

@@ -4,7 +4,7 @@
 
 import { DdlTextEditor, type Statement, statementSource } from '../../../parser/index.ts';
 import { ddlSessionSettings } from '../../execution/ddl/statement-job.ts';
-import { statementLogger, type TextNote } from '../../schema/catalog/binlog-records.ts';
+import { type QueryMetadataRecord, statementLogger } from '../../schema/catalog/binlog-records.ts';
 import { changeKeys, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import type { Session } from '../state/session.ts';
@@ -17,7 +17,7 @@ import { type Command, type Handler, handlerOf } from './command.ts';
 export function statementTextLogger(
   session: Session,
   text: string,
-  more: Pick<TextNote, 'opensTransaction'> = {},
+  more: Pick<QueryMetadataRecord, 'opensTransaction'> = {},
 ): TransactionWriter | undefined {
   const { functions, state, env } = session;
   const { connectionId } = session.identity;
@@ -26,7 +26,13 @@ export function statementTextLogger(
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
   const variables = ddlSessionSettings(variable, state.database, micros);
-  const note: TextNote = { kind: 'query', text, database: state.database ?? undefined, variables, connectionId };
+  const note: QueryMetadataRecord = {
+    kind: 'query',
+    text,
+    database: state.database ?? undefined,
+    variables,
+    connectionId,
+  };
   return statementLogger(state.changeNotes, { ...note, ...more }, session.replicatedStep);
 }
 

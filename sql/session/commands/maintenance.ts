@@ -87,9 +87,9 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   }
   if (statement.targets.includes('privileges')) {
     await session.server.accounts.reload();
-    session.server.usage.forgetAll();
+    session.server.usage.dropAllCachedRanges();
   }
-  if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
+  if (statement.targets.includes('user_resources')) session.server.usage.resetHourlyUsage();
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
 }

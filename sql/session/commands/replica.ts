@@ -7,12 +7,12 @@ import { pause } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { CHANNEL_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { MIN_FORMAT_FOR_CHANNELS } from '../../schema/catalog/binlog-records.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
-import { movedTo } from '../../schema/catalog/replica-progress.ts';
+import { progressAt } from '../../schema/catalog/replica-progress.ts';
 import {
   editChannel,
   FORMAT,
@@ -64,7 +64,9 @@ async function requireChannelSupport({ server }: Session): Promise<void> {
   if (channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
   await logSettings?.refresh();
   const hasOldLog =
-    binlog !== undefined && binlog.written.file !== '' && (logSettings?.kinds.eventFormat ?? 0) < CHANNEL_FORMAT;
+    binlog !== undefined &&
+    binlog.written.file !== '' &&
+    (logSettings?.kinds.eventFormat ?? 0) < MIN_FORMAT_FOR_CHANNELS;
   if (hasOldLog || !(await sharedPlanner.catalog.features.isActive('replication-channels'))) {
     throw sqlErrors.notSupportedYet('replication from a source before all gateways and binlog nodes are upgraded');
   }
@@ -103,7 +105,7 @@ async function changeSource(
       file: String(file ?? from.file),
       position: Math.max(FIRST_BINLOG_POSITION, Number(position ?? (file === undefined ? from.position : 0))),
     };
-    const next = isOtherServer || hasPosition ? movedTo({ ...progress, ...moved }, '', transaction) : progress;
+    const next = isOtherServer || hasPosition ? progressAt({ ...progress, ...moved }, '', transaction) : progress;
     return withNewFencingEpoch({ channel: { ...channel, source, until: undefined }, progress: next }, transaction);
   });
 }
@@ -118,7 +120,7 @@ async function newChannel(name: string, transaction: Transaction): Promise<Store
       receives: false,
       applies: false,
     },
-    progress: movedTo({ ...NO_POSITION, gtids: '' }, '', transaction),
+    progress: progressAt({ ...NO_POSITION, gtids: '' }, '', transaction),
   };
 }
 
@@ -248,7 +250,7 @@ async function reset(session: Session, { all }: Command<'reset'>, selected: read
       for (const { key } of await scanAll(transaction, preparedXaKeyRange(name))) transaction.delete(key);
       return null;
     }
-    const progress = movedTo({ ...stored.progress, ...NO_POSITION, skipEvents: undefined }, '', transaction);
+    const progress = progressAt({ ...stored.progress, ...NO_POSITION, skipEvents: undefined }, '', transaction);
     return withNewFencingEpoch(
       { channel: { format: FORMAT, name, source, filter, receives: false, applies: false }, progress },
       transaction,
@@ -264,7 +266,7 @@ export async function forgetAppliedGtids({ server }: Session): Promise<void> {
   await editEachChannel(storage, applied, ({ channel, progress }, transaction) => {
     if (channel.applies) throw sqlErrors.replicaChannelMustStop(channel.name);
     return withNewFencingEpoch(
-      { channel, progress: movedTo({ ...progress, gtids: '' }, '', transaction) },
+      { channel, progress: progressAt({ ...progress, gtids: '' }, '', transaction) },
       transaction,
     );
   });

@@ -30,13 +30,13 @@ export async function selectIntoFile(
   answer: ResultDestination,
 ): Promise<void> {
   // Privileges are checked first, so that an unauthorized user cannot probe for files.
-  session.access.check(session.planner.needsOf(query, session.state.database));
+  session.access.check(session.planner.requiredPrivilegesOf(query, session.state.database));
   const output =
     into.kind === 'parquet'
       ? await parquetOutput(session)
       : textOutputFactory(into.kind === 'outfile' ? outfileFormatter(session, into) : dumpfileFormatter);
   const files = requireServerFiles(session.server);
-  const writer = new FileWriter(files, await files.placeFor(into.file), output);
+  const writer = new FileWriter(files, await files.pathForNewFile(into.file), output);
   await withResource(writer, async () => {
     await run({ writer, more: false });
     await writer.finish();
@@ -48,7 +48,7 @@ function textOutputFactory(lines: (columns: readonly ResultColumn[]) => BatchFor
   return (columns) => {
     const linesOf = lines(columns);
     return {
-      *piecesOf(batch) {
+      *encodeBatch(batch) {
         for (const text of linesOf(batch)) yield Buffer.from(text, 'latin1');
       },
       end: () => [],
@@ -115,7 +115,7 @@ class FileWriter implements ResultWriter {
   async rows(batch: Batch): Promise<void> {
     const file = await this.create();
     this.rowCount += batch.length;
-    for (const piece of this.#output?.piecesOf(batch) ?? []) await file.append(piece);
+    for (const piece of this.#output?.encodeBatch(batch) ?? []) await file.append(piece);
   }
 
   end(): void {}

@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SetConfig } from '../../../parser/index.ts';
-import { settingNamed } from '../cluster/scheduling-names.ts';
+import { withoutSectionPrefix } from '../cluster/scheduling-names.ts';
 import type { Session } from '../state/session.ts';
 import { requestFromPd } from './placement.ts';
 
@@ -21,5 +21,5 @@ export async function runSetConfig(
   const value = isWord
     ? given.name.name
     : (await session.statements.evaluate(source.subarray(given.start, given.end))).value;
-  await requestFromPd(session, { kind: 'set', name: settingNamed(name), value: String(value ?? '') });
+  await requestFromPd(session, { kind: 'set', name: withoutSectionPrefix(name), value: String(value ?? '') });
 }

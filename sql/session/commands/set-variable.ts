@@ -10,8 +10,8 @@ import {
   type SqlError,
   sqlErrors,
   type TypedValue,
-  textFunction,
   UTC,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
@@ -124,7 +124,7 @@ function convertAssignedValue(session: Session, target: SetTarget, given: TypedV
     return mode;
   }
   if (name === 'tidb_snapshot' && given.value !== null && given.type.class !== 'string')
-    return textFunction(given.type)(given.value);
+    return valueFormatterOf(given.type)(given.value);
   if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
   if (name === TTL_WINDOW_START || name === TTL_WINDOW_END)
     return windowBoundValue(name, given.value, session.state.timeZone.offsetSecondsAt(session.env.clock.nowMicros()));
@@ -201,8 +201,8 @@ async function storeVariableValue(session: Session, { scope, definition }: SetTa
   if ((await logSettings?.set(definition.name, value)) === true) return;
   globals.set(definition, value);
   session.server.logs.settingsChanged(session.process.logFields);
-  if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
-  if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
+  if (definition.name === 'innodb_thread_concurrency') session.server.resources.setConcurrencyLimit(Number(value));
+  if (definition.name === 'mandatory_roles') session.server.accounts.invalidatePrivileges();
   setLinkedGlobals(globals, definition.name, value);
   // File paths are local to each server. All other global variables are propagated to every gateway.
   if (definition.name.endsWith('_file')) return;

@@ -47,7 +47,7 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
  * ansi`).
  */
 async function evaluateSetExpression(session: Session, expression: Expression, source: Buffer): Promise<TypedValue> {
-  const known = await session.plans.withLog(() => literalValue(session, expression));
+  const known = await session.plans.withBinlogCatchUp(() => literalValue(session, expression));
   if (known !== undefined) return known;
   return session.statements.evaluate(source.subarray(expression.start, expression.end));
 }

@@ -113,7 +113,7 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Res
   const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
   transaction.mode.forgetNext();
   const finish = (): void => {
-    if (previous !== undefined) transaction.startLike(previous);
+    if (previous !== undefined) transaction.startChained(previous);
     session.ok(answer);
     if (release && !isChained) session.control.disconnect();
   };
@@ -137,7 +137,7 @@ function runSavepoint(
     // The statement is logged between the row events. It is omitted if no rows precede it.
     if (written !== undefined && changeNotes !== undefined && changeNotes.transaction?.isHidden !== true) {
       written.beginStatement();
-      putBinlogMetadata(written, written.nextOrder(), {
+      putBinlogMetadata(written, written.nextWriteSequence(), {
         kind: 'query',
         text: `SAVEPOINT ${quoteIdentifier(name)}`,
         database: database ?? undefined,

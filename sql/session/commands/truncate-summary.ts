@@ -10,7 +10,7 @@ const STATEMENT_SUMMARY_TABLES = /^events_statements_summary_\w+_by_event_name$/
 const SUMMARY_TABLES = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
 
 /** Returns false if the statement is not a TRUNCATE of one of these tables. */
-export function truncatesSummary(session: Session, statement: Statement): boolean | Promise<void> {
+export function tryTruncateSummary(session: Session, statement: Statement): boolean | Promise<void> {
   if (statement.kind !== 'truncate-table') return false;
   const { schema, name } = statement.table;
   const [database, table] = [(schema?.name ?? session.state.database)?.toLowerCase(), name.name.toLowerCase()];

@@ -7,12 +7,16 @@
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { MIN_MYSQL_IDENTICAL_FORMAT, putBinlogMetadata, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import {
+  MIN_MYSQL_IDENTICAL_FORMAT,
+  putBinlogMetadata,
+  type XaMetadataRecord,
+} from '../../schema/catalog/binlog-records.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
 import type { Session } from '../state/session.ts';
 import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
-import type { Branch, XaDecision } from '../state/xa-transactions.ts';
+import type { XaBranch, XaDecision } from '../state/xa-transactions.ts';
 import type { CommandResult } from './command.ts';
 import { resultColumn, textColumn } from './rows.ts';
 
@@ -49,7 +53,7 @@ async function runXaStart(session: Session, xid: Xid, option: XaStatement['optio
     return;
   }
   if (option !== undefined) throw sqlErrors.xaerInval();
-  if (branch !== undefined) throw session.xa.wrongState();
+  if (branch !== undefined) throw session.xa.wrongStateError();
   if (session.transaction.inTransaction || session.locks.hasTables) throw sqlErrors.xaerOutside();
   const opened = session.server.branches.open(xid);
   session.xa.branch = opened;
@@ -65,7 +69,7 @@ async function runXaStart(session: Session, xid: Xid, option: XaStatement['optio
 function runXaEnd(session: Session, xid: Xid, option: XaStatement['option']): void {
   const { branch } = session.xa;
   if (option !== undefined) throw sqlErrors.xaerInval();
-  if (branch?.phase !== 'active') throw session.xa.wrongState();
+  if (branch?.phase !== 'active') throw session.xa.wrongStateError();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
   const { isRolledBack } = session.xa;
   branch.phase = isRolledBack ? 'rollback only' : 'idle';
@@ -75,7 +79,7 @@ function runXaEnd(session: Session, xid: Xid, option: XaStatement['option']): vo
 async function prepare(session: Session, xid: Xid): Promise<void> {
   const { server, transaction, xa } = session;
   const { branch } = xa;
-  if (branch?.phase !== 'idle') throw xa.wrongState();
+  if (branch?.phase !== 'idle') throw xa.wrongStateError();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
   await server.branches.checkLimit();
   const isDurable = await server.branches.canBeDurable();
@@ -91,15 +95,15 @@ async function prepare(session: Session, xid: Xid): Promise<void> {
     else prepareInMemory(session, branch);
   });
   const isKept = session.plans.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
-  if (isKept) transaction.takeOver(undefined);
+  if (isKept) transaction.attach(undefined);
   else xa.detach();
 }
 
-async function prepareDurably({ server, planner, xa }: Session, branch: Branch): Promise<void> {
+async function prepareDurably({ server, planner, xa }: Session, branch: XaBranch): Promise<void> {
   const { transaction } = branch;
   branch.phase = 'preparing';
   try {
-    await server.branches.prepare(branch, transaction ? planner.catalog.metadataLocks.heldBy(transaction) : []);
+    await server.branches.prepare(branch, transaction ? planner.catalog.metadataLocks.locksHeldBy(transaction) : []);
   } catch (error) {
     xa.detach();
     throw error;
@@ -109,7 +113,7 @@ async function prepareDurably({ server, planner, xa }: Session, branch: Branch):
   }
 }
 
-function prepareInMemory({ state }: Session, branch: Branch): void {
+function prepareInMemory({ state }: Session, branch: XaBranch): void {
   branch.phase = 'prepared';
   branch.isVolatile = true;
   const message =
@@ -127,7 +131,7 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
       ? transaction.inTransaction
       : !mayCommitOrRollback(own, isCommit, option) || !isSameXid(own.xid, xid)
   )
-    throw xa.wrongState();
+    throw xa.wrongStateError();
   const branch = own ?? server.branches.volatile(xid);
   if (branch === undefined || branch.preparedTs !== undefined) return finishDurable(session, xid, isCommit, own);
   const { isRolledBack } = xa;
@@ -138,7 +142,7 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
   try {
     if (wasPrepared) {
       await transaction.rollback();
-      transaction.takeOver(branch.transaction);
+      transaction.attach(branch.transaction);
     }
     if (!isCommit || isRolledBack) await rollback(session, xid, wasPrepared);
     else await commit(session, xid, !wasPrepared);
@@ -149,12 +153,12 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
 }
 
 /** Returns whether a session may commit or roll back its own XA transaction in its current state. */
-function mayCommitOrRollback({ phase }: Branch, isCommit: boolean, option: XaStatement['option']): boolean {
+function mayCommitOrRollback({ phase }: XaBranch, isCommit: boolean, option: XaStatement['option']): boolean {
   if (phase === 'prepared') return option !== 'one phase';
   return phase === 'rollback only' || (phase === 'idle' && (!isCommit || option === 'one phase'));
 }
 
-async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own: Branch | undefined): Promise<void> {
+async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own: XaBranch | undefined): Promise<void> {
   const { server, transaction, xa } = session;
   let isLogged = false;
   const rolledBack = isCommit ? undefined : rollbackMetadataOf(session, xid);
@@ -198,12 +202,12 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
     if ((await commitMetadata(server.storage, log, loggingTransactionLimits(server))).commitTs !== undefined)
       transaction.committer.commits++;
   } finally {
-    transaction.takeOver(branch);
+    transaction.attach(branch);
     await transaction.rollback();
   }
 }
 
-function rollbackMetadataOf(session: Session, xid: Xid): XaNote | undefined {
+function rollbackMetadataOf(session: Session, xid: Xid): XaMetadataRecord | undefined {
   return logsRolledBackXa(session.server)
     ? binlogMetadataOf(session, xid, { isOnePhase: false, isRolledBack: true })
     : undefined;
@@ -218,8 +222,8 @@ export function hasExactBinlog({ server }: Session): boolean {
 function binlogMetadataOf(
   session: Session,
   xid: Xid,
-  how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>,
-): XaNote | undefined {
+  how: Pick<XaMetadataRecord, 'isOnePhase' | 'isRolledBack'>,
+): XaMetadataRecord | undefined {
   const { changeNotes } = session.state;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
   const endedAs = how.isOnePhase || !hasExactBinlog(session) ? undefined : session.gtidNext.owned;

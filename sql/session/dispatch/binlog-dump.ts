@@ -8,7 +8,7 @@ import { type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { DumpCommand, ReplicaRegistration } from '../../protocol/mysql/session-port.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
-import { LogReader } from '../replication/binlog-reader.ts';
+import { BinlogDumpReader } from '../replication/binlog-reader.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { statementFilterOf } from './replica-selection.ts';
@@ -90,9 +90,9 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
     heartbeatMs: heartbeatMs(session),
     filterStatement: statementFilterOf(globals, identity),
   };
-  const reader = new LogReader(client, request);
+  const reader = new BinlogDumpReader(client, request);
   session.process.reader = reader;
-  replicas.startReading(session.process.connectionId, { ...identity, reader });
+  replicas.startDump(session.process.connectionId, { ...identity, reader });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
   gateways?.announceReplica(identity).catch(reportIfBug);
   try {

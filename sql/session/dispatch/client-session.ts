@@ -75,7 +75,7 @@ export class ClientSession implements SqlSession {
     const { process, server, state } = this.session;
     const prepared = this.session.prepared.get(id);
     const run = (): ValueOrPromise<void> => {
-      server.runningStatementMemory.admitValues(parameters);
+      server.runningStatementMemory.checkHeapForParameters(parameters);
       return server.runningStatementMemory.hold(prepared.memoryBytes, () =>
         this.#dispatcher.runPrepared(prepared, parameters, { writer, more: false }),
       );
@@ -143,8 +143,8 @@ export class ClientSession implements SqlSession {
     this.session.process.interrupt();
   }
 
-  clientLeft(): void {
-    this.session.process.clientLeft();
+  onClientDisconnected(): void {
+    this.session.process.onClientDisconnected();
   }
 
   get outlivesClient(): boolean {

@@ -2,7 +2,7 @@
 
 import type { Datum } from '../../../engine/index.ts';
 import type { ConnectionControl, SqlSession } from '../../protocol/mysql/session-port.ts';
-import { OWN_CONNECTION } from '../monitoring/process-list.ts';
+import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { ClientSession } from './client-session.ts';
 import type { SqlSessionFactory } from './session-factory.ts';
@@ -16,7 +16,7 @@ export const NO_CLIENT: ConnectionControl = {
 };
 
 export function openInternalSession(sessions: SqlSessionFactory): ClientSession {
-  return sessions.openInternal(OWN_CONNECTION, NO_CLIENT);
+  return sessions.openInternal(INTERNAL_CONNECTION_ID, NO_CLIENT);
 }
 
 export type ResultRow = Readonly<Record<string, Datum>>;

@@ -9,7 +9,7 @@ import { AccountStore } from '../../schema/privilege/account-store.ts';
 import { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
 import { ClockHistory } from '../cluster/clock-history.ts';
-import { ClusterLocks } from '../cluster/cluster-locks.ts';
+import { ClusterUserLocks } from '../cluster/cluster-locks.ts';
 import { GatewayGroup } from '../cluster/gateway-group.ts';
 import { UserLocks } from '../cluster/user-locks.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
@@ -22,10 +22,10 @@ import { BindingStore } from '../plan-bindings/binding-store.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
-import { computedLogVariables, fixedLogVariables, LogSettings } from '../replication/binlog-variables.ts';
+import { BinlogSettingsStore, computedBinlogVariables, fixedBinlogVariables } from '../replication/binlog-variables.ts';
 import { ReplicaList } from '../replication/replica-list.ts';
 import { serverUuid } from '../replication/server-uuid.ts';
-import { GroupStore } from '../resource-groups/group-store.ts';
+import { ResourceGroupStore } from '../resource-groups/group-store.ts';
 import { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { ColumnarStatus } from '../state/columnar-status.ts';
 import { MAX_RECENT_GTIDS, MAX_TRANSACTION_BYTES } from '../state/limits.ts';
@@ -107,11 +107,11 @@ export async function openServerContext(
     ['version_comment', 'Shoal'],
     ['system_time_zone', options.systemTimeZone],
     ['server_uuid', uuid],
-    ...fixedLogVariables(binlog, options.variables['datadir'] ?? null),
+    ...fixedBinlogVariables(binlog, options.variables['datadir'] ?? null),
     ...defaultLogFiles(directory),
     ...Object.entries(options.variables),
   ]);
-  const globals = new GlobalVariables(fixed, computedLogVariables(binlog));
+  const globals = new GlobalVariables(fixed, computedBinlogVariables(binlog));
   const shares = memoryShares(env.host);
   const processes = new ProcessList(env.clock);
   const userLocks = new UserLocks();
@@ -121,11 +121,11 @@ export async function openServerContext(
   const status = new ServerStatus(env.clock);
   const resources = new ResourceControl({
     env,
-    groups: await GroupStore.open(storage),
+    groups: await ResourceGroupStore.open(storage),
     address: addressOf(options),
     isShared: options.isShared === true,
   });
-  resources.limitStatements(globals.number('innodb_thread_concurrency'));
+  resources.setConcurrencyLimit(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version, directory });
   const accounts = await AccountStore.open(storage, sync);
   const deadlocks = new DeadlockLog({
@@ -160,7 +160,7 @@ export async function openServerContext(
       address: addressOf(options),
       logger: options.logger,
     }),
-    clusterLocks: sync && new ClusterLocks({ env, storage, gateways: sync, local: userLocks, cut }),
+    clusterLocks: sync && new ClusterUserLocks({ env, storage, gateways: sync, local: userLocks, cut }),
     address: addressOf(options),
     gateways:
       sync &&
@@ -177,9 +177,9 @@ export async function openServerContext(
           const taken = variableOfText(definition, value);
           globals.set(definition, taken);
           setLinkedGlobals(globals, name, taken);
-          accounts.rightsChanged();
+          accounts.invalidatePrivileges();
           logs.settingsChanged();
-          if (name === 'innodb_thread_concurrency') resources.limitStatements(Number(taken));
+          if (name === 'innodb_thread_concurrency') resources.setConcurrencyLimit(Number(taken));
         },
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),
@@ -204,7 +204,7 @@ export async function openServerContext(
     offload,
     columnar: options.columnarStatus,
     binlog,
-    logSettings: binlog && (await LogSettings.open(storage, globals, binlog)),
+    logSettings: binlog && (await BinlogSettingsStore.open(storage, globals, binlog)),
     clockHistory: new ClockHistory(options.storageClock ?? env.clock, storage),
     backups: options.backups,
     files: serverFilesOf(options),
@@ -213,7 +213,7 @@ export async function openServerContext(
     replicas,
     version,
   };
-  options.memoryBudget?.measureStatements(context.memory);
+  options.memoryBudget?.trackStatementUsage(context.memory);
   return context;
 }
 

@@ -25,7 +25,7 @@ import { MAX_REPLANS } from '../state/limits.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 import { hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
-import { isIgnore, isLong, statementKindOf } from '../state/statement-kinds.ts';
+import { hasIgnoreModifier, isLong, statementKindOf } from '../state/statement-kinds.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
@@ -95,10 +95,11 @@ export class PlannedStatements {
    */
   #mayUsePlanCache(origin: TextOrigin): boolean {
     const { gtidNext, locks, login, transaction, xa } = this.#session;
-    const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
+    const needsChecks =
+      locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.checksEveryStatement;
     if (isInSystemDump(this.#session)) return false;
     return (
-      (origin === 'server' || needsChecks !== true) && !this.#isStaleRead() && transaction.behindSchema === undefined
+      (origin === 'server' || needsChecks !== true) && !this.#isStaleRead() && transaction.olderSnapshot === undefined
     );
   }
 
@@ -124,13 +125,13 @@ export class PlannedStatements {
     }
     const { hash } = normalizer;
     const key = { hash, skeleton: normalizer.skeleton() };
-    const isRepeated = plans.isWorthKeeping(hash);
+    const isRepeated = plans.shouldCache(hash);
     const { version } = planner.schema();
     if (origin === 'client') this.#startStatement();
     const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
-      const ignore = isIgnore(statement);
+      const ignore = hasIgnoreModifier(statement);
       const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
       if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
         plans.keep(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
@@ -150,7 +151,7 @@ export class PlannedStatements {
 
   runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
     if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead({ statement, source }, [], answer);
-    const behind = this.#session.transaction.behindSchema;
+    const behind = this.#session.transaction.olderSnapshot;
     const { plans } = this.#session;
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
     const done =
@@ -184,7 +185,7 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     const values = parameters.map(({ value }) => value);
     const { statement, source } = prepared;
-    const behind = this.#session.transaction.behindSchema;
+    const behind = this.#session.transaction.olderSnapshot;
     // Temporary tables can shadow table names, so a session that has any does not share plans.
     if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
     const schemaVersion = this.#session.planner.schema().version;
@@ -290,7 +291,7 @@ export class PlannedStatements {
     if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
     const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
-    await transaction.mode.readingAt(past, () => statements.describing(described, () => run(plan)));
+    await transaction.mode.withHistoricalRead(past, () => statements.describing(described, () => run(plan)));
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
@@ -321,8 +322,10 @@ export class PlannedStatements {
       return selectInto(this.#session, statement, run, answer);
     }
     const kind = isStrict ? 'update' : statementKindOf(statement);
-    if (!isSchemaChange(statement)) return this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
-    const run = (): ValueOrPromise<void> => this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    if (!isSchemaChange(statement))
+      return this.#runner.run(plan, parameters, kind, hasIgnoreModifier(statement), answer);
+    const run = (): ValueOrPromise<void> =>
+      this.#runner.run(plan, parameters, kind, hasIgnoreModifier(statement), answer);
     const done = withDdlSideEffects(this.#session, statement, run);
     return this.#session.locks.hasTables && traitsOf(statement).commitsImplicitly
       ? chain(done, () => this.#session.locks.follow())
@@ -334,7 +337,7 @@ export class PlannedStatements {
     return done.catch((error: unknown) => {
       if (!(error instanceof SchemaChangedError)) throw error;
       if (++this.#replanCount > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
-      this.#runner.keepWaits();
+      this.#runner.keepWaitResults();
       return again();
     });
   }

@@ -20,7 +20,7 @@ export async function runUnderGtid(
   }
   const { logged } = traitsOf(statement);
   if (logged === 'never') return run();
-  if (!gtidNext.admitsChanges) {
+  if (!gtidNext.shouldApplyChanges) {
     if (!transaction.inTransaction) gtidNext.end();
     return session.ok(answer);
   }

@@ -1,6 +1,6 @@
 /** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
 
-import { within } from '../../../base/index.ts';
+import { awaitWithTimeout } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type {
@@ -14,7 +14,7 @@ import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
 import type { AccountCredentials } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
-import { OWN_CONNECTION } from '../monitoring/process-list.ts';
+import { INTERNAL_CONNECTION_ID } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountLimits, checkConnections } from '../state/account-limits.ts';
 import type { ServerContext } from '../state/server-context.ts';
@@ -56,7 +56,7 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
-    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
+    if (!this.#server.accounts.isUpToDate) await this.refreshAccounts();
     return this.loaded.findAccount(user, host);
   }
 
@@ -67,7 +67,7 @@ export class SqlSessionFactory implements SessionFactory {
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
       const refreshed = accounts.refresh().then(() => true);
-      if (await within(env.timers, waitMs, refreshed)) return;
+      if (await awaitWithTimeout(env.timers, waitMs, refreshed)) return;
       cause = storage.outageCause?.() ?? cause;
     } catch (error) {
       if (!(error instanceof TransactionError)) throw error;
@@ -83,7 +83,7 @@ export class SqlSessionFactory implements SessionFactory {
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
     const { accounts, activities, sharedPlanner, processes, status } = this.#server;
-    if (!this.#server.accounts.areCurrent) await this.refreshAccounts();
+    if (!this.#server.accounts.isUpToDate) await this.refreshAccounts();
     const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
@@ -123,7 +123,7 @@ export class SqlSessionFactory implements SessionFactory {
     const session = new ClientSession(this.#server, { identity, control, login });
     const { process } = session.session;
     this.#server.processes.add(process);
-    if (connectionId !== OWN_CONNECTION) {
+    if (connectionId !== INTERNAL_CONNECTION_ID) {
       this.#server.logs.connected(process.logFields, { tls: false, errno: 0, attributes: identity.attributes });
       this.#server.activities.of(identity.user, identity.host).connections++;
     }

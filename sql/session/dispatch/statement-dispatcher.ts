@@ -37,7 +37,7 @@ import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import { type StatementTraits, traitsOf } from '../../statement/traits.ts';
 import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
 import { describePrepared } from '../commands/describe-prepared.ts';
-import { truncatesSummary } from '../commands/truncate-summary.ts';
+import { tryTruncateSummary } from '../commands/truncate-summary.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
 import { CapturingWriter } from '../state/capture.ts';
@@ -158,7 +158,7 @@ export class StatementDispatcher implements StatementRunner {
       if (startsTransaction(statement)) return createInTransaction(session, statement, source, answer);
       if (loadsSystemTable(session, statement))
         return loadSystemTable(session, statement, source).then(() => session.ok(answer));
-      const truncated = truncatesSummary(session, statement);
+      const truncated = tryTruncateSummary(session, statement);
       if (truncated !== false) return chain<unknown, void>(truncated, () => session.ok(answer));
       if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);
       const run = (): ValueOrPromise<void> => {
@@ -192,8 +192,8 @@ export class StatementDispatcher implements StatementRunner {
     const { limits } = session.login;
     session.server.status.queries++;
     const mayCommit = answer.more || hasEffectBeyondSession(statement, traits);
-    if (mayCommit !== undefined) session.process.declareEffect(mayCommit);
-    const isCounted = limits?.isWatching === true && session.programs.running.length === 0;
+    if (mayCommit !== undefined) session.process.declareMayCommit(mayCommit);
+    const isCounted = limits?.checksEveryStatement === true && session.programs.running.length === 0;
     if (isCounted && statement.kind !== 'execute') limits.admit(statement);
     if (traits.keepsDiagnostics) return run();
     session.state.startDiagnostics();
@@ -224,7 +224,7 @@ export class StatementDispatcher implements StatementRunner {
 
   authorize(statement: Statement): void {
     const { access, planner, state } = this.#session;
-    const needs = planner.needsOf(statement, state.database);
+    const needs = planner.requiredPrivilegesOf(statement, state.database);
     for (const need of needs) {
       if (need.kind === 'table' && need.isLookedUp === true) planner.fieldList(need.database, need.table);
       if (need.kind === 'presence' && need.isLookedUp === true && !planner.hasDatabase(need.database)) {

@@ -4,7 +4,7 @@ import type { Clock, Ts } from '../../../base/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 
 /** The connection id of internal sessions. No client has it. */
-export const OWN_CONNECTION = 0;
+export const INTERNAL_CONNECTION_ID = 0;
 
 /** The transaction state that system tables show for a session. */
 export interface OpenTransaction {
@@ -67,7 +67,7 @@ export class ProcessList {
 
   add(process: Process): void {
     this.#processes.set(process.connectionId, process);
-    if (process.connectionId === OWN_CONNECTION) this.#internalProcesses.add(process);
+    if (process.connectionId === INTERNAL_CONNECTION_ID) this.#internalProcesses.add(process);
   }
 
   /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */

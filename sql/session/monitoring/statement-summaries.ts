@@ -69,7 +69,7 @@ export class StatementSummary extends StatementTotals {
   }
 
   /** Counts what an execution has read. */
-  readWith(own: StatementTotals, rowsExamined: number, isFullScan: boolean): void {
+  recordReads(own: StatementTotals, rowsExamined: number, isFullScan: boolean): void {
     this.rowsExamined += rowsExamined;
     own.rowsExamined += rowsExamined;
     if (!isFullScan) return;
@@ -78,7 +78,7 @@ export class StatementSummary extends StatementTotals {
   }
 
   /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
-  failWith(own: StatementTotals, failure: StatementFailure, sent: string): void {
+  recordFailure(own: StatementTotals, failure: StatementFailure, sent: string): void {
     this.errors++;
     own.errors++;
     const isSecret = this.text === null || mentionsPassword(sent);
@@ -174,7 +174,7 @@ export class StatementSummaries {
   }
 
   /** Converts a monotonic time to Unix milliseconds. */
-  dateOf(monotonicMs: number): number {
+  toEpochMs(monotonicMs: number): number {
     return this.#clock.nowMs() - (this.#clock.monotonicMs() - monotonicMs);
   }
 

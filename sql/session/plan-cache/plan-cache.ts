@@ -64,7 +64,7 @@ export class PlanCache {
    * Empties the cache under memory pressure. Plans retain patterns and values from their last execution, which the size
    * estimates miss.
    */
-  giveUp(): boolean {
+  excludeVoters(): boolean {
     const hadAny = this.#youngGeneration.size + this.#oldGeneration.size > 0;
     this.#youngGeneration = new Map();
     this.#oldGeneration = new Map();
@@ -131,7 +131,7 @@ export class PlanCache {
   }
 
   /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
-  isWorthKeeping(hash: number): boolean {
+  shouldCache(hash: number): boolean {
     if (this.#entries(hash) !== undefined || this.#hashesSeenOnce.entries.has(hash)) return true;
     this.#hashesSeenOnce.set(hash, true);
     return false;

@@ -141,14 +141,14 @@ export class PreparedStatements {
   /** Throws 1243 and 1444. */
   deleteNamed(name: string): void {
     this.named(name, 'DEALLOCATE PREPARE');
-    this.forgetNamed(name);
+    this.deleteNamedIfExists(name);
   }
 
   /**
    * Deallocates the statement if it exists. Throws error 1444 if it is running, that is, if it called the current
    * procedure.
    */
-  forgetNamed(name: string): void {
+  deleteNamedIfExists(name: string): void {
     const prepared = this.#byName.get(name.toLowerCase());
     if (prepared?.isRunning === true) throw sqlErrors.psNoRecursion();
     prepared?.close();

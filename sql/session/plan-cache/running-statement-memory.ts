@@ -34,7 +34,7 @@ export class RunningStatementMemory {
   }
 
   /** Like `admit`, for the parameters of an execution, of which one copy already exists. */
-  admitValues(parameters: readonly TypedValue[]): void {
+  checkHeapForParameters(parameters: readonly TypedValue[]): void {
     let characters = 0;
     for (const { value } of parameters) if (typeof value === 'string') characters += value.length;
     if (characters >= COUNTED_BYTES) requireHeap(this.#host, 2 * characters);

@@ -17,7 +17,7 @@ const CHECKSUM_BYTES = 4;
 const DUPLICATE_REPLICA_MESSAGE =
   'A replica with the same server_uuid/server_id as this replica has connected to the source';
 
-export class LogReader implements DumpClient {
+export class BinlogDumpReader implements DumpClient {
   readonly #client: DumpClient;
   readonly #request: DumpRequest;
   #wake: (() => void) | undefined;
@@ -96,13 +96,13 @@ export class LogReader implements DumpClient {
     return this.#endReason !== undefined || this.#client.isGone;
   }
 
-  onGone(wake: () => void): void {
+  onDisconnect(wake: () => void): void {
     if (this.isGone) {
       wake();
       return;
     }
     this.#wake = wake;
-    this.#client.onGone(() => this.#notifyGone());
+    this.#client.onDisconnect(() => this.#notifyGone());
   }
 
   /** Sends an event. `stop` ends any wait for the client. */

@@ -41,7 +41,7 @@ export class BinlogLagError extends Error {
 export const GTID_SET_VARIABLES: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
 
 /** Returns the variables that are constant while the server runs. `directory` ends in a slash. */
-export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
+export function fixedBinlogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
   if (binlog === undefined) return [['log_bin', 0]];
   return [
     ['log_bin', 1],
@@ -50,7 +50,7 @@ export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datu
   ];
 }
 
-export function computedLogVariables(binlog: BinaryLog | undefined): ReadonlyMap<string, ComputedVariable> {
+export function computedBinlogVariables(binlog: BinaryLog | undefined): ReadonlyMap<string, ComputedVariable> {
   if (binlog === undefined) return new Map();
   return new Map([
     ['gtid_executed', () => binlog.written.executed.toString()],
@@ -128,7 +128,7 @@ function validateReplicaSelections(text: string): string {
   return text;
 }
 
-export class LogSettings {
+export class BinlogSettingsStore {
   readonly #storage: Storage;
   readonly #globals: GlobalVariables;
   readonly #binlog: BinaryLog;
@@ -144,8 +144,8 @@ export class LogSettings {
     this.kinds = new SettingsInterner(storage);
   }
 
-  static async open(storage: Storage, globals: GlobalVariables, binlog: BinaryLog): Promise<LogSettings> {
-    const settings = new LogSettings(storage, globals, binlog);
+  static async open(storage: Storage, globals: GlobalVariables, binlog: BinaryLog): Promise<BinlogSettingsStore> {
+    const settings = new BinlogSettingsStore(storage, globals, binlog);
     await settings.refresh();
     return settings;
   }

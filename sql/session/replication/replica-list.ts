@@ -4,7 +4,7 @@
  */
 
 import type { ReplicaRegistration } from '../../protocol/mysql/session-port.ts';
-import type { LogReader } from './binlog-reader.ts';
+import type { BinlogDumpReader } from './binlog-reader.ts';
 
 export interface RegisteredReplica extends ReplicaRegistration {
   /** Empty if the client did not send one. */
@@ -15,7 +15,7 @@ export interface RegisteredReplica extends ReplicaRegistration {
 export type ReplicaIdentity = Pick<RegisteredReplica, 'uuid' | 'serverId'>;
 
 export interface ActiveDump extends ReplicaIdentity {
-  readonly reader: LogReader;
+  readonly reader: BinlogDumpReader;
 }
 
 export class ReplicaList {
@@ -34,14 +34,14 @@ export class ReplicaList {
    * Registers a reader and stops any older one of the same replica, whose lost connection may not have been noticed
    * yet.
    */
-  startReading(connectionId: number, reading: ActiveDump): void {
+  startDump(connectionId: number, reading: ActiveDump): void {
     this.moved(reading);
     this.#activeDumps.set(connectionId, reading);
   }
 
   /** Stops the replica's readers, because it has reconnected here or on another gateway. */
   moved(replica: ReplicaIdentity): void {
-    for (const other of this.#activeDumps.values()) if (isSame(other, replica)) other.reader.stop('taken over');
+    for (const other of this.#activeDumps.values()) if (isSameReplica(other, replica)) other.reader.stop('taken over');
   }
 
   /** By connection id. */
@@ -57,7 +57,7 @@ export class ReplicaList {
 }
 
 /** Clients with neither a UUID nor a server id, such as mysqlbinlog, never count as the same. */
-function isSame(left: ReplicaIdentity, right: ReplicaIdentity): boolean {
+function isSameReplica(left: ReplicaIdentity, right: ReplicaIdentity): boolean {
   if (left.uuid !== '' || right.uuid !== '') return left.uuid === right.uuid;
   return left.serverId !== 0 && left.serverId === right.serverId;
 }

@@ -44,7 +44,7 @@ const DEMAND_PREFIX = 'mshoal:resource:demand:';
 
 const NO_RECORDS: GroupsAndWatches = { groups: [], watches: [] };
 
-export class GroupStore {
+export class ResourceGroupStore {
   readonly #storage: Storage;
   #serializedRecords = '';
   #records: GroupsAndWatches = NO_RECORDS;
@@ -54,8 +54,8 @@ export class GroupStore {
     this.#storage = storage;
   }
 
-  static async open(storage: Storage): Promise<GroupStore> {
-    const store = new GroupStore(storage);
+  static async open(storage: Storage): Promise<ResourceGroupStore> {
+    const store = new ResourceGroupStore(storage);
     await store.refresh();
     return store;
   }
@@ -162,7 +162,7 @@ export class GroupStore {
     });
   }
 
-  async forgetDemands(gateways: readonly string[]): Promise<void> {
+  async deleteDemands(gateways: readonly string[]): Promise<void> {
     if (gateways.length === 0) return;
     await inTransaction(this.#storage, (transaction) => {
       for (const gateway of gateways) transaction.delete(keyOf(DEMAND_PREFIX + gateway));

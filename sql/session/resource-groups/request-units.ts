@@ -51,7 +51,7 @@ export class TokenBucket {
   }
 
   /** Returns the time until the bucket has tokens again, or 0 if it has some. */
-  emptyForMs(nowMs: number): number {
+  msUntilAvailable(nowMs: number): number {
     if (this.#rate === Number.POSITIVE_INFINITY) return 0;
     this.#refillTokens(nowMs);
     return this.#tokens > 0 ? 0 : Math.max(1, (-this.#tokens / this.#rate) * 1000);

@@ -6,7 +6,7 @@
 
 import { type Env, PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { GroupStore, RunawayWatch } from './group-store.ts';
+import type { ResourceGroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
 import { DEMAND_EXPIRY_SECONDS, type GatewayDemand, partOf } from './quota-shares.ts';
 import {
@@ -47,7 +47,7 @@ export interface RunawayQuery {
 
 export interface ResourceControlOptions {
   readonly env: Env;
-  readonly groups: GroupStore;
+  readonly groups: ResourceGroupStore;
   /** This server's address, which identifies it in shared records. */
   readonly address: string;
   /** Other gateways share the same groups. */
@@ -55,7 +55,7 @@ export interface ResourceControlOptions {
 }
 
 export class ResourceControl {
-  readonly groups: GroupStore;
+  readonly groups: ResourceGroupStore;
   readonly gate = new StatementConcurrencyLimiter();
   isOn = false;
   /** The recent runaway queries, newest last. */
@@ -81,7 +81,7 @@ export class ResourceControl {
   }
 
   /** Applies innodb_thread_concurrency. */
-  limitStatements(limit: number): void {
+  setConcurrencyLimit(limit: number): void {
     this.gate.limit = limit;
     this.gate.admit();
     this.groupsChanged();
@@ -109,7 +109,7 @@ export class ResourceControl {
   /**
    * Returns the share that a group's statements are charged to. A dropped or disabled group maps to the default group.
    */
-  shareOf(name: string): ResourceGroupRuntime {
+  runtimeOf(name: string): ResourceGroupRuntime {
     const group = this.groups.find(name);
     const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
     let share = this.#runtimeStateByGroup.get(key);
@@ -121,7 +121,7 @@ export class ResourceControl {
     return share;
   }
 
-  shares(): readonly ResourceGroupRuntime[] {
+  runtimes(): readonly ResourceGroupRuntime[] {
     return [...this.#runtimeStateByGroup.values()];
   }
 
@@ -184,9 +184,9 @@ export class ResourceControl {
     process: QueryLimitedProcess,
   ): void {
     if (action === 'KILL') process.stopRunaway();
-    else if (action === 'SWITCH_GROUP') process.moveTo(this.shareOf(switchTo ?? DEFAULT_GROUP));
+    else if (action === 'SWITCH_GROUP') process.moveTo(this.runtimeOf(switchTo ?? DEFAULT_GROUP));
     else if (action === 'COOLDOWN') {
-      const { name, weight, bucket } = this.shareOf(group.name);
+      const { name, weight, bucket } = this.runtimeOf(group.name);
       process.moveTo(new ResourceGroupRuntime(name, weight * COOLDOWN_WEIGHT, this.#options.env.clock, bucket));
     }
   }
@@ -243,7 +243,7 @@ export class ResourceControl {
     const demands = await this.groups.exchange(address, own);
     const others = [...demands].filter(([gateway]) => gateway !== address);
     const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * DEMAND_EXPIRY_SECONDS);
-    await this.groups.forgetDemands(gone.map(([gateway]) => gateway));
+    await this.groups.deleteDemands(gone.map(([gateway]) => gateway));
     for (const group of limited) {
       const share = this.#runtimeStateByGroup.get(groupKey(group.name));
       if (share !== undefined) this.#applyGroupSettings(share, group, partOf(share.name, own, [...demands.values()]));

@@ -28,6 +28,6 @@ export class ResourceGroupRuntime extends SchedulingGroup {
   }
 
   override throttledForMs(): number {
-    return this.bucket.emptyForMs(this.#clock.monotonicMs());
+    return this.bucket.msUntilAvailable(this.#clock.monotonicMs());
   }
 }

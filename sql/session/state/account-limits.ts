@@ -42,7 +42,7 @@ export class AccountLimits {
   }
 
   /** Whether `admit` has to see every statement. */
-  get isWatching(): boolean {
+  get checksEveryStatement(): boolean {
     return this.isExpired || this.#hasHourlyLimits;
   }
 

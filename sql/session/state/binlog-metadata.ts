@@ -3,7 +3,7 @@
  * statement's text.
  */
 
-import { findCharset, findCollation, textFunction } from '../../../engine/index.ts';
+import { findCharset, findCollation, valueFormatterOf } from '../../../engine/index.ts';
 import {
   type Expression,
   nodesOfKind,
@@ -12,7 +12,11 @@ import {
   type Statement,
 } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
-import { MIN_MYSQL_IDENTICAL_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import {
+  MIN_FORMAT_FOR_PROGRAMS,
+  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
+  MIN_MYSQL_IDENTICAL_FORMAT,
+} from '../../schema/catalog/binlog-records.ts';
 import {
   CLIENT_COLLATION,
   type SessionSettings,
@@ -49,7 +53,8 @@ class SessionSettingsSnapshot implements LoggedSession {
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
     );
-    const client = kinds.eventFormat >= WRITES_FORMAT ? clientCollationSetting(variables, clientCollation) : {};
+    const client =
+      kinds.eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS ? clientCollationSetting(variables, clientCollation) : {};
     this.#settings = {
       ...Object.fromEntries(names.map((name) => [name, variables.getByName(name) as string | number])),
       ...client,
@@ -67,11 +72,11 @@ class SessionSettingsSnapshot implements LoggedSession {
   }
 
   get tellsLocked(): boolean {
-    return this.#settingsInterner.eventFormat >= PROGRAM_FORMAT;
+    return this.#settingsInterner.eventFormat >= MIN_FORMAT_FOR_PROGRAMS;
   }
 
   get tellsWrites(): boolean {
-    return this.#settingsInterner.eventFormat >= WRITES_FORMAT;
+    return this.#settingsInterner.eventFormat >= MIN_FORMAT_FOR_WRITTEN_COLUMNS;
   }
 
   get putsParentsFirst(): boolean {
@@ -144,7 +149,7 @@ export function textWithValues(source: Buffer, statement: Statement, parameters:
 function literalText({ value, type }: BoundParameter): string {
   if (value === null) return 'NULL';
   if (value instanceof Uint8Array) return quoteLoggedString(Buffer.from(value).toString('utf8'));
-  const text = textFunction(type)(value) ?? 'NULL';
+  const text = valueFormatterOf(type)(value) ?? 'NULL';
   return type.class === 'int' || type.class === 'decimal' || type.class === 'real' ? text : quoteLoggedString(text);
 }
 

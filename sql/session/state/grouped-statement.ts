@@ -41,7 +41,7 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
     const hint = HINT.exec(text.toString('latin1', 0, HINT_SEARCH_BYTES))?.[1];
     const isHinted = hint !== undefined && resources.groups.find(hint) !== undefined && mayChooseGroup(session.access);
     this.groupName = isHinted ? hint : session.process.groupName;
-    this.share = resources.shareOf(this.groupName);
+    this.share = resources.runtimeOf(this.groupName);
   }
 
   run(work: () => ValueOrPromise<void>): ValueOrPromise<void> {

@@ -27,7 +27,7 @@ export class GtidNext {
   }
 
   /** Whether statements that make changes should run, instead of being skipped. Throws error 1837. */
-  get admitsChanges(): boolean {
+  get shouldApplyChanges(): boolean {
     if (this.#state === 'spent') throw sqlErrors.gtidNextIsUndefined(this.#gtid);
     return this.#state !== 'known';
   }

@@ -69,7 +69,7 @@ export class HeldLocks implements ExplicitSessionLocks {
     if (this.keepsOthersFromWriting && writes) throw sqlErrors.cantUpdateWithReadLock();
     if (!this.hasTables || this.innerDepth > 0) return;
     const { planner, plans, state } = this.#session;
-    checkLocked(this.#tables, statement, planner.needsOf(statement, state.database), {
+    checkLocked(this.#tables, statement, planner.requiredPrivilegesOf(statement, state.database), {
       database: state.database,
       isTemporary: (database, name) => plans.temporary?.has(database, name) === true,
     });
@@ -90,9 +90,9 @@ export class HeldLocks implements ExplicitSessionLocks {
   /** Waits while another session's LOCK TABLES … WRITE blocks the query. Returns undefined if there is no wait. */
   untilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
     const { metadataLocks } = this.#session.planner.catalog;
-    if (!metadataLocks.keepsReadersAway || tableIds === undefined) return undefined;
+    if (!metadataLocks.hasWriteLocks || tableIds === undefined) return undefined;
     if (metadataLocks.isReadable(tableIds, this.name)) return undefined;
-    return metadataLocks.untilReadable(tableIds, this.name, this.patience);
+    return metadataLocks.waitUntilReadable(tableIds, this.name, this.patience);
   }
 
   // ---- locking --------------------------------------------------------------------------------------------------------
@@ -104,7 +104,7 @@ export class HeldLocks implements ExplicitSessionLocks {
   }
 
   /** FLUSH TABLES under LOCK TABLES requires write locks on all locked tables. Throws error 1099. */
-  checkFlushed(): void {
+  checkFlushAllowed(): void {
     const read = this.#tables.find(({ mode }) => mode === 'read');
     if (read !== undefined) throw sqlErrors.tableNotLockedForWrite(read.alias);
   }

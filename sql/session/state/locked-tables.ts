@@ -5,7 +5,7 @@
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { LockTables, Statement, TableReference } from '../../../parser/index.ts';
-import { tablesOf } from '../../execution/ddl/view-references.ts';
+import { tablesReadByView } from '../../execution/ddl/view-references.ts';
 import { affectedTables } from '../../execution/dml/guarded-write.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { LockRequest } from '../../schema/catalog/explicit-locks.ts';
@@ -18,7 +18,7 @@ import { traitsOf } from '../../statement/traits.ts';
 
 /** The maximum nesting depth of views. */
 const MAX_NESTING_DEPTH = 64;
-const OPEN_SCHEMAS: ReadonlySet<string> = new Set(['information_schema', 'performance_schema']);
+const LOCK_EXEMPT_SCHEMAS: ReadonlySet<string> = new Set(['information_schema', 'performance_schema']);
 const READ_PRIVILEGES: ReadonlySet<string> = new Set(['SELECT', 'SHOW VIEW']);
 
 export interface LockedTable {
@@ -46,7 +46,7 @@ export function tablesToLock(
     rejectMergeTable(table);
     found.push({ database, table, ...as });
     if (table.view === undefined || depth >= MAX_NESTING_DEPTH) return;
-    for (const part of tablesOf(table, database)) {
+    for (const part of tablesReadByView(table, database)) {
       add(part.database, part.name, { alias: part.name, mode: as.mode }, depth + 1);
     }
   };
@@ -114,14 +114,15 @@ export function checkLocked(
   const changes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction;
   const written = modifiedAliasPredicate(statement);
   for (const { database: home, table, alias = table } of tablesNamed(statement, database)) {
-    if (OPEN_SCHEMAS.has(home.toLowerCase()) || isTemporary(home, table)) continue;
+    if (LOCK_EXEMPT_SCHEMAS.has(home.toLowerCase()) || isTemporary(home, table)) continue;
     requireLock(locked, { database: home, table, alias }, written(alias));
   }
   if (statement.kind === 'query' || statement.kind === 'update' || statement.kind === 'delete') return;
   // The target names of a rename do not exist yet, so they need no lock.
   const given = newTableNames(statement);
   for (const need of needs) {
-    if (need.kind !== 'table' || given.includes(need.table) || OPEN_SCHEMAS.has(need.database.toLowerCase())) continue;
+    if (need.kind !== 'table' || given.includes(need.table) || LOCK_EXEMPT_SCHEMAS.has(need.database.toLowerCase()))
+      continue;
     const writes = changes || need.privileges.some((privilege) => !READ_PRIVILEGES.has(privilege));
     if (writes) requireLock(locked, { ...need, alias: need.table }, statement.kind !== 'analyze-table');
   }
@@ -150,17 +151,17 @@ function requireLock(
 function modifiedAliasPredicate(statement: Statement): (alias: string) => boolean {
   if (statement.kind === 'delete') {
     const { targets, from } = statement;
-    const names = new Set(targets?.map(({ name }) => name.name) ?? from.flatMap(namesIn));
+    const names = new Set(targets?.map(({ name }) => name.name) ?? from.flatMap(aliasesIn));
     return (alias) => names.has(alias);
   }
   if (statement.kind !== 'update') return () => false;
-  const own = new Set(statement.tables.flatMap(namesIn));
+  const own = new Set(statement.tables.flatMap(aliasesIn));
   const qualifiers = statement.assignments.map(({ column }) => column.table?.name);
   if (own.size === 1 || qualifiers.includes(undefined)) return (alias) => own.has(alias);
   return (alias) => qualifiers.includes(alias);
 }
 
-function namesIn(reference: TableReference): readonly string[] {
+function aliasesIn(reference: TableReference): readonly string[] {
   if (reference.kind === 'table') return [reference.alias?.name ?? reference.table.name.name];
-  return reference.kind === 'join' ? [...namesIn(reference.left), ...namesIn(reference.right)] : [];
+  return reference.kind === 'join' ? [...aliasesIn(reference.left), ...aliasesIn(reference.right)] : [];
 }

@@ -13,7 +13,7 @@ export interface OrderColumn {
 }
 
 /** The key values of the last row read, or a position before the first row or after the last. */
-export type Position = readonly BoundParameter[] | 'start' | 'end';
+export type HandlerPosition = readonly BoundParameter[] | 'start' | 'end';
 
 export interface OpenTable {
   readonly database: string;
@@ -21,7 +21,7 @@ export interface OpenTable {
   /** The order of the index that the position refers to, or undefined before the first read. */
   order: readonly OrderColumn[] | undefined;
   indexId: number | undefined;
-  position: Position;
+  position: HandlerPosition;
 }
 
 /** One session's open handlers, by lower-case name. */

@@ -75,7 +75,7 @@ export class PlanRunner {
   /**
    * Declares the next plan a retry of the same statement, so that completed waits (SLEEP, GET_LOCK) are not repeated.
    */
-  keepWaits(): void {
+  keepWaitResults(): void {
     this.#keepsWaitResults = true;
   }
 
@@ -104,7 +104,7 @@ export class PlanRunner {
     this.#session.access.check(plan.needs);
     // The writes of an open transaction would be rolled back anyway if its client left.
     const writes = (plan.isWrite && kind !== 'select') || (plan.lockedTables?.length ?? 0) > 0;
-    this.#session.process.declareEffect(answer.more || (writes && this.#session.transaction.isAutocommit));
+    this.#session.process.declareMayCommit(answer.more || (writes && this.#session.transaction.isAutocommit));
     const wait = this.#session.locks.untilReadable(plan.readTables);
     if (wait !== undefined) return this.#runAfter(wait, () => this.run(plan, parameters, kind, ignore, answer));
     const { state, transaction } = this.#session;
@@ -146,7 +146,7 @@ export class PlanRunner {
   #runNestedStatement(plan: ExecutablePlan, run: StatementRun, answer: ResultDestination): ValueOrPromise<void> {
     const { transaction, state } = this.#session;
     const { waits } = this;
-    const variables = state.userVariables.enterInner();
+    const variables = state.userVariables.enterNestedStatement();
     this.waits = new StatementWaits(this.#session);
     transaction.enterStatement();
     return withFinally(
@@ -157,7 +157,7 @@ export class PlanRunner {
       () => {
         transaction.leaveStatement();
         this.waits = waits;
-        state.userVariables.leaveInner(variables);
+        state.userVariables.leaveNestedStatement(variables);
       },
     );
   }
@@ -311,7 +311,7 @@ export class PlanRunner {
     const isTransactionError = error instanceof TransactionError;
     const canRetry = plan.isWrite ? !run.hasSentColumns : this.#session.transaction.locksReads && run.sentRows === 0;
     if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
-      this.#session.transaction.prepareRedo();
+      this.#session.transaction.prepareRetry();
       this.#undoVariablesAndWarnings(run);
       return this.#runAttempt(plan, run, answer, attempt + 1);
     }
@@ -358,7 +358,7 @@ export class PlanRunner {
     }
     // As in MySQL, a killed statement that was only sleeping completes, and its SLEEP returns 1.
     if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.process.clearQueryKill();
-    if (run.sentRows === 0) this.#session.transaction.prepareRedo();
+    if (run.sentRows === 0) this.#session.transaction.prepareRetry();
     this.#undoVariablesAndWarnings(run);
     this.waits.restart();
     if (this.waits.isOverdue) run.expire();

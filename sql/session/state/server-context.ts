@@ -13,7 +13,7 @@ import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { EventDecoder } from '../../statement/event-decoder.ts';
 import type { MemoryAccount } from '../../statement/memory-account.ts';
 import type { ClockHistory } from '../cluster/clock-history.ts';
-import type { ClusterLocks } from '../cluster/cluster-locks.ts';
+import type { ClusterUserLocks } from '../cluster/cluster-locks.ts';
 import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import type { GatewayGroup } from '../cluster/gateway-group.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
@@ -27,7 +27,7 @@ import type { BindingStore } from '../plan-bindings/binding-store.ts';
 import type { PlanCache } from '../plan-cache/plan-cache.ts';
 import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
-import type { LogSettings } from '../replication/binlog-variables.ts';
+import type { BinlogSettingsStore } from '../replication/binlog-variables.ts';
 import type { LocalChannels } from '../replication/channels/channel-status.ts';
 import type { ReplicaList } from '../replication/replica-list.ts';
 import type { ResourceControl } from '../resource-groups/resource-control.ts';
@@ -78,7 +78,7 @@ export interface ServerContext extends Required<ServerServices> {
   readonly deadlocks: DeadlockLog;
   readonly branches: XaTransactions;
   /** Implements GET_LOCK across gateways. */
-  readonly clusterLocks: ClusterLocks | undefined;
+  readonly clusterLocks: ClusterUserLocks | undefined;
   /** The host:port on which clients connect. */
   readonly address: string;
   /** The other gateways on the same storage; undefined when there are none. */
@@ -102,7 +102,7 @@ export interface ServerContext extends Required<ServerServices> {
   readonly offload?: PlanOffload | undefined;
   /** Undefined if columnar replicas are disabled. */
   readonly columnar: ColumnarStatus | undefined;
-  readonly logSettings: LogSettings | undefined;
+  readonly logSettings: BinlogSettingsStore | undefined;
   readonly clockHistory: ClockHistory;
   /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
   readonly recentGtids: LruCache<string, true>;

@@ -35,7 +35,7 @@ export function createSessionState(session: Session): SessionState {
     kinds: server.logSettings?.kinds,
   });
   if (identity.database !== undefined) state.useDatabase(identity.database);
-  state.takeCollation(findCollation(identity.collationId));
+  state.applyHandshakeCollation(findCollation(identity.collationId));
   applyClientFlags(state, identity);
   return state;
 }
@@ -79,7 +79,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     schema: () => session.planner.schema(),
     followSchema: (ts) => session.planner.followSchema(ts),
     reads: () => state.reads,
-    joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.passOn(transaction, joined),
+    joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.transferLocks(transaction, joined),
     ended: (transaction) => server.sharedPlanner.catalog.metadataLocks.release(transaction),
   });
 }

@@ -1,6 +1,13 @@
 /** Plans the statements of one session: with its settings, its temporary tables and the schema that its transaction reads. */
 
-import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  chain,
+  clearSoftMapsIfHeapLow,
+  isPromise,
+  runSteps,
+  type Steps,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type { ParseOptions, Statement } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
@@ -48,8 +55,8 @@ export class SessionPlans {
     if (this.temporary === undefined) {
       const { env, server, transaction } = this.#session;
       this.temporary = await TemporaryTables.open(server.temporaryMemory, env);
-      transaction.joinTemporary(new RoutedStorage(server.storage, this.temporary.storage));
-      this.planner = server.sharedPlanner.withTemporary(this.temporary);
+      transaction.attachTemporaryStorage(new RoutedStorage(server.storage, this.temporary.storage));
+      this.planner = server.sharedPlanner.withTemporaryTables(this.temporary);
       this.cache = new PlanCache(PRIVATE_PLAN_CACHE_BYTES);
     }
     return this.temporary;
@@ -68,7 +75,7 @@ export class SessionPlans {
     this.temporary = undefined;
     this.planner = server.sharedPlanner;
     this.cache = server.sharedPlans;
-    transaction.leaveTemporary(server.storage);
+    transaction.detachTemporaryStorage(server.storage);
     return tables.close();
   }
 
@@ -121,8 +128,11 @@ export class SessionPlans {
       const { host, tracer } = this.#session.server.env;
       // The plans of a program add up while it runs.
       if (this.#session.programs.running.length > 0) requireHeap(host, STORED_PROGRAM_PLAN_BYTES);
-      else relieveHeap(host);
-      const made = tracer === undefined ? this.withLog(plan) : tracer.span('plan', {}, () => this.withLog(plan));
+      else clearSoftMapsIfHeapLow(host);
+      const made =
+        tracer === undefined
+          ? this.withBinlogCatchUp(plan)
+          : tracer.span('plan', {}, () => this.withBinlogCatchUp(plan));
       return isPromise(made) ? made.catch(refused) : made;
     } catch (error) {
       return refused(error);
@@ -130,7 +140,7 @@ export class SessionPlans {
   }
 
   /** Runs `read`. If it needs the binlog's state, waits for the binlog to catch up and runs it again. */
-  withLog<T>(read: () => ValueOrPromise<T>): ValueOrPromise<T> {
+  withBinlogCatchUp<T>(read: () => ValueOrPromise<T>): ValueOrPromise<T> {
     const wait = async (error: unknown): Promise<T> => {
       if (!(error instanceof BinlogLagError)) throw error;
       await error.ready;

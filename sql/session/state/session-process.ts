@@ -14,10 +14,15 @@ import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
 import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { loggedText, StatementEnd } from '../monitoring/logs/statement-end.ts';
-import { type OpenTransaction, OWN_CONNECTION, type Process, type ProcessCommand } from '../monitoring/process-list.ts';
+import {
+  INTERNAL_CONNECTION_ID,
+  type OpenTransaction,
+  type Process,
+  type ProcessCommand,
+} from '../monitoring/process-list.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
-import type { LogReader } from '../replication/binlog-reader.ts';
+import type { BinlogDumpReader } from '../replication/binlog-reader.ts';
 import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import { StatementInResourceGroup } from './grouped-statement.ts';
@@ -40,7 +45,7 @@ export class SessionProcess implements Process {
   /** The running statement's share of its resource group. Undefined while no resource group is in use. */
   turn: StatementInResourceGroup | undefined;
   /** Set while the client reads the binlog. */
-  reader: LogReader | undefined;
+  reader: BinlogDumpReader | undefined;
   /** The summary of the running command, if it was looked up before the command ran. */
   summary: StatementSummary | undefined;
   /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
@@ -91,7 +96,7 @@ export class SessionProcess implements Process {
   /** Writes a command to the general log. */
   logCommand(command: GeneralCommand, text: string): void {
     const { server, state } = this.#session;
-    if (this.connectionId === OWN_CONNECTION || state.variables.getByName('sql_log_off') === 1) return;
+    if (this.connectionId === INTERNAL_CONNECTION_ID || state.variables.getByName('sql_log_off') === 1) return;
     server.logs.heard(this.logFields, command, loggedText(text, state));
   }
 
@@ -176,7 +181,7 @@ export class SessionProcess implements Process {
   }
 
   /** As in MySQL, a statement that may commit something runs to its end without its client. Others are interrupted. */
-  clientLeft(): void {
+  onClientDisconnected(): void {
     if (this.#killed === undefined) this.#hasDisconnected = true;
     if (this.#statementMayCommit === false) this.interrupt();
   }
@@ -186,9 +191,9 @@ export class SessionProcess implements Process {
   }
 
   /** Called when the statement, or one that it runs, is about to start. */
-  declareEffect(mayCommit: boolean): void {
+  declareMayCommit(mayCommit: boolean): void {
     this.#statementMayCommit ||= mayCommit;
-    if (this.#hasDisconnected) this.clientLeft();
+    if (this.#hasDisconnected) this.onClientDisconnected();
   }
 
   #interruptWaits(): void {
@@ -229,7 +234,7 @@ export class SessionProcess implements Process {
   /** Runs a client's statement under its resource group and inside a trace span, where those are enabled. */
   run(text: Buffer, work: () => ValueOrPromise<void>): ValueOrPromise<void> {
     const { env, resources } = this.#session.server;
-    if ((!resources.isOn && env.tracer === undefined) || this.connectionId === OWN_CONNECTION) return work();
+    if ((!resources.isOn && env.tracer === undefined) || this.connectionId === INTERNAL_CONNECTION_ID) return work();
     const scheduled = (): ValueOrPromise<void> => {
       if (!resources.isOn) return work();
       this.turn = new StatementInResourceGroup(this.#session, resources, text);
@@ -245,7 +250,7 @@ export class SessionProcess implements Process {
     this.turn = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
     const isStatement = this.#command === 'Query' || this.#command === 'Execute';
-    if (isStatement && this.connectionId !== OWN_CONNECTION) this.#recordStatementSummary(endedMs, error);
+    if (isStatement && this.connectionId !== INTERNAL_CONNECTION_ID) this.#recordStatementSummary(endedMs, error);
     this.#command = 'Sleep';
     this.#sqlText = undefined;
     this.summary = undefined;
@@ -256,7 +261,7 @@ export class SessionProcess implements Process {
   nextStatement(rest: Buffer): void {
     this.#statementMayCommit = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
-    if (this.connectionId !== OWN_CONNECTION) this.#recordStatementSummary(endedMs, undefined);
+    if (this.connectionId !== INTERNAL_CONNECTION_ID) this.#recordStatementSummary(endedMs, undefined);
     this.#statementStartMs = endedMs;
     this.summary = undefined;
     this.currentPart = rest;
@@ -274,9 +279,9 @@ export class SessionProcess implements Process {
     const rowsSent = hasRows ? foundRows : 0;
     summary.addExecution(endedMs, tookMs, rowsAffected, rowsSent, warningCount);
     own.add(tookMs, rowsAffected, rowsSent, warningCount);
-    summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
+    summary.recordReads(own, planRunner.rowsExamined, planRunner.readsWholeTable);
     if (error !== undefined)
-      summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
+      summary.recordFailure(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
     if (this.transaction.inTransaction) this.#saveLastSqlText(text, summary.mayLock);
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logStatementEnd(tookMs, summary, error);
   }
@@ -312,7 +317,7 @@ export class SessionProcess implements Process {
 
   close(): void {
     const { logs, processes, replicas } = this.#session.server;
-    if (this.connectionId !== OWN_CONNECTION) logs.disconnected(this.logFields);
+    if (this.connectionId !== INTERNAL_CONNECTION_ID) logs.disconnected(this.logFields);
     processes.remove(this);
     replicas.leave(this.connectionId);
   }

@@ -106,7 +106,7 @@ export class SessionState {
   }
 
   /** Sets the character sets from the handshake's collation. */
-  takeCollation(collation: Collation = this.collationConnection): void {
+  applyHandshakeCollation(collation: Collation = this.collationConnection): void {
     for (const name of ['character_set_client', 'character_set_connection', 'character_set_results']) {
       this.variables.setByName(name, collation.charset);
     }
@@ -158,13 +158,13 @@ export class SessionState {
    * function that replays the effects when the statement restarts.
    */
   record(): () => () => void {
-    const outer = this.userVariables.enterInner();
+    const outer = this.userVariables.enterNestedStatement();
     const { diagnostics } = this;
     const recorded = new Diagnostics();
     this.diagnostics = recorded;
     return () => {
       const set = this.userVariables.changes();
-      this.userVariables.leaveInner(outer);
+      this.userVariables.leaveNestedStatement(outer);
       this.diagnostics = diagnostics;
       return () => {
         for (const [name, value] of set) this.userVariables.set(name, value);

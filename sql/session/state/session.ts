@@ -139,7 +139,9 @@ export class Session implements RunningSession {
 
   /** Returns a buffer for rows that outlive their statement. It is closed with the session at the latest. */
   holdRows(types: readonly FieldType[]): SpillableRowBuffer {
-    const rows = new SpillableRowBuffer(types, this.server.memory.lasting, () => this.#openRowBuffers.delete(rows));
+    const rows = new SpillableRowBuffer(types, this.server.memory.cursorBufferContext, () =>
+      this.#openRowBuffers.delete(rows),
+    );
     this.#openRowBuffers.add(rows);
     return rows;
   }

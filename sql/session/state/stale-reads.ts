@@ -55,13 +55,13 @@ export async function sourceTimestamp(session: Session, statement: Statement, sq
   if (statement.kind !== 'flashback-to-timestamp')
     return await commonAsOfTimestamp(session, asOfExpressions(statement), sql);
   const { time, tables } = statement;
-  const ts = typeof time === 'string' ? await tsoOf(session, time) : await commonAsOfTimestamp(session, [time], sql);
+  const ts = typeof time === 'string' ? await parseTso(session, time) : await commonAsOfTimestamp(session, [time], sql);
   if (ts < (await oldestRecoverable(session.server.storage)))
     throw sqlErrors.beyondGcLifeTime(tables.map(({ name }) => name.name).join(', '));
   return ts;
 }
 
-async function tsoOf({ server }: Session, digits: string): Promise<Ts> {
+async function parseTso({ server }: Session, digits: string): Promise<Ts> {
   if (BigInt(digits) > (await server.storage.currentTs())) throw sqlErrors.readTimestampInFuture();
   return BigInt(digits) as Ts;
 }
@@ -156,7 +156,9 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
   const text = value === null ? '' : String(value).trim();
   if (text === '') return undefined;
   const isNumber = /^\d{15,20}$/.test(text) && BigInt(text) <= MAX_TS;
-  const ts = isNumber ? (BigInt(text) as Ts) : await timeOf(session, quoteString(text.replaceAll(/['\\]/g, '')));
+  const ts = isNumber
+    ? (BigInt(text) as Ts)
+    : await evaluateTimestamp(session, quoteString(text.replaceAll(/['\\]/g, '')));
   if (ts > (await session.server.storage.currentTs())) throw sqlErrors.readTimestampInFuture();
   return ts;
 }
@@ -171,11 +173,11 @@ function timeOfExpression(session: Session, time: Expression, { source, paramete
   }
   if (placeholders.length > 0)
     session.statements.unbound = placeholders.flatMap(({ index }) => parameters[index] ?? []);
-  return timeOf(session, text + source.toString('utf8', copied, time.end));
+  return evaluateTimestamp(session, text + source.toString('utf8', copied, time.end));
 }
 
 /** Evaluates a wall clock time in the session's time zone, and converts it to a timestamp. */
-async function timeOf(session: Session, text: string): Promise<Ts> {
+async function evaluateTimestamp(session: Session, text: string): Promise<Ts> {
   const given = await session.statements.evaluate(`(${text})`);
   const local = given.value instanceof DateTime ? given.value : await toDateTime(session, given);
   if (local === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');

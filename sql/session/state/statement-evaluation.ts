@@ -16,7 +16,7 @@ import {
   StatementSuspended,
   type TimeZone,
 } from '../../../engine/index.ts';
-import { Frame, type FrameHost } from '../../statement/frame.ts';
+import { type FrameHost, StatementFrame } from '../../statement/frame.ts';
 import type { StatementKind } from '../../statement/statement-context.ts';
 import { nodeCodecs } from './host-codecs.ts';
 import type { ServerContext } from './server-context.ts';
@@ -36,7 +36,7 @@ export interface EvaluatingSession extends FrameHost {
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes'>;
 }
 
-export class StatementEvaluation extends Frame implements EvaluationContext {
+export class StatementEvaluation extends StatementFrame implements EvaluationContext {
   readonly statementKind: StatementKind;
   readonly ignoreErrors: boolean;
   usesTimeZone = false;
@@ -55,7 +55,7 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
     kind: StatementKind,
     ignoreErrors: boolean,
     deadlineMs: number,
-    parent?: Frame,
+    parent?: StatementFrame,
   ) {
     super(session, parameters, deadlineMs, parent);
     this.#session = session;

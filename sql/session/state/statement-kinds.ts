@@ -13,7 +13,7 @@ export function statementKindOf(statement: Statement): StatementKind {
 }
 
 /** Returns whether the statement has the IGNORE modifier. */
-export function isIgnore(statement: Statement): boolean {
+export function hasIgnoreModifier(statement: Statement): boolean {
   return 'ignore' in statement && statement.ignore === true;
 }
 

@@ -67,7 +67,7 @@ export interface StatementPlanner {
   /** Returns the environment for expressions outside any statement, such as those of stored programs. */
   environmentOf(request: PlanRequest): PlanEnvironment;
   /** See `requiredPrivileges`. Throws 1046. */
-  needsOf(statement: Statement, database: string | null): readonly PrivilegeRequirement[];
+  requiredPrivilegesOf(statement: Statement, database: string | null): readonly PrivilegeRequirement[];
   /**
    * Loads a large file through a shadow table, with the batches that `fill` supplies. Returns false without calling
    * `fill` if the table is not empty or not eligible. Throws SqlError.
@@ -91,7 +91,7 @@ export interface StatementPlanner {
   /** A stored table. Throws 1049, 1146, and 1347 for a view. */
   storedTable(database: string, name: string): TableInfo;
   /** Returns a planner that also sees a session's temporary tables. */
-  withTemporary(tables: TemporaryTables): StatementPlanner;
+  withTemporaryTables(tables: TemporaryTables): StatementPlanner;
   /** Returns a planner for which `schema` is the latest one. It must plan only reads at a time of that schema. */
   withSchema(schema: CatalogSnapshot): StatementPlanner;
   /** A view's names are qualified with their database unless that is the current one. Throws error 1146. */

@@ -148,7 +148,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     return this.parent instanceof StatementRun ? this.parent.outermost : this;
   }
 
-  whenRedone(undo: () => void): void {
+  setRetryUndo(undo: () => void): void {
     this.#undo = undo;
   }
 
@@ -170,7 +170,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     return this.#idSettings;
   }
 
-  refuseNamedOutside({ id, name }: TableInfo): void {
+  rejectIfUsedByOuterStatement({ id, name }: TableInfo): void {
     for (let outer = this.parent; outer instanceof StatementRun; outer = outer.parent) {
       if (outer.namedTables?.has(id) === true) throw sqlErrors.cantUpdateUsedTableInSfOrTrg(name);
     }

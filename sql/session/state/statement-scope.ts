@@ -36,7 +36,7 @@ export class StatementScope {
     this.outer = outer;
   }
 
-  leaveReader(): void {
+  releaseReader(): void {
     this.readersLeft++;
     this.reader = undefined;
     this.readTs = undefined;

@@ -42,7 +42,7 @@ export class StatementSpill implements SpillSpace {
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;
     if (wanted < Math.min(quotaBytes * MIN_SPILL_QUOTA_FRACTION, ALWAYS_SPILLABLE_BYTES)) return false;
-    return this.#heldBytes() + moreBytes > quotaBytes * SPILL_THRESHOLD_FRACTION || memory.isTight(moreBytes);
+    return this.#heldBytes() + moreBytes > quotaBytes * SPILL_THRESHOLD_FRACTION || memory.isUnderPressure(moreBytes);
   }
 
   #limitOf(use: SpillPurpose): number {

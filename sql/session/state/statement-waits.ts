@@ -88,7 +88,7 @@ export class StatementWaits {
   getLock(locks: UserLocks, name: string, connectionId: number, timeoutSeconds: number): number {
     const known = this.#recordedResult();
     if (known !== undefined) return Number(known);
-    if (locks.tryTake(name, connectionId)) return this.#recordResult(1);
+    if (locks.tryAcquire(name, connectionId)) return this.#recordResult(1);
     if (timeoutSeconds === 0) return this.#recordResult(0);
     if (locks.wouldDeadlock(name, connectionId)) throw sqlErrors.userLockDeadlock();
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : timeoutSeconds * 1000;

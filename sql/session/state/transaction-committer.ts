@@ -48,7 +48,7 @@ export class TransactionCommitter {
   async asCommit<T>(step: () => Promise<T>): Promise<T> {
     const { serverLocks, heldLocks } = this.#settings;
     if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
-    return serverLocks.asCommit(heldLocks.patience, step);
+    return serverLocks.withCommitLock(heldLocks.patience, step);
   }
 
   #commit(transaction: Transaction): ValueOrPromise<unknown> {
@@ -89,7 +89,7 @@ export class TransactionCommitter {
     const { serverLocks, heldLocks } = this.#settings;
     this.committing = transaction;
     try {
-      await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+      await serverLocks.untilCommitsAllowed(heldLocks.patience, 'Waiting for commit lock');
     } catch (error) {
       await transaction.rollback();
       throw error;

@@ -116,20 +116,20 @@ export class TransactionControl implements StatementTransaction {
   /**
    * Switches to a storage that includes the session's temporary tables. An open transaction is extended to cover them.
    */
-  joinTemporary(storage: RoutedStorage): void {
+  attachTemporaryStorage(storage: RoutedStorage): void {
     this.#storage = storage;
     const transaction = this.#transaction;
     if (transaction === undefined) return;
     const joined = storage.join(transaction);
     if (this.#view.reader !== undefined)
-      this.#view.reader = this.#view.reader === transaction ? joined : storage.joinReader(this.#view.reader);
+      this.#view.reader = this.#view.reader === transaction ? joined : storage.wrapReader(this.#view.reader);
     this.#statement.reader = undefined;
     this.#transaction = joined;
     this.#settings.joined(transaction, joined);
   }
 
   /** Switches back to the plain storage. No transaction may be open. */
-  leaveTemporary(storage: Storage): void {
+  detachTemporaryStorage(storage: Storage): void {
     this.#storage = storage;
   }
 
@@ -157,8 +157,8 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
-  get behindSchema(): OlderSnapshotTransaction | undefined {
-    return this.#transaction && this.#view.olderThan(this.#settings.schema(), this.#transaction);
+  get olderSnapshot(): OlderSnapshotTransaction | undefined {
+    return this.#transaction && this.#view.asOlderSnapshotTransaction(this.#settings.schema(), this.#transaction);
   }
 
   /** The open storage transaction, or undefined until a statement needs one. */
@@ -209,7 +209,7 @@ export class TransactionControl implements StatementTransaction {
 
   /** Ends a nested statement and returns to the outer one. */
   leaveStatement(): void {
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     this.#statement = defined(this.#statement.outer, 'a nested statement has an outer statement');
   }
 
@@ -219,7 +219,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.writesOwnOnly = writesOwnOnly === true;
     this.#statement.canRetryCommit = plan.locksReads !== undefined;
     this.#statement.lockedAt = undefined;
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     this.#statement.schemaVersion = this.#settings.schema().version;
     this.#statement.forUpdateTs = undefined;
     this.#statement.attempt = 1;
@@ -328,7 +328,7 @@ export class TransactionControl implements StatementTransaction {
     return transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0 ? undefined : this.#snapshotTs();
   }
 
-  splitView(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined {
+  snapshotWithWrittenKeys(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined {
     const ts = this.#statement.overlaidTs ?? this.#snapshotTs();
     if (ts === undefined) return undefined;
     const writtenKeys: Key[] = [];
@@ -405,7 +405,7 @@ export class TransactionControl implements StatementTransaction {
     if (this.#statement.writesOwnOnly) return this.lockable();
     this.refuseWhenReadOnly();
     const { serverLocks, heldLocks } = this.#settings;
-    if (serverLocks.isClosed) return serverLocks.untilOpen(heldLocks.patience).then(() => this.writable());
+    if (serverLocks.isClosed) return serverLocks.untilCommitsAllowed(heldLocks.patience).then(() => this.writable());
     return this.lockable();
   }
 
@@ -450,10 +450,11 @@ export class TransactionControl implements StatementTransaction {
   /** Ends a successful statement, and commits it in autocommit mode. Throws TransactionError. */
   finishStatement(): ValueOrPromise<void> {
     const { outer, canRetryCommit } = this.#statement;
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     if (outer !== undefined) return undefined;
     // Range locks are rarely in the way, so an autocommit statement first leaves the check to its commit.
-    const announced = canRetryCommit && this.claimsAtCommit ? undefined : this.#transaction?.ranges?.announceWrites();
+    const announced =
+      canRetryCommit && this.claimsAtCommit ? undefined : this.#transaction?.ranges?.flushWriteIntents();
     if (!this.isAutocommit) return announced;
     return isPromise(announced) ? announced.then(() => this.#commitStatement()) : this.#commitStatement();
   }
@@ -468,18 +469,18 @@ export class TransactionControl implements StatementTransaction {
 
   /** Undoes a failed statement's changes. An explicit transaction stays open. */
   rollbackStatement(): ValueOrPromise<void> {
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     if (this.isAutocommit) return this.rollback();
     this.#rollBackTo(this.#statementStart());
   }
 
   /** Undoes the statement's changes so that it can run again on newer data. */
-  prepareRedo(): void {
+  prepareRetry(): void {
     const { lockedAt } = this.#statement;
     if (lockedAt !== undefined) this.#transaction?.ranges?.forgetSince(lockedAt);
     this.#statement.attempt++;
     this.#statement.forUpdateTs = undefined;
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     this.#rollBackTo(this.#statementStart());
   }
 
@@ -553,7 +554,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Begins the next transaction like the one that just ended (AND CHAIN). */
-  startLike(previous: TransactionCharacteristics): void {
+  startChained(previous: TransactionCharacteristics): void {
     this.#isExplicitTransaction = true;
     this.mode.replace(previous);
   }
@@ -563,7 +564,7 @@ export class TransactionControl implements StatementTransaction {
     this.#view.close();
     this.#beginCheckpoint = undefined;
     this.#statement.checkpoint = undefined;
-    this.#statement.leaveReader();
+    this.#statement.releaseReader();
     this.#statement.forUpdateTs = undefined;
     this.mode.replace(undefined);
     this.#isExplicitTransaction = false;
@@ -592,7 +593,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */
-  takeOver(transaction: Transaction | undefined): void {
+  attach(transaction: Transaction | undefined): void {
     this.#isExplicitTransaction = true;
     this.#transaction = transaction;
   }

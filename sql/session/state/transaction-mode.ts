@@ -70,7 +70,7 @@ export class TransactionMode {
   }
 
   /** Runs one statement as a historical transaction. */
-  readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+  withHistoricalRead(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
     const outer = this.#statementStaleRead;
     this.#statementStaleRead = past;
     return withFinally(run, () => {

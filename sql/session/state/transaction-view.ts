@@ -24,7 +24,7 @@ export class TransactionView {
   }
 
   /** Describes `owner` to the planner if the view is open and predates the latest schema. */
-  olderThan(latest: CatalogSnapshot, owner: Transaction): OlderSnapshotTransaction | undefined {
+  asOlderSnapshotTransaction(latest: CatalogSnapshot, owner: Transaction): OlderSnapshotTransaction | undefined {
     const { pinned } = this;
     if (pinned === undefined || pinned.version === latest.version || this.reader === undefined) return undefined;
     return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };

@@ -55,15 +55,15 @@ export class UserVariables {
     this.#replacedVariables.clear();
   }
 
-  /** Starts a nested statement. Pass the result to `leaveInner` when it ends. */
-  enterInner(): ReplacedVariables {
+  /** Starts a nested statement. Pass the result to `leaveNestedStatement` when it ends. */
+  enterNestedStatement(): ReplacedVariables {
     const outer = this.#replacedVariables;
     this.#replacedVariables = new Map();
     return outer;
   }
 
   /** Ends a nested statement, whose changes to variables become part of the outer statement's. */
-  leaveInner(outer: ReplacedVariables): void {
+  leaveNestedStatement(outer: ReplacedVariables): void {
     for (const [key, value] of this.#replacedVariables) if (!outer.has(key)) outer.set(key, value);
     this.#replacedVariables = outer;
   }

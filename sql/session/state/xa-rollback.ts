@@ -9,12 +9,12 @@ import { type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../../engine/index.ts';
 import type { PriorBufferedWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import {
-  binlogNotesOf,
-  movedNoteKey,
-  placeOfBinlogNote,
+  binlogMetadataRangeOf,
+  MIN_FORMAT_FOR_WRITTEN_COLUMNS,
+  metadataKeyInTransaction,
+  metadataPositionOfKey,
   putBinlogMetadata,
-  WRITES_FORMAT,
-  type XaNote,
+  type XaMetadataRecord,
 } from '../../schema/catalog/binlog-records.ts';
 import type { ServerContext } from './server-context.ts';
 
@@ -23,7 +23,7 @@ const ROWS_PER_READ = 256;
 
 /** Returns whether the binlog format supports rolled-back XA transactions. */
 export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
-  return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
+  return (logSettings?.kinds.eventFormat ?? 1) >= MIN_FORMAT_FOR_WRITTEN_COLUMNS;
 }
 
 /** Returns the limits for the transaction that `logRolledBackXa` writes to. */
@@ -42,7 +42,11 @@ export function loggingTransactionLimits({
  * Writes the binlog records to `told`, which must commit before the XA transaction releases its locks. Returns false if
  * no rows were changed.
  */
-export async function logRolledBackXa(told: Transaction, branch: Transaction, note: XaNote): Promise<boolean> {
+export async function logRolledBackXa(
+  told: Transaction,
+  branch: Transaction,
+  note: XaMetadataRecord,
+): Promise<boolean> {
   const writes = branch.writes?.(TABLE_DATA_RANGE) ?? [];
   let rows: (readonly [Key, PriorBufferedWrite])[] = [];
   let count = 0;
@@ -63,8 +67,9 @@ export async function logRolledBackXa(told: Transaction, branch: Transaction, no
   }
   await tell();
   if (count === 0) return false;
-  for (const [key, { value }] of branch.writes?.(binlogNotesOf(branch.startTs)) ?? [])
-    if (value !== null && placeOfBinlogNote(key) !== undefined) told.put(movedNoteKey(key, told.startTs), value);
+  for (const [key, { value }] of branch.writes?.(binlogMetadataRangeOf(branch.startTs)) ?? [])
+    if (value !== null && metadataPositionOfKey(key) !== undefined)
+      told.put(metadataKeyInTransaction(key, told.startTs), value);
   putBinlogMetadata(told, 0, note);
   return true;
 }

@@ -5,11 +5,11 @@ import type { Statement } from '../../../parser/index.ts';
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
 import type { TransactionControl } from './transaction-control.ts';
-import type { Branch, XaTransactions } from './xa-transactions.ts';
+import type { XaBranch, XaTransactions } from './xa-transactions.ts';
 
 export class XaState {
   /** Undefined outside an XA transaction, and after XA PREPARE has detached it. */
-  branch: Branch | undefined;
+  branch: XaBranch | undefined;
   readonly #branches: XaTransactions;
   readonly #transaction: TransactionControl;
 
@@ -23,7 +23,7 @@ export class XaState {
   }
 
   /** Returns error 1399, which names the current state. */
-  wrongState(): SqlError {
+  wrongStateError(): SqlError {
     return sqlErrors.xaerRmfail(this.branch === undefined ? 'NON-EXISTING' : this.branch.phase.toUpperCase());
   }
 
@@ -53,11 +53,11 @@ export class XaState {
    */
   check(statement: Statement, traits: StatementTraits): void {
     if (this.branch === undefined || statement.kind === 'xa') return;
-    if (traits.commitsImplicitly || traits.endsTransaction) throw this.wrongState();
+    if (traits.commitsImplicitly || traits.endsTransaction) throw this.wrongStateError();
     const { isRolledBack } = this;
     if (this.branch.phase === 'active' && !isRolledBack) return;
     if (traits.logged === 'rows' || (statement.kind === 'query' && referencesTable(statement)))
-      throw isRolledBack ? sqlErrors.xaRbdeadlock() : this.wrongState();
+      throw isRolledBack ? sqlErrors.xaRbdeadlock() : this.wrongStateError();
   }
 }
 

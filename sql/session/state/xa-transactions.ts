@@ -32,7 +32,7 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
-import { binlogMetadataKey, encodeBinlogMetadata, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import { binlogMetadataKey, encodeBinlogMetadata, type XaMetadataRecord } from '../../schema/catalog/binlog-records.ts';
 import type { HeldTableLock } from '../../schema/catalog/metadata-locks.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
@@ -56,7 +56,7 @@ const RECOVERY_INTERVAL_MS = 1000;
 const LONG_PREPARED_WARNING_SECONDS = 60;
 
 /** An XA transaction that started on this server and has not ended. */
-export interface Branch {
+export interface XaBranch {
   readonly id: string;
   readonly xid: Xid;
   phase: 'active' | 'idle' | 'rollback only' | 'preparing' | 'prepared';
@@ -73,7 +73,7 @@ export interface Branch {
 export interface XaDecision {
   readonly state: 'committing' | 'rolling back';
   /** The binlog record of a commit. */
-  readonly note?: XaNote | undefined;
+  readonly note?: XaMetadataRecord | undefined;
   /** Adds writes to the transaction that stores the decision, which then has these limits. */
   readonly log?: ((transaction: Transaction, prepared: Transaction) => Promise<void>) | undefined;
   readonly limits?: Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> | undefined;
@@ -94,7 +94,7 @@ export class XaTransactions {
   summary = { count: 0, oldestSeconds: 0 };
   readonly #options: XaTransactionsOptions;
   /** By `uniqueNameOf`. */
-  readonly #branches = new Map<string, Branch>();
+  readonly #branches = new Map<string, XaBranch>();
   /** The XIDs that a statement on this server is deciding, with the number of such statements. */
   readonly #activeDecisionsByXid = new Map<string, number>();
   readonly #recoveryTask: PeriodicTask;
@@ -147,19 +147,19 @@ export class XaTransactions {
   // XA START.
 
   /** Reserves the XID on this server. The caller must call `reserve` next. Throws error 1440. */
-  open(xid: Xid): Branch {
+  open(xid: Xid): XaBranch {
     const name = uniqueNameOf(xid);
     const known = this.#branches.get(name);
     // Another gateway may have ended a prepared transaction since the last round. If not, `reserve` finds its record.
     if (known !== undefined && (known.preparedTs === undefined || known.isAttached)) throw sqlErrors.xaerDupid();
     const id = Buffer.from(this.#options.env.random.bytes(8)).toString('hex');
-    const branch: Branch = { id, xid, phase: 'active', isAttached: true };
+    const branch: XaBranch = { id, xid, phase: 'active', isAttached: true };
     if (known === undefined) this.#branches.set(name, branch);
     return branch;
   }
 
   /** Reserves the XID in the cluster. Throws error 1440. After a failure the caller must call `forget`. */
-  async reserve(branch: Branch): Promise<void> {
+  async reserve(branch: XaBranch): Promise<void> {
     const { xid } = branch;
     const name = uniqueNameOf(xid);
     const previous = this.#branches.get(name);
@@ -181,12 +181,12 @@ export class XaTransactions {
   }
 
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
-  async forget(branch: Branch): Promise<void> {
+  async forget(branch: XaBranch): Promise<void> {
     if (!this.#remove(branch) || this.#options.gateways === undefined) return;
     await this.#updateRecord(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
 
-  #newRecord({ id, xid }: Branch, { startTs }: Transaction): XaRecord {
+  #newRecord({ id, xid }: XaBranch, { startTs }: Transaction): XaRecord {
     const { address, gateways } = this.#options;
     const gateway = gateways && { id: gateways.gatewayId, registeredTs: `${gateways.registeredTs}` };
     return { id, xid, state: 'active', since: `${startTs}`, address, gateway, tables: [] };
@@ -211,7 +211,7 @@ export class XaTransactions {
    * Prepares `branch.transaction` durably. If this throws, the transaction is rolled back, unless the error is
    * 'undetermined'.
    */
-  async prepare(branch: Branch, tables: readonly HeldTableLock[]): Promise<void> {
+  async prepare(branch: XaBranch, tables: readonly HeldTableLock[]): Promise<void> {
     const { transaction } = branch;
     const hasWrites = (transaction?.activity?.writeCount ?? 0) > 0;
     try {
@@ -235,7 +235,7 @@ export class XaTransactions {
 
   /** Changes the record of a transaction that is not prepared yet. Throws error 1402 if the record was lost. */
   #updateUnpreparedRecord(
-    branch: Branch,
+    branch: XaBranch,
     change: Pick<XaRecord, 'state'> & Partial<XaRecord>,
   ): Promise<Ts | undefined> {
     const { gateways } = this.#options;
@@ -251,7 +251,7 @@ export class XaTransactions {
   // XA COMMIT, XA ROLLBACK and XA RECOVER.
 
   /** Returns the transaction with this XID if it is prepared only in memory and no session has it. */
-  volatile(xid: Xid): Branch | undefined {
+  volatile(xid: Xid): XaBranch | undefined {
     const branch = this.#branches.get(uniqueNameOf(xid));
     return branch?.isVolatile === true && !branch.isAttached && isSameXid(branch.xid, xid) ? branch : undefined;
   }
@@ -260,7 +260,7 @@ export class XaTransactions {
    * Commits or rolls back a durably prepared transaction, and returns its record. `own` is the transaction if it is
    * attached to the caller's session. Throws error 1397 if it is not prepared or another statement has decided first.
    */
-  async decide(xid: Xid, decision: XaDecision, own: Branch | undefined): Promise<XaRecord> {
+  async decide(xid: Xid, decision: XaDecision, own: XaBranch | undefined): Promise<XaRecord> {
     const name = uniqueNameOf(xid);
     const branch = this.#branches.get(name);
     if (branch?.preparedTs !== undefined && branch !== own && branch.isAttached) throw sqlErrors.xaerNota();
@@ -286,7 +286,7 @@ export class XaTransactions {
     }
   }
 
-  async #storeDecision(xid: Xid, decision: XaDecision, own: Branch | undefined): Promise<XaRecord | undefined> {
+  async #storeDecision(xid: Xid, decision: XaDecision, own: XaBranch | undefined): Promise<XaRecord | undefined> {
     const { state, note, log, limits } = decision;
     let decided: XaRecord | undefined;
     const edit = async (found: XaRecord | undefined, transaction: Transaction): Promise<XaRecord | undefined> => {
@@ -428,19 +428,19 @@ export class XaTransactions {
 
   // Helpers.
 
-  #branchOf({ id, xid }: XaRecord): Branch | undefined {
+  #branchOf({ id, xid }: XaRecord): XaBranch | undefined {
     const branch = this.#branches.get(uniqueNameOf(xid));
     return branch?.id === id ? branch : undefined;
   }
 
   /** Returns false if the transaction was not registered. */
-  #remove(branch: Branch): boolean {
+  #remove(branch: XaBranch): boolean {
     const name = uniqueNameOf(branch.xid);
     return this.#branches.get(name) === branch && this.#branches.delete(name);
   }
 
   /** Frees what this process holds for a durably prepared transaction. `keepsTemporary` commits temporary tables. */
-  #onBranchEnded(branch: Branch, keepsTemporary: boolean): void {
+  #onBranchEnded(branch: XaBranch, keepsTemporary: boolean): void {
     if (this.#remove(branch)) branch.transaction?.endPrepared?.(keepsTemporary);
   }
 

@@ -8,7 +8,15 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { DatabaseId, TableId } from '../../../base/index.ts';
-import { DamagedLog, EVENT, EventBuffer, imagesOf, MAGIC, readEvents, tableFormat } from '../../../binlog/index.ts';
+import {
+  DamagedLog,
+  EVENT,
+  EventBuffer,
+  MAGIC,
+  readEvents,
+  rowImageColumnsOf,
+  tableFormat,
+} from '../../../binlog/index.ts';
 import { fieldTypes, plainColumn, tableWithDefaults } from '../../../engine/index.ts';
 import { rewriteEvents } from '../../conformance/binlog/rewrite-events.ts';
 
@@ -55,10 +63,13 @@ test('row images have the columns that binlog_row_image selects', () => {
     [1, 'long', 'b', null],
   ];
   const all = [0, 1, 2, 3];
-  assert.deepEqual(imagesOf(table, { before, after }, { image: 'full' }), { before: all, after: all });
-  assert.deepEqual(imagesOf(table, { before, after }, { image: 'minimal' }), { before: [0], after: [2] });
-  assert.deepEqual(imagesOf(table, { before, after }, { image: 'noblob' }), { before: [0, 2, 3], after: [0, 2, 3] });
-  assert.deepEqual(imagesOf(table, { before, after: null }, { image: 'minimal' }).before, [0]);
+  assert.deepEqual(rowImageColumnsOf(table, { before, after }, { image: 'full' }), { before: all, after: all });
+  assert.deepEqual(rowImageColumnsOf(table, { before, after }, { image: 'minimal' }), { before: [0], after: [2] });
+  assert.deepEqual(rowImageColumnsOf(table, { before, after }, { image: 'noblob' }), {
+    before: [0, 2, 3],
+    after: [0, 2, 3],
+  });
+  assert.deepEqual(rowImageColumnsOf(table, { before, after: null }, { image: 'minimal' }).before, [0]);
   const withoutKey = { ...table, primaryKey: [] };
-  assert.deepEqual(imagesOf(withoutKey, { before, after: null }, { image: 'minimal' }).before, all);
+  assert.deepEqual(rowImageColumnsOf(withoutKey, { before, after: null }, { image: 'minimal' }).before, all);
 });

@@ -125,7 +125,7 @@ async function mergeAll(seed: number, maxBytes: number): Promise<{ readonly file
   };
   await world.settle(run());
   assert.equal(files.fileCount, 0);
-  return { files: files.madeCount };
+  return { files: files.createdCount };
 }
 
 test('committed changes are merged into complete transactions in commit order, with every intermediate row value', async () => {

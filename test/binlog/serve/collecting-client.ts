@@ -25,7 +25,7 @@ export class CollectingClient implements DumpClient {
     this.events.push(Buffer.from(event));
   }
 
-  onGone(wake: () => void): void {
+  onDisconnect(wake: () => void): void {
     this.#wakes.push(wake);
   }
 

@@ -41,7 +41,7 @@ test('timestamps and GTIDs are found in a large binlog file without reading all 
       [1, 60_000],
       [0, 60_000],
     ] as const) {
-      const place = await world.settle(opened.placeAt((START_TS + BigInt(number)) as Ts), limitMs);
+      const place = await world.settle(opened.coordinatesAt((START_TS + BigInt(number)) as Ts), limitMs);
       assert.equal(String(place.executed), number === 0 ? '' : `${UUID}:${number === 1 ? '1' : `1-${number}`}`);
     }
   }
@@ -73,7 +73,7 @@ test('a dump client that stops reading does not block others', async () => {
   let release: () => void = () => undefined;
   const stuck: DumpClient = {
     isGone: false,
-    onGone: () => undefined,
+    onDisconnect: () => undefined,
     send: () => {
       sent++;
       return new Promise((resolve) => {

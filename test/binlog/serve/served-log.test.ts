@@ -126,7 +126,7 @@ test('a slow client misses nothing when the file grows and rotates while it rece
   let growth: Promise<unknown> | undefined;
   const slowClient = {
     isGone: false,
-    onGone: () => undefined,
+    onDisconnect: () => undefined,
     send: async (event: Uint8Array): Promise<void> => {
       client.send(event);
       if (event[4] === EVENT.heartbeat) await (growth ??= writeHistory(files, history));

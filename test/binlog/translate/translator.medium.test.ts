@@ -115,7 +115,7 @@ test('the table id in TABLE_MAP changes with DDL, and does not depend on when th
 
 test('the events of a large transaction spill to disk, and are read back complete and in order', async () => {
   await server.log(['CREATE TABLE large (id INT PRIMARY KEY, v VARCHAR(300))']);
-  const made = temporaryFiles.madeCount;
+  const made = temporaryFiles.createdCount;
   for (const perStatement of [40_000, 15_000]) {
     const events = await translate(openTranslator(), insertsInto('large', 40_000, 'x'.repeat(200), perStatement));
     assert.deepEqual([events[0]?.type, events.at(-1)?.type], [EVENT.query, EVENT.xid]);
@@ -133,7 +133,7 @@ test('the events of a large transaction spill to disk, and are read back complet
     assert.equal(ends, Math.ceil(40_000 / perStatement));
     assert.equal(events.filter(({ type }) => type === EVENT.tableMap).length, ends);
   }
-  assert.equal(temporaryFiles.madeCount, made + 2);
+  assert.equal(temporaryFiles.createdCount, made + 2);
   while (temporaryFiles.fileCount > 0) await setImmediate();
 });
 

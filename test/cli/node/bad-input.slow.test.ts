@@ -5,7 +5,7 @@ import { cpSync, existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { issueCertificate, tlsFlags } from '../../../cli/certificates/certificate-directory.ts';
-import { flagsFor, prepareCertificates } from '../../../cli/playground/certificates.ts';
+import { playgroundTlsFlags, prepareCertificates } from '../../../cli/playground/certificates.ts';
 import { openSites } from './node-sites.ts';
 
 const ROLES = 'SELECT COUNT(*) FROM information_schema.cluster_info';
@@ -14,7 +14,7 @@ const STORES = 'SELECT address FROM information_schema.tikv_store_status ORDER B
 test('a node that cannot join names the cause, and changes neither the cluster nor its own data', async (context) => {
   const [a, b, c, unused] = await openSites(context);
   await Promise.all([prepareCertificates(a.directory), prepareCertificates(unused.directory)]);
-  const tls = flagsFor(a.directory, 'node');
+  const tls = playgroundTlsFlags(a.directory, 'node');
   await Promise.all([a.node(...tls).ready(), b.server().ready()]);
   await b.column('CREATE DATABASE own');
   await b.end();
@@ -26,7 +26,7 @@ test('a node that cannot join names the cause, and changes neither the cluster n
 
   for (const [flags, cause] of [
     [['--join', a.address], /cannot join through .*TLS/],
-    [['--join', a.address, ...flagsFor(unused.directory, 'node')], /cannot join through .*TLS failure/],
+    [['--join', a.address, ...playgroundTlsFlags(unused.directory, 'node')], /cannot join through .*TLS failure/],
     [['--join', a.address, '--advertise-addr', unused.address, ...tls], /cannot reach the node's address/],
     [['--join', unused.address, ...tls], /cannot join through .*ECONNREFUSED/],
     [tls, /cannot join through .*ECONNREFUSED/],
@@ -43,7 +43,7 @@ test('a node whose --join is a MySQL port says which address to give instead', a
   await a.server().ready();
   await prepareCertificates(a.directory);
   const [port] = await a.column('SELECT @@port');
-  for (const tls of [[], flagsFor(a.directory, 'node')]) {
+  for (const tls of [[], playgroundTlsFlags(a.directory, 'node')]) {
     await b.node('--join', `127.0.0.1:${port}`, ...tls).prints(/takes the --addr of a node, not its MySQL/);
     await b.end();
   }

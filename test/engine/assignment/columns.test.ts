@@ -11,8 +11,8 @@ import {
   Json,
   SqlError,
   type SqlMode,
-  textFunction,
   UTC,
+  valueFormatterOf,
 } from '../../../engine/index.ts';
 
 interface Outcome {
@@ -45,7 +45,7 @@ function store(value: Datum, from: FieldType, to: FieldType, strict: boolean): O
   const messages: string[] = [];
   try {
     const stored = columnAssigner(from, { name: 'c', table: 't', type: to })(contextOf(strict, messages), value, 1);
-    return { text: stored === null ? null : textFunction(to)(stored), messages };
+    return { text: stored === null ? null : valueFormatterOf(to)(stored), messages };
   } catch (error) {
     assert.ok(error instanceof SqlError);
     return { text: null, messages: [`${error.errno} ${error.message}`] };

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createConnection } from 'mysql2/promise';
-import { compileExpression, type FieldType, SqlError, textFunction } from '../../../engine/index.ts';
+import { compileExpression, type FieldType, SqlError, valueFormatterOf } from '../../../engine/index.ts';
 import { parseExpression } from '../../../parser/parse.ts';
 import { bindSql } from './bind-sql.ts';
 import { testContext } from './context.ts';
@@ -74,7 +74,7 @@ export function answerOf(sql: string): string {
     const expression = bindSql(parseExpression(sql));
     const context = testContext();
     const value = compileExpression(expression).evaluateRow([], context);
-    const text = value === null ? 'NULL' : quoted(textFunction(expression.type)(value));
+    const text = value === null ? 'NULL' : quoted(valueFormatterOf(expression.type)(value));
     const warnings = [...new Set(context.warnings.map((warning) => warning.errno))];
     return [familyOf(expression.type), text, ...warnings.map((errno) => `w${errno}`)].join(' ');
   } catch (error) {

@@ -26,7 +26,7 @@ for (const name of ['utf8mb4_0900_ai_ci', 'utf8mb4_0900_as_cs', 'utf8mb4_general
             const number = known.findIndex((other) => isEqual(text, other));
             return number >= 0 || at >= growing ? number : known.push(text) - 1;
           });
-          assert.deepEqual([...dictionary.numbersOf(texts, texts.length, at < growing)], expected);
+          assert.deepEqual([...dictionary.assignIds(texts, texts.length, at < growing)], expected);
         }
       }),
     );

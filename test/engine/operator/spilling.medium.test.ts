@@ -153,9 +153,9 @@ function textOf(value: Datum): string {
 /** `isOrdered`: the rows come in one order only. */
 async function check(make: (context: EvaluationContext) => Operator, isOrdered = false): Promise<void> {
   const expected = await textsOf(make(testContext()));
-  const made = files.madeCount;
+  const made = files.createdCount;
   const found = await textsOf(make(tight(5000)));
-  assert.ok(files.madeCount > made, 'something went to disk');
+  assert.ok(files.createdCount > made, 'something went to disk');
   assert.deepEqual(isOrdered ? found : found.sort(), isOrdered ? expected : expected.sort());
   assert.equal(held, 0, 'memory was given back');
   assert.equal(files.fileCount, 0, 'files were closed');

@@ -50,7 +50,7 @@ test('an active client discovers new PD members and keeps working when the first
   const { state, servers, finder, servedBy } = await grownGroup(context);
   state.skippedMs = 5000;
   await servedBy();
-  await eventually(async () => assert.ok(finder.isGroup));
+  await eventually(async () => assert.ok(finder.hasMultipleMembers));
   await servers[0].close();
   state.leader = 1;
   assert.equal(await servedBy(), 2n);

@@ -39,9 +39,9 @@ async function start(initial: Partial<Load>, schedule: Partial<ScheduleConfig> =
       for (const [at, region] of regions.entries()) {
         for (let n = load.requests(index + 1, at) + (at === 0 ? 4 : 0); n > 0; n--) meter.noteDemand(region.regionId);
         if (at === 0 || at >= load.together || cluster.leaderOf(region) !== index + 1) continue;
-        for (let n = 0; n < 3; n++) meter.noteSharedCommit(region.regionId, regions[at - 1]!.range.start);
+        for (let n = 0; n < 3; n++) meter.countCrossRegionCommit(region.regionId, regions[at - 1]!.range.start);
       }
-      for (let n = 0; n < load.separate; n++) meter.noteServed();
+      for (let n = 0; n < load.separate; n++) meter.countServedRequest();
       meter.tick();
     }
     world.queue.schedule(1000, second);

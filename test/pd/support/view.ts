@@ -12,7 +12,7 @@ import { aStore } from './fixtures.ts';
 /** Leader affinity is paused, because it holds the leaders on stores that have sent no heartbeat. */
 export function aView(regions: RegionTree, storeIds: readonly number[], hot = new HotRegions()): ClusterView {
   const stores = storeIds.map((id) => ({ store: aStore(id), heartbeat: undefined, silentMs: 0 }));
-  return new Coordinator().withMemory({
+  return new Coordinator().withSchedulingState({
     config: { ...DEFAULT_SCHEDULE, pausedSchedulers: ['leader-affinity'] },
     nowMs: 0,
     regions,

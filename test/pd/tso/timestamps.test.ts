@@ -23,8 +23,8 @@ test('timestamps increase strictly under any clock, also across restarts from th
         else {
           let ts = state.take(nowMs, action.count);
           if (ts === undefined) {
-            durableMs = state.wantedBoundMs(nowMs) ?? assert.fail('an exhausted bound must want a new one');
-            state.boundSaved(durableMs);
+            durableMs = state.nextBoundToPersistMs(nowMs) ?? assert.fail('an exhausted bound must want a new one');
+            state.markBoundPersisted(durableMs);
             ts = state.take(nowMs, action.count) ?? assert.fail('a fresh bound must be enough');
           }
           assert.ok(ts - BigInt(action.count) >= last, 'the whole batch is new');

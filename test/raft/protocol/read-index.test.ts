@@ -40,7 +40,7 @@ test('readIndexWithHeartbeat is confirmed by the next regular heartbeat and send
   };
   assert.equal(net.node(1).readIndexWithHeartbeat(bytes('nobody leads')), 'readDropped');
   net.elect(1);
-  assert.equal(net.node(1).beatsNext, true);
+  assert.equal(net.node(1).isHeartbeatDue, true);
   assert.equal(net.node(1).readIndexWithHeartbeat(bytes('r')), 'ok');
   net.settle();
   assert.equal(heartbeats, 0);

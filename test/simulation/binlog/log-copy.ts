@@ -35,7 +35,7 @@ export class LogCopy {
     };
     await node.dump(
       { ...from, gtids: undefined, waits: false, checksum: 'CRC32', heartbeatMs: 0 },
-      { send, isGone: false, onGone: () => undefined },
+      { send, isGone: false, onDisconnect: () => undefined },
     );
     if (!isWanted()) return false;
     this.#held = [...this.#held, ...events];

@@ -105,7 +105,7 @@ export class NodeProcess implements Process {
       dump: async (request, client) => {
         const events: Buffer[] = [];
         const send = (event: Uint8Array): undefined => void events.push(Buffer.from(event));
-        await ask((node) => node.dump(request, { send, isGone: false, onGone: () => undefined }));
+        await ask((node) => node.dump(request, { send, isGone: false, onDisconnect: () => undefined }));
         for (const event of events) await client.send(event);
       },
     };

@@ -201,7 +201,7 @@ class BinlogRun {
       nodes.map(async (node) => {
         const events: Uint8Array[] = [];
         const send = (event: Uint8Array): undefined => void events.push(Buffer.from(event));
-        await node.dump(request, { send, isGone: false, onGone: () => undefined });
+        await node.dump(request, { send, isGone: false, onDisconnect: () => undefined });
         return Buffer.concat(events);
       }),
     );

@@ -168,7 +168,7 @@ export class StoreProcess {
         openEngine: () => Promise.resolve(this.#options.readsSlowly ? withSlowReads(engine, host) : engine),
         openLog: async (options) => {
           const opened = marks.log(components.log(await openRaftLog(options)));
-          if (!keepsLogs) opened.regionsBehind = () => new Set(opened.regionIds);
+          if (!keepsLogs) opened.regionsInOldSegments = () => new Set(opened.regionIds);
           return (log = opened);
         },
         lockTable: () => components.lockTable(random),
@@ -255,7 +255,7 @@ export class StoreProcess {
 
   termAt(regionId: RegionId, index: number): number | undefined {
     const log = this.#life?.log;
-    return log?.knows(regionId) === true ? log.region(regionId).termAt(index) : undefined;
+    return log?.hasRegion(regionId) === true ? log.region(regionId).termAt(index) : undefined;
   }
 
   /** Entries of a replica's log that it has not applied. */

@@ -21,7 +21,7 @@ test('the applied-entry checker accepts a snapshot that replaces uncommitted ent
   await cluster.put(FIRST_REGION, 'da', '1');
   const former = cluster.node((await cluster.untilLed(FIRST_REGION)).peer.storeId);
   const others = cluster.nodes.filter((node) => node !== former);
-  for (const { log } of others) log.regionsBehind = () => new Set(log.regionIds);
+  for (const { log } of others) log.regionsInOldSegments = () => new Set(log.regionIds);
   cluster.isolate(former.storeId);
   for (let n = 0; n < UNCOMMITTED; n++) {
     replicaOn(former)

@@ -4,7 +4,7 @@
  */
 
 import { Duplex } from 'node:stream';
-import { type Connection, createLogger, Opened } from '../../../base/index.ts';
+import { type Connection, createLogger, ResourceStack } from '../../../base/index.ts';
 import { openBinlogNode } from '../../../binlog/index.ts';
 import { type ClientSession, MySqlServer, openSql } from '../../../sql/index.ts';
 import { MemoryEngine, openStandaloneStore, openStorage } from '../../../tikv-lite/index.ts';
@@ -43,7 +43,7 @@ async function startSource(env: SimulatedMachine): Promise<ClientSession> {
   const place = { directory: '/data', pdDirectory: '/data/pd', address: `source:${PORT}`, cacheBytes: 0 };
   const { node, pd, feed } = await openStandaloneStore(env, { ...place, openEngine: async () => new MemoryEngine() });
   const storage = await openStorage({ host: node.host, oracle: pd, clock, timers });
-  const binlog = await openBinlogNode({ env, logger, directory: '/data', storage, feed }, new Opened());
+  const binlog = await openBinlogNode({ env, logger, directory: '/data', storage, feed }, new ResourceStack());
   const sql = await openSql({ env, storage, binlog, version: '0.1.0', systemTimeZone: 'UTC', variables: {} });
   const limits = { maxConnections: 100, connectTimeoutMs: 10_000 };
   const server = new MySqlServer(env, sql.sessions, { host: '', port: PORT, version: sql.context.version, ...limits });

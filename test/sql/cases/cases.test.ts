@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { Opened, realOutsideFiles } from '../../../base/index.ts';
-import { SqlError, textFunction } from '../../../engine/index.ts';
+import { ResourceStack, realOutsideFiles } from '../../../base/index.ts';
+import { SqlError, valueFormatterOf } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
 import { sampleOf } from '../../support/sample.ts';
@@ -35,7 +35,7 @@ class ResultsWriter extends CapturingWriter {
   readonly lines: string[] = [];
 
   override end(): void {
-    const texts = this.resultColumns.map(({ type }) => textFunction(type));
+    const texts = this.resultColumns.map(({ type }) => valueFormatterOf(type));
     const rows = this.resultRows.splice(0);
     const shown = rows.map((row) => row.map((value, i) => (value === null ? null : (texts[i]?.(value) ?? ''))));
     this.lines.push(...rowLines(shown, 'call'), '--');
@@ -74,7 +74,7 @@ const store = process.env['SHOAL_TEST_STORE'] ?? (isOnTikv ? 'cluster' : 'memory
 let columnar: Promise<ColumnarHarness> | undefined;
 let stores: Promise<CaseStores> | undefined;
 
-async function open(files: string, opened: Opened): Promise<Cases> {
+async function open(files: string, opened: ResourceStack): Promise<Cases> {
   if (columnsOfTests !== undefined) {
     columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
     return (await columnar).open();
@@ -98,7 +98,7 @@ describe('SQL cases return the same results as MySQL', () => {
   for (const name of sampleOf(names)) {
     const title = name.replace('.test', '');
     it(title, { skip: reasonToSkip(title) ?? false }, async (context) => {
-      const opened = new Opened();
+      const opened = new ResourceStack();
       context.after(() => opened.close());
       const sql = opened.add(await open(files, opened), (it) => it.close());
       await sql.query('create database cases');

@@ -6,12 +6,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Logger, Opened, realEnv } from '../../../base/index.ts';
+import { type Logger, ResourceStack, realEnv } from '../../../base/index.ts';
 import { configSchema } from '../../../cli/config.ts';
 import { memorySettings } from '../../../cli/memory-settings.ts';
 import { awaitSingleMemberElection, openPdComponent } from '../../../cli/roles/pd.ts';
 import { RoleServer } from '../../../cli/roles/role-server.ts';
-import { openStorePart, type StoreComponent } from '../../../cli/roles/store.ts';
+import { openStoreComponent, type StoreComponent } from '../../../cli/roles/store.ts';
 import { parseInitialCluster } from '../../../pd/rpc/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startRole } from '../../support/role-process.ts';
@@ -21,7 +21,7 @@ export interface OwnNode extends StoreComponent {
   readonly addresses: readonly string[];
 }
 
-export async function openOwnNode(shortcuts: string, log: Logger, opened: Opened): Promise<OwnNode> {
+export async function openOwnNode(shortcuts: string, log: Logger, opened: ResourceStack): Promise<OwnNode> {
   const parent = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [addr = '', ...others] = addresses;
@@ -31,10 +31,10 @@ export async function openOwnNode(shortcuts: string, log: Logger, opened: Opened
   const server = await RoleServer.open({ env: realEnv, config, log, memory }, config.store, opened);
   const beginning = { kind: 'group', members: parseInitialCluster(`pd=${addr}`) } as const;
   const { member } = await openPdComponent(server, { name: 'pd', directory: join(parent, 'pd'), beginning }, opened);
-  const ofStore = opened.add(new Opened(), (it) => it.close());
+  const ofStore = opened.add(new ResourceStack(), (it) => it.close());
   await server.listen(opened);
   await awaitSingleMemberElection(realEnv, member);
-  const store = await openStorePart(server, { directory, endpoints: [addr], ownMember: member }, ofStore);
+  const store = await openStoreComponent(server, { directory, endpoints: [addr], ownMember: member }, ofStore);
   await store.node.registered;
   for (const [i, address] of others.entries()) {
     const own = ['--addr', address, '--data-dir', join(parent, `store${i}`), '--status-port', '0'];

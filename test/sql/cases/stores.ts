@@ -7,7 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger, keyOf, MIN_KEY, Opened, pause, realEnv, type TableId } from '../../../base/index.ts';
+import { createLogger, keyOf, MIN_KEY, pause, ResourceStack, realEnv, type TableId } from '../../../base/index.ts';
 import { recordPrefix } from '../../../engine/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import {
@@ -30,7 +30,7 @@ export interface CaseStores {
   /** Other gateways could use the same storage, so schema changes take the steps that they take in a cluster. */
   readonly isShared: boolean;
   /** Returns an empty storage. What the caller has to close after its file is added to `opened`. */
-  empty(opened: Opened): Promise<Storage>;
+  empty(opened: ResourceStack): Promise<Storage>;
   close(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ const ALL_DATA = { start: keyOf('m'), end: keyOf('u') };
 const REPLICATION_TIMEOUT_MS = 120_000;
 
 /** Without the range cache, so that reads reach LevelDB. */
-async function openLevelDb(opened: Opened): Promise<Storage> {
+async function openLevelDb(opened: ResourceStack): Promise<Storage> {
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
   const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0, shortcuts };
   const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
@@ -62,7 +62,7 @@ async function untilReplicated(cluster: ClusterView): Promise<void> {
 }
 
 /** Starts a PD and three stores in processes of their own. */
-async function startRoles(opened: Opened): Promise<GrpcPdClient> {
+async function startRoles(opened: ResourceStack): Promise<GrpcPdClient> {
   const storeArguments = ['--shortcuts', shortcutsSetting];
   const processes = opened.add(await startCluster({ stores: REPLICAS, gateways: 0, storeArguments }), (it) =>
     it.stop(),
@@ -78,7 +78,7 @@ function placeLeadersFor(file: number, { pd, addresses }: OwnNode): Promise<void
 
 /** The gateway is the test's process. */
 async function openCluster(kind: 'cluster' | 'nodes'): Promise<CaseStores> {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   // The other configurations need not load the code of a whole server.
   const own =
     kind === 'nodes' ? await (await import('./own-node.ts')).openOwnNode(shortcutsSetting, logger, opened) : undefined;

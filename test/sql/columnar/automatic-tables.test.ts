@@ -25,7 +25,7 @@ describe('the choice of tables for automatic columnar replicas', () => {
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 4000), false);
     read(automatic, [SALES], 2, 5000);
     assert.equal(automatic.begin(SALES, { rows, columns: 8 }, 7000), true);
-    assert.match(automatic.reasonOf(SALES) ?? '', /read 59\d+ rows lately, the table has about 1000000/);
+    assert.match(automatic.decisionReasonOf(SALES) ?? '', /read 59\d+ rows lately, the table has about 1000000/);
   });
 
   it('a table gets no automatic columnar replica if its full scans are far apart in time', () => {
@@ -44,7 +44,7 @@ describe('the choice of tables for automatic columnar replicas', () => {
     const automatic = tables();
     read(automatic, [LOGS], 600);
     assert.equal(automatic.begin(LOGS, { rows: 20 * rows, columns: 8 }, 600_000), false);
-    assert.equal(automatic.reasonOf(LOGS), 'would take more than 50 MB of disk');
+    assert.equal(automatic.decisionReasonOf(LOGS), 'would take more than 50 MB of disk');
   });
 
   it('the least-read automatic columnar replica is dropped when their total size exceeds the limit', () => {
@@ -63,7 +63,7 @@ describe('the choice of tables for automatic columnar replicas', () => {
       11_000,
     );
     assert.deepEqual([...automatic.copied()], [SALES]);
-    assert.match(automatic.reasonOf(ITEMS) ?? '', /more than 100 MB of memory/);
+    assert.match(automatic.decisionReasonOf(ITEMS) ?? '', /more than 100 MB of memory/);
     read(automatic, [ITEMS], 20, 12_000);
     assert.equal(automatic.begin(ITEMS, { rows, columns: 8 }, 32_000), false, 'not again right behind it');
     automatic.trim(new Map([[SALES, { memoryBytes: 0, diskBytes: 51 * MEGABYTE }]]), 33_000);

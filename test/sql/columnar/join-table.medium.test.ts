@@ -18,7 +18,7 @@ function tableOf(keys: readonly number[]): JoinTable {
 
 /** The rows that a loop would look at for a key. */
 function rowsAt(table: JoinTable, { heads, next, first, shift, isExact }: JoinIndex, key: number): readonly number[] {
-  const hashed = table.hash.ofRows([Float64Array.of(key)], 1, memory)[0]! & (heads.length - 1);
+  const hashed = table.hash.hashRows([Float64Array.of(key)], 1, memory)[0]! & (heads.length - 1);
   const place = first === undefined ? hashed : isExact ? key - first : (key - first) >> shift;
   const rows: number[] = [];
   for (let row = (heads[place] || 0) - 1; row >= 0; row = (next?.[row] ?? 0) - 1) rows.push(row);

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { realEnv } from '../../../base/index.ts';
 import { ColumnarNode } from '../../../sql/columnar/nodes/columnar-node.ts';
 import type { NodeTransport } from '../../../sql/columnar/nodes/node-links.ts';
-import { ColumnsUnavailable } from '../../../sql/offload/failure.ts';
-import type { PartStream } from '../../../sql/offload/parts.ts';
+import { ColumnarUnavailableError } from '../../../sql/offload/failure.ts';
+import type { FragmentStream } from '../../../sql/offload/parts.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { columnarProgram } from '../support/columns.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
@@ -22,7 +22,7 @@ export class MemoryLinks implements NodeTransport {
 
   #node(address: string): ColumnarNode {
     const node = this.nodes.get(address);
-    if (node === undefined) throw new ColumnsUnavailable(`${address} does not answer`);
+    if (node === undefined) throw new ColumnarUnavailableError(`${address} does not answer`);
     return node;
   }
 
@@ -30,7 +30,7 @@ export class MemoryLinks implements NodeTransport {
     return this.#node(address).status();
   }
 
-  start(address: string, request: Parameters<NodeTransport['start']>[1]): PartStream {
+  start(address: string, request: Parameters<NodeTransport['start']>[1]): FragmentStream {
     const messages: Buffer[] = [];
     let end: { readonly error: unknown } | undefined;
     let wake: (() => void) | undefined;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk, SeededRandom } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
-import { ItemsSentToThread, portableView, ViewReceiver } from '../../../sql/columnar/storage/portable-view.ts';
+import { ItemsSentToThread, toCrossThreadView, ViewReceiver } from '../../../sql/columnar/storage/portable-view.ts';
 import {
   CacheSlot,
   cacheBudget,
@@ -27,10 +27,10 @@ async function withThread(directory: string | undefined) {
     disk,
     cache: new DecodedChunkCache(structuredClone(fed.replicas.memory.cache.budget), 1),
     values: VALUE_CODEC,
-    damaged: (replica, reason) => fed.replicas.reportDamage(replica, reason),
+    damaged: (replica, reason) => fed.replicas.reportCorruption(replica, reason),
   });
   const sent = new ItemsSentToThread();
-  const post = (columns = ALL) => structuredClone(portableView(fed.view()!, columns, sent));
+  const post = (columns = ALL) => structuredClone(toCrossThreadView(fed.view()!, columns, sent));
   return { disk, fed, receiver, post };
 }
 
@@ -85,7 +85,7 @@ test('columnar data caches share one memory limit fairly', () => {
   one.trim();
   assert.deepEqual([scan(one, own), scan(other, others)], [5, 5]);
   releaseCache(budget, 1);
-  one.setResident(200_000);
+  one.setNonCacheBytes(200_000);
   scan(one, own);
   assert.equal(scan(one, own), 8);
 });

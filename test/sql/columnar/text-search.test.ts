@@ -7,7 +7,7 @@ import { comparatorOf, type FieldType, findCollation, groupKeyOf, likeMatcher } 
 import { FALSE, TRUE, UNDECIDED } from '../../../sql/columnar/compute/text/entry-test.ts';
 import { sortRanksOf } from '../../../sql/columnar/compute/text/ranks.ts';
 import { textOrderOf } from '../../../sql/columnar/compute/text/text-order.ts';
-import { TextList, TextRun } from '../../../sql/columnar/compute/text/text-pool.ts';
+import { StringChunk, TextList } from '../../../sql/columnar/compute/text/text-pool.ts';
 import { likeCondition } from '../../../sql/columnar/compute/text/text-search.ts';
 
 const COLLATIONS = [
@@ -28,7 +28,7 @@ function* cases(): Generator<{ type: FieldType; texts: string[]; list: TextList;
         Array.from({ length: random.below(most + 1) }, () => letters[random.below(letters.length)]).join('');
       const texts = Array.from({ length: 30 }, () => pick(5));
       const list = new TextList(false, UNLIMITED);
-      for (const text of texts) list.append(TextRun.of(text), 0);
+      for (const text of texts) list.append(StringChunk.of(text), 0);
       yield { type: { class: 'string', collation: findCollation(name)! } as FieldType, texts, list, pick };
     }
   }

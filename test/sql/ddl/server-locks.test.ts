@@ -18,7 +18,7 @@ test('the global read lock waits for running commits, and blocks new ones', asyn
   assert.equal(locks.enterCommit(), false);
   locks.leaveCommit();
   assert.equal(claim.isGranted(), true);
-  const opened = locks.untilOpen(patient);
+  const opened = locks.untilCommitsAllowed(patient);
   claim.release();
   await opened;
   assert.deepEqual(stages, ['Waiting for global read lock', undefined]);

@@ -14,10 +14,10 @@ const emptyLog: BinaryLog = {
   files: () => Promise.resolve([{ name: NOTHING.file, bytes: NOTHING.position }]),
   async *events() {},
   purge: () => Promise.resolve(),
-  dump: (_request, client) => new Promise((resolve) => client.onGone(resolve)),
+  dump: (_request, client) => new Promise((resolve) => client.onDisconnect(resolve)),
 };
 
-const client: DumpClient = { send: () => undefined, isGone: false, onGone: () => undefined };
+const client: DumpClient = { send: () => undefined, isGone: false, onDisconnect: () => undefined };
 
 function connect({ layer }: Gateway, id: number): ClientSession {
   return layer.sessions.openInternal(id, {

@@ -1,7 +1,7 @@
 /** Two SQL gateways over one storage in a simulated world, each with sessions of its own. */
 
 import { defined, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../../base/index.ts';
-import { textFunction } from '../../../engine/index.ts';
+import { valueFormatterOf } from '../../../engine/index.ts';
 import { CapturingWriter, openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
 import type { ConnectionControl, SqlSession } from '../../../sql/protocol/mysql/session-port.ts';
@@ -127,7 +127,7 @@ export class GatewaySession {
   /** Begins a statement; virtual time passes only while somebody settles or runs the world. */
   async start(sql: string, writer = new CapturingWriter()): Promise<(string | null)[][]> {
     await this.#session.query(Buffer.from(sql, 'utf8'), writer);
-    const texts = writer.resultColumns.map((column) => textFunction(column.type));
+    const texts = writer.resultColumns.map((column) => valueFormatterOf(column.type));
     return writer.resultRows.map((row) => row.map((value, i) => (value === null ? null : (texts[i]?.(value) ?? ''))));
   }
 

@@ -23,7 +23,7 @@ export async function openClockedServer(t: TestContext) {
     /** Lets the time pass and runs a round of garbage collection. */
     const pass = async (ms: number): Promise<void> => {
       elapsedMs += ms;
-      const needed = await storage.garbage.neededTs();
+      const needed = await storage.garbage.oldestRequiredTs();
       if (needed > storage.safePoint) await storage.collectGarbage(needed);
     };
     /** Runs the statements of a script, and returns the rows of the last one with spaces between their values. */

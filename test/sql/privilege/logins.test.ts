@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { generate } from 'selfsigned';
 import { realEnv } from '../../../base/index.ts';
-import { certificateIn } from '../../../cli/tls-files.ts';
+import { loadServerCertificate } from '../../../cli/tls-files.ts';
 import { checkPlainPassword } from '../../../sql/protocol/mysql/auth/plain-password.ts';
 import { MySqlServer } from '../../../sql/protocol/mysql/mysql-server.ts';
 import { newAccount } from '../../../sql/schema/privilege/account-store.ts';
@@ -32,7 +32,7 @@ test('REQUIRE X509, SUBJECT and ISSUER admit clients with a matching certificate
   await writeFile(join(directory, 'ca.pem'), authority.cert);
   const plain = await startSqlServer();
   t.after(() => plain.close());
-  const tls = await certificateIn(realEnv.disk, realEnv.clock, directory);
+  const tls = await loadServerCertificate(realEnv.disk, realEnv.clock, directory);
   const options = { host: '127.0.0.1', port: 0, version: '0.1.0', maxConnections: 9, connectTimeoutMs: 10_000, tls };
   const server = new MySqlServer(realEnv, plain.sql.sessions, { ...options, onInternalError: assert.ifError });
   const { port } = await server.listen();
@@ -60,7 +60,10 @@ test('REQUIRE X509, SUBJECT and ISSUER admit clients with a matching certificate
   assert.deepEqual(await letIn({}), ['encrypted']);
 
   await writeFile(join(directory, 'ca.pem'), 'no certificate');
-  await assert.rejects(certificateIn(realEnv.disk, realEnv.clock, directory), /ca\.pem is not a PEM certificate/);
+  await assert.rejects(
+    loadServerCertificate(realEnv.disk, realEnv.clock, directory),
+    /ca\.pem is not a PEM certificate/,
+  );
 });
 
 test('a random password is returned once, and logs its account in', async (t) => {

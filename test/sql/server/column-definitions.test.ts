@@ -18,7 +18,7 @@ function described(type: FieldType, results: string | null): readonly string[] {
   return [stored, { ...stored, ...COMPUTED }].map((definition) => {
     const out = new PacketBuffer();
     writeColumnDefinition(out, definition, resultCharsetOf(results, undefined));
-    return columnOf(Buffer.from(out.built())).text.replace(/^.*\) /, '');
+    return columnOf(Buffer.from(out.contents())).text.replace(/^.*\) /, '');
   });
 }
 
@@ -57,7 +57,7 @@ test('column names and error messages are encoded in character_set_results', () 
   const latin1 = resultCharsetOf('latin1', undefined);
   const out = new PacketBuffer();
   writeColumnDefinition(out, { ...column('é', fieldTypes.bigint()), ...COMPUTED }, latin1);
-  assert.equal(out.built().toString('latin1', 0, 10), '\x03def\0\0\0\x01é\0');
+  assert.equal(out.contents().toString('latin1', 0, 10), '\x03def\0\0\0\x01é\0');
   assert.equal(Buffer.from(messageBytes("no column 'é✓🐟'", latin1)).toString('latin1'), "no column 'é\\2713?'");
 });
 

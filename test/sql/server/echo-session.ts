@@ -208,7 +208,7 @@ export class EchoSession implements SqlSession {
       this.sentEvents++;
       await client.send(Buffer.alloc(bytes, i));
     }
-    if (count === 0) await new Promise<void>((resolve) => client.onGone(resolve));
+    if (count === 0) await new Promise<void>((resolve) => client.onDisconnect(resolve));
   }
 
   kill(): void {
@@ -217,7 +217,7 @@ export class EchoSession implements SqlSession {
 
   readonly outlivesClient = false;
 
-  clientLeft(): void {
+  onClientDisconnected(): void {
     this.interrupt();
   }
 

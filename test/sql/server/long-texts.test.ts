@@ -11,7 +11,7 @@ test('length-encoding a string gives the same bytes as length-encoding its UTF-8
       const [written, expected] = [new PacketBuffer(), new PacketBuffer()];
       written.lenencText(text);
       expected.lenencBytes(Buffer.from(text));
-      assert.ok(written.built().equals(expected.built()), `${count} times ${character}`);
+      assert.ok(written.contents().equals(expected.contents()), `${count} times ${character}`);
     }
   }
 });

@@ -110,10 +110,10 @@ test('malformed and oversized headers are refused', () => {
 test('the PROXY header timeout runs from the start of the connection until the header is complete', () => {
   const origin = originOf('10.1.0.1');
   origin.take(Buffer.from('PROXY UNKN'));
-  assert.deepEqual([origin.isOverdue(5000), origin.isOverdue(5001)], [false, true]);
+  assert.deepEqual([origin.hasProxyHeaderTimedOut(5000), origin.hasProxyHeaderTimedOut(5001)], [false, true]);
   origin.take(Buffer.from('OWN\r\n'));
-  assert.equal(origin.isOverdue(5001), false);
-  assert.equal(originOf('10.2.0.1').isOverdue(5001), false);
+  assert.equal(origin.hasProxyHeaderTimedOut(5001), false);
+  assert.equal(originOf('10.2.0.1').hasProxyHeaderTimedOut(5001), false);
 });
 
 async function greeted(t: TestContext, proxyProtocol?: ProxyProtocolOptions): Promise<[EchoServer, RawClient]> {

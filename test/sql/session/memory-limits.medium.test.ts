@@ -31,9 +31,9 @@ const greedy: readonly (readonly [string, string, number])[] = [
 for (const [name, sql, count] of greedy) {
   test(`a ${name} that exceeds the statement memory limit spills to disk`, async () => {
     const connection = await server.connect();
-    const made = account().files?.madeCount ?? 0;
+    const made = account().files?.createdCount ?? 0;
     assert.deepEqual(await rowsOf(connection, sql), [{ c: count }]);
-    assert.ok((account().files?.madeCount ?? 0) > made);
+    assert.ok((account().files?.createdCount ?? 0) > made);
     assert.equal(account().files?.fileCount, 0);
     assert.equal(account().usedBytes, 0);
   });

@@ -200,7 +200,7 @@ test('a statement that hits a write conflict is retried on the newer data', asyn
     async () => transaction.lockKeys([A], { forUpdateTs: first, waitTimeoutMs: 0 }),
     (error) => error instanceof TransactionError && error.kind === 'write-conflict',
   );
-  control.prepareRedo();
+  control.prepareRetry();
   const second = await control.forUpdateTs();
   assert.ok(second > first);
   await transaction.lockKeys([A], { forUpdateTs: second, waitTimeoutMs: 0 });
@@ -230,7 +230,7 @@ test('AND CHAIN starts a new transaction with the characteristics of the previou
   await control.start({ snapshot: false, readOnly: true });
   const previous = control.mode.characteristics;
   await control.commit();
-  control.startLike(previous);
+  control.startChained(previous);
   assert.equal(control.inTransaction, true);
   assert.equal(control.mode.isReadOnly, true);
   await control.rollback();

@@ -1,5 +1,5 @@
 /** A columnar worker entry point whose queries use three threads wherever they can, on blocks of a few rows. */
 
-import { runHelper } from '../../../sql/columnar/worker/index.ts';
+import { runQueryWorker } from '../../../sql/columnar/worker/index.ts';
 
-runHelper({ blockRows: 3, eagerThreads: 3 });
+runQueryWorker({ blockRows: 3, eagerThreads: 3 });

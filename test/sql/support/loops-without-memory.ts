@@ -3,6 +3,6 @@
  * spill.
  */
 
-import { runHelper } from '../../../sql/columnar/worker/index.ts';
+import { runQueryWorker } from '../../../sql/columnar/worker/index.ts';
 
-runHelper({ loopBytes: 0 });
+runQueryWorker({ loopBytes: 0 });

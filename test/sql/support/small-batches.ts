@@ -3,6 +3,6 @@
  * boundaries.
  */
 
-import { runHelper } from '../../../sql/columnar/worker/index.ts';
+import { runQueryWorker } from '../../../sql/columnar/worker/index.ts';
 
-runHelper({ blockRows: 2, batchRows: 2, cacheBytes: 4096 });
+runQueryWorker({ blockRows: 2, batchRows: 2, cacheBytes: 4096 });

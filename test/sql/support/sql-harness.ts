@@ -1,7 +1,7 @@
 /** An in-process SQL session over an in-memory store. It runs SQL and returns rows in MySQL's text format. */
 
 import { type Env, realEnv } from '../../../base/index.ts';
-import { type Datum, SqlError, textFunction } from '../../../engine/index.ts';
+import { type Datum, SqlError, valueFormatterOf } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import { CapturingWriter, type ClientSession, openSql, type SqlLayer, type SqlOptions } from '../../../sql/index.ts';
 import { traitsOf } from '../../../sql/statement/traits.ts';
@@ -80,7 +80,7 @@ export class SqlHarness {
   async query(sql: string | Buffer): Promise<SqlResult> {
     const writer = new CapturingWriter();
     await this.run(sql, writer);
-    const texts = writer.resultColumns.map((column) => textFunction(column.type));
+    const texts = writer.resultColumns.map((column) => valueFormatterOf(column.type));
     return {
       columns: writer.resultColumns.map((column) => column.name),
       values: writer.resultRows,

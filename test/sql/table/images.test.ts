@@ -7,7 +7,12 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { keyOf, prefixRange, realEnv } from '../../../base/index.ts';
 import { isRecordKey } from '../../../engine/index.ts';
-import { binlogMetadataRange, binlogNotesOf, decodeBinlogMetadata, placeOfBinlogNote } from '../../../sql/index.ts';
+import {
+  binlogMetadataRange,
+  binlogMetadataRangeOf,
+  decodeBinlogMetadata,
+  metadataPositionOfKey,
+} from '../../../sql/index.ts';
 import { statementNumberOf } from '../../../tikv-lite/index.ts';
 import { type CommittedVersion, openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -41,11 +46,11 @@ function change(order: number | undefined, value: Uint8Array | undefined): strin
 async function states(): Promise<{ readonly images: string[]; readonly last: string[] }> {
   const rows = (await store.committed(prefixRange(keyOf('t')))).filter(({ key }) => isRecordKey(key));
   const newest = rows.reduce((a, b) => (b.startTs > a.startTs ? b : a));
-  const notes = await store.committed(binlogNotesOf(newest.startTs));
+  const notes = await store.committed(binlogMetadataRangeOf(newest.startTs));
   return {
     images: notes.flatMap(({ key, value }) => {
       const note = decodeBinlogMetadata(key, value ?? new Uint8Array());
-      return note.kind === 'image' ? change(placeOfBinlogNote(key)?.order, note.value) : [];
+      return note.kind === 'image' ? change(metadataPositionOfKey(key)?.order, note.value) : [];
     }),
     last: rows.filter(isOf(newest)).map(({ order, value }) => change(order, value)),
   };

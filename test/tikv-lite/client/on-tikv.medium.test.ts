@@ -192,7 +192,7 @@ for (const method of ['pessimisticLockAll', 'scanLocks'])
       if (called === method && failures++ < 5) throw new RegionError('not-leader', 1 as RegionId, 'no leader yet');
     };
     for (const id of [1, 2]) writer.put(recordKey(7 as TableId, encodeIntHandle(id)), bytes('new'));
-    await settle(writer.ranges?.announceWrites());
+    await settle(writer.ranges?.flushWriteIntents());
     const locks = [{ range: recordRange(7 as TableId), mode: 'shared' as const }];
     await assert.rejects(settle(reader.ranges?.lock(locks, { readTs: reader.startTs, waitTimeoutMs: 500 })), {
       kind: 'lock-wait-timeout',

@@ -94,7 +94,7 @@ test('a range lock survives a split, a leader transfer and a merge', async () =>
 test('a write intent, which makes range locks wait for an uncommitted key, survives a region split and merge', async () => {
   const { stores, holder: writer, settle, begin } = await open();
   writer.put(rowKey(5), bytes('new'));
-  await settle(() => defined(writer.ranges, 'ranges').announceWrites());
+  await settle(() => defined(writer.ranges, 'ranges').flushWriteIntents());
   const reader = await begin();
   const locks = [{ range: { start: rowKey(4), end: rowKey(6) }, mode: 'shared' as const }];
   const lockRows = () => defined(reader.ranges, 'ranges').lock(locks, { readTs: reader.startTs, waitTimeoutMs: 0 });

@@ -34,6 +34,6 @@ test('the statement counter of a transaction advances only after a write, and do
   const first = transaction.beginStatement();
   assert.equal(transaction.beginStatement(), first, 'without a change there was no statement');
   assert.equal(statementNumberOf(first), 1);
-  assert.equal(statementNumberOf(transaction.nextOrder()), 1);
+  assert.equal(statementNumberOf(transaction.nextWriteSequence()), 1);
   assert.equal(statementNumberOf(transaction.beginStatement()), 2);
 });

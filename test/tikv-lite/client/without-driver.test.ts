@@ -14,7 +14,7 @@ test('a failed region lookup that is never awaited causes no unhandled rejection
   const pd = { scanRegions: away, getRegion: away } as unknown as PdClient;
   const cache = new RegionCache({ pd, stores: {} as StoreClient, clock, timers, random });
   assert.ok(isPromise(cache.locate('a' as Key)));
-  assert.ok(isPromise(cache.forReads({}).locate('a' as Key)));
+  assert.ok(isPromise(cache.replicaReadRouter({}).locate('a' as Key)));
   const awaited = assert.rejects(Promise.resolve(cache.locate('b' as Key)), /gave up after waiting/);
   // An unhandled rejection would fail the test.
   await world.run(60_000);

@@ -10,11 +10,11 @@ const REGION = 2 as RegionId;
 test('the buffer of recent changes serves only subscribers that start after the last Raft snapshot was installed', () => {
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
-  recent.asking();
+  recent.beforeTsRequest();
   recent.replaced(REGION);
   recent.note(10n as Ts);
   assert.equal(recent.since(REGION, 15n as Ts), undefined);
-  recent.asking();
+  recent.beforeTsRequest();
   recent.note(20n as Ts);
   assert.equal(recent.since(REGION, 15n as Ts), undefined);
   assert.deepEqual(recent.since(REGION, 20n as Ts), []);

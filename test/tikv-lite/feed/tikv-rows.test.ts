@@ -173,7 +173,7 @@ test('the prewrites of large transactions wait on disk for a commit or a rollbac
   assert.equal(tikv.folding.told.length, 0);
   await tikv.send(13);
   assert.deepEqual(tikv.contents(), Object.fromEntries(MANY_KEYS.map((key) => [key, key])));
-  assert.deepEqual([tikv.files.madeCount, tikv.files.fileCount], [2, 0]);
+  assert.deepEqual([tikv.files.createdCount, tikv.files.fileCount], [2, 0]);
 });
 
 test('a commit without a prewrite fails the subscription', async () => {

@@ -34,7 +34,7 @@ function commit(recent: RecentWrites, keys: readonly Key[], ts: number, asRun = 
 }
 
 function scanned(recent: RecentWrites, after: number, withoutIndexes = true) {
-  return recent.rangesFor({ regionId: REGION, range: EVERYTHING, after: BigInt(after) as Ts, withoutIndexes });
+  return recent.rangesToScan({ regionId: REGION, range: EVERYTHING, after: BigInt(after) as Ts, withoutIndexes });
 }
 
 test('after a crash in a bulk load, a change feed that needs no index keys rescans only the end of the table', () => {
@@ -75,7 +75,7 @@ test('a subscriber that resumes from before a Raft snapshot rescans the whole re
   const recent = restored();
   recent.replaced(REGION);
   for (const ts of [20, 40]) {
-    recent.asking();
+    recent.beforeTsRequest();
     recent.note(BigInt(ts) as Ts);
     for (const asked of [recent, restarted(recent)]) assert.deepEqual(scanned(asked, 15), [EVERYTHING]);
     for (let id = 0; id < 40; id++) commit(recent, [row(1, id)], ts + 1);

@@ -68,7 +68,7 @@ test('only the ranges that are mostly garbage are chosen for compaction', async 
   assert.equal(ranges.length, 1);
   assert.equal(ranges[0]?.start, documents[0]);
   assert.ok(ranges.every(({ end }) => end >= documents[140]! && end < rows[2000]!));
-  assert.equal(deletions.areNew, false);
+  assert.equal(deletions.hasNewDeletions, false);
 });
 
 test('a manual compaction rewrites the last level in steps, and keeps the live keys', async (t) => {

@@ -308,7 +308,7 @@ test('a larger checkpoint lowers the maximum entry size, so that both fit into a
   );
   assert.ok(log.maxEntryBytes < alone);
   await log.settled();
-  assert.ok(log.maxEntryBytes <= log.roomBytes, 'the largest entry fits into an empty segment');
+  assert.ok(log.maxEntryBytes <= log.availableBytes, 'the largest entry fits into an empty segment');
   await log.close();
   await directory.remove();
 });

@@ -32,7 +32,7 @@ test('a follower with a full disk falls behind instead of failing, and catches u
   const full = nodes[1] ?? assert.fail();
   fill(full);
   for (let at = 0; at < 40; at++) await cluster.put(FIRST_REGION, `k${at % 4}`, 'v'.repeat(20_000));
-  await cluster.until('it is unfit to lead', () => full.store.health.leaderTrouble === 'disk-full');
+  await cluster.until('it is unfit to lead', () => full.store.health.leaderHealthProblem === 'disk-full');
   assert.equal(full.store.failure, undefined);
   assert.ok((full.store.region(FIRST_REGION)?.appliedIndex ?? 0) < leader.appliedIndex);
   full.machine.disk.capacityBytes = Number.MAX_SAFE_INTEGER;

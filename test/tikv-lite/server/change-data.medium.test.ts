@@ -20,8 +20,8 @@ async function write(
 ): Promise<void> {
   const txn = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: 1 << 24 });
   for (const [key, value] of Object.entries(values)) {
-    if (value === undefined) txn.delete(keyOf(key), txn.nextOrder());
-    else txn.put(keyOf(key), Buffer.from(value), txn.nextOrder());
+    if (value === undefined) txn.delete(keyOf(key), txn.nextWriteSequence());
+    else txn.put(keyOf(key), Buffer.from(value), txn.nextWriteSequence());
   }
   await txn.commit();
 }
@@ -75,7 +75,7 @@ test('a change feed over gRPC delivers a large transaction with values, old valu
   const names = Array.from({ length: 5000 }, (_, i) => `row${i}`);
   await write(cluster, { ...Object.fromEntries(names.map((name) => [name, name])), row18: undefined });
   await folding.subscription.reach(await storage.currentTs());
-  assert.equal(files.madeCount, 1);
+  assert.equal(files.createdCount, 1);
   assert.equal(files.fileCount, 0);
   const told = new Map(folding.told.slice(2).map((change) => [change.key, change]));
   assert.equal(told.size, 5000);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { localPdClient, type PdClient, PlacementDriver, type StoreDescriptor } from '../../../pd/index.ts';
 import type { Bootstrap } from '../../../tikv-lite/raftstore/open-store.ts';
-import { type JoinOptions, joinCluster, joined } from '../../../tikv-lite/server/join-cluster.ts';
+import { finishJoin, type JoinOptions, joinCluster } from '../../../tikv-lite/server/join-cluster.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const directory = '/store';
@@ -81,7 +81,7 @@ test('a directory of another cluster is rejected, and a completed join removes t
   await world.settle(joinCluster(joinOptions(machine, 'a', driver)));
   const other = await world.settle(PlacementDriver.open({ env: world.machine('pd-2'), directory: '/pd' }));
   await assert.rejects(world.settle(joinCluster(joinOptions(machine, 'a', other))), /belongs to cluster/);
-  await world.settle(joined(machine.disk, directory));
+  await world.settle(finishJoin(machine.disk, directory));
   assert.equal(await world.settle(machine.disk.readFile(`${directory}/JOIN`)), undefined);
-  await world.settle(joined(machine.disk, directory));
+  await world.settle(finishJoin(machine.disk, directory));
 });

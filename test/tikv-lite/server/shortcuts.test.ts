@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Key, NO_TS, Opened, realEnv, type TableId } from '../../../base/index.ts';
+import { type Key, NO_TS, ResourceStack, realEnv, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import { MemoryEngine, MemoryStore, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
@@ -30,7 +30,7 @@ async function insert(storage: Storage, keys: readonly Key[], writesNewKeys = fa
 
 /** Returns for each shortcut whether it was used. */
 async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record<string, boolean>> {
-  const opened = new Opened();
+  const opened = new ResourceStack();
   t.after(() => opened.close());
   const { path } = opened.add(await temporaryDirectory(), (it) => it.remove());
   const options = { directory: path, pdDirectory: join(path, 'pd'), address: '127.0.0.1:0', shortcuts };

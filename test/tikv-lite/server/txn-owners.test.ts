@@ -20,14 +20,14 @@ function start() {
 test('a transaction counts as abandoned some seconds after its connection ends, unless its client reconnects', async () => {
   const { world, owners, connect } = start();
   const broken = connect();
-  owners.belongs(FIRST, broken);
+  owners.assignOwner(FIRST, broken);
   broken.ended();
   broken.closed();
   await world.run(5000);
   assert.equal(owners.isAbandoned(FIRST), false);
   await world.run(2000);
   assert.equal(owners.isAbandoned(FIRST), true);
-  owners.belongs(FIRST, connect());
+  owners.assignOwner(FIRST, connect());
   assert.equal(owners.isAbandoned(FIRST), false);
 });
 
@@ -35,8 +35,8 @@ test('transactions count as abandoned 3 s after an abrupt disconnect, unless the
   const { world, owners, connect } = start();
   const [dead, older] = [connect(), new TxnOwner()];
   older.promises(false);
-  owners.belongs(FIRST, dead);
-  owners.belongs(2n as Ts, older);
+  owners.assignOwner(FIRST, dead);
+  owners.assignOwner(2n as Ts, older);
   for (const owner of [dead, older]) owner.closed();
   await world.run(2000);
   assert.equal(owners.isAbandoned(FIRST), false);
@@ -52,8 +52,8 @@ test('a client that supports shutdown messages counts as dead if its stream ends
   const { world, owners } = start();
   const [killed, leaving] = [new TxnOwner(), new TxnOwner()];
   for (const owner of [killed, leaving]) owner.promises(true, true);
-  owners.belongs(FIRST, killed);
-  owners.belongs(2n as Ts, leaving);
+  owners.assignOwner(FIRST, killed);
+  owners.assignOwner(2n as Ts, leaving);
   leaving.promises(false, true);
   for (const owner of [killed, leaving]) {
     owner.ended();
@@ -69,8 +69,8 @@ test('a client that supports shutdown messages counts as dead if its stream ends
 test('the transactions of a silent client count as abandoned after some seconds, but not while it sends heartbeats', async () => {
   const { world, owners, connect } = start();
   const [silent, alive] = [connect(), connect()];
-  owners.belongs(FIRST, silent);
-  owners.belongs(2n as Ts, alive);
+  owners.assignOwner(FIRST, silent);
+  owners.assignOwner(2n as Ts, alive);
   for (let second = 0; second < 7; second++) {
     await world.run(1000);
     alive.heard();
@@ -86,10 +86,10 @@ test('the transactions of a silent client count as abandoned after some seconds,
 test('finished transactions and those of clients without heartbeat support never count as abandoned', async () => {
   const { world, owners, connect } = start();
   const other = new TxnOwner();
-  owners.belongs(FIRST, other);
+  owners.assignOwner(FIRST, other);
   other.closed();
   const own = connect();
-  owners.belongs(2n as Ts, own);
+  owners.assignOwner(2n as Ts, own);
   owners.ended(2n as Ts);
   own.closed();
   await world.run(10_000);

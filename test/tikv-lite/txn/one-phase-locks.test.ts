@@ -56,10 +56,10 @@ test('one in-memory lock over many keys blocks the same reads as one lock per ke
     compare();
     for (const table of [together, apart]) table.retain({ start: keyAt(50), end: keyAt(300) });
     compare();
-    together.unguard(parts[0]!, 10n as Ts);
+    together.removeOnePhaseLock(parts[0]!, 10n as Ts);
     for (const key of parts[0]!) apart.withdraw(key);
     compare();
-    together.unguard(parts[1]!, 20n as Ts);
+    together.removeOnePhaseLock(parts[1]!, 20n as Ts);
     assert.equal(together.hasWritten, false);
   };
   fc.assert(fc.property(commits, reads, check), { numRuns: 200 });

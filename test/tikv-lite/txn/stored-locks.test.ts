@@ -28,7 +28,7 @@ test('a region stops tracking a transaction after shrinking to a key range with 
   }
   const range = { start: keyOf('b'), end: 'd' as Key };
   locks.retain(range);
-  await locks.shorten(
+  await locks.shrinkSpans(
     () => engine,
     () => range,
   );
@@ -40,11 +40,11 @@ test('the tracked lock range of a transaction shrinks as its locks are removed i
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
   locks.begin(lock.startTs, keyOf('d'));
   assert.deepEqual(
-    ['a', 'd', 'f'].map((key) => locks.mayHold(keyOf(key))),
+    ['a', 'd', 'f'].map((key) => locks.mayContain(keyOf(key))),
     [false, true, true],
   );
   for (const key of ['b', 'z']) locks.begin(lock.startTs, keyOf(key));
-  assert.ok(locks.mayHold(keyOf('d')), 'neither back nor beyond the end');
+  assert.ok(locks.mayContain(keyOf('d')), 'neither back nor beyond the end');
 });
 
 test('a lock scan reads only the key ranges of the requested transactions', async () => {

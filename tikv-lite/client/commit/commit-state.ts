@@ -12,7 +12,7 @@ import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-be
 import type { RangeLocks } from '../locks/range-locks.ts';
 import { type CommitTsUpperBound, MAX_REMOTE_VALUE_BYTES, MAX_VALUE_BYTES, TransactionError } from '../storage.ts';
 import type { ForeignKeyChecks } from '../tikv-locks/references.ts';
-import type { ManyMutations, Mutations, Writes } from './mutations.ts';
+import type { LargeMutationList, Mutations, Writes } from './mutations.ts';
 
 export interface CommittingTransaction extends Writes, TransactionStart {
   readonly context: ClientContext;
@@ -64,7 +64,7 @@ export class CommitState {
   readonly committing: CommittingTransaction;
   /** The mutations of a small transaction. A large one uses `many` instead. */
   readonly few: readonly Mutation[] | undefined;
-  readonly many: ManyMutations | undefined;
+  readonly many: LargeMutationList | undefined;
   readonly primary: Key;
   readonly backOff: BackOff;
   /** A request that decides the outcome may have been carried out although its reply was lost. */
@@ -131,7 +131,7 @@ export class CommitState {
       const resolution = await this.context.resolver.resolve(error.lock, NO_TS);
       if (resolution !== 'resolved') isAlive = true;
     }
-    await (isAlive ? this.backOff.wait('lock', 'a lock') : this.backOff.afterSettledLocks());
+    await (isAlive ? this.backOff.wait('lock', 'a lock') : this.backOff.afterResolvedLocks());
   }
 
   request(mutations: readonly Mutation[], mode: PrewriteRequestOptions): PrewriteRequest {

@@ -16,7 +16,7 @@ import { newBackOff } from '../client-context.ts';
 import { MAX_ONE_PHASE_INSERTS } from '../membuffer.ts';
 import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from '../storage.ts';
 import { type CommitResult, CommitState, type CommittingTransaction, FEW_COMMITTED_KEYS } from './commit-state.ts';
-import { largeMutationListOf, type ManyMutations, type Mutations, mutationsOf } from './mutations.ts';
+import { type LargeMutationList, largeMutationListOf, type Mutations, mutationsOf } from './mutations.ts';
 import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
@@ -71,7 +71,7 @@ export async function prepareTransaction(
 }
 
 /** Sorts the keys of a large transaction. If that is interrupted, the transaction is rolled back. */
-function sortMutations(committing: CommittingTransaction): Promise<ManyMutations> {
+function sortMutations(committing: CommittingTransaction): Promise<LargeMutationList> {
   const { context } = committing;
   const yieldPoint = async (): Promise<void> => {
     await yieldNow(context.timers);
@@ -88,7 +88,7 @@ function sortMutations(committing: CommittingTransaction): Promise<ManyMutations
  * Commits each batch as its own transaction. This is safe because the keys are not read until all are written, and are
  * not needed if the commit fails.
  */
-async function commitNewKeys(committing: CommittingTransaction, mutations: ManyMutations): Promise<CommitResult> {
+async function commitNewKeys(committing: CommittingTransaction, mutations: LargeMutationList): Promise<CommitResult> {
   let commitTs = committing.startTs;
   for (let at = 0; at < mutations.length; ) {
     const end = mutations.endOfPiece(at, NEW_KEYS_PER_CHUNK, ONE_PC_MAX_BYTES / 4);

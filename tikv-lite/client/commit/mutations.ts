@@ -16,7 +16,7 @@ export interface Writes {
 }
 
 /** The mutations of a large transaction. Some writes cancel out, so a slice may have fewer mutations than keys. */
-export interface ManyMutations {
+export interface LargeMutationList {
   /** The number of keys. */
   readonly length: number;
   slice(from: number, to: number): readonly Mutation[];
@@ -28,7 +28,7 @@ export interface ManyMutations {
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number;
 }
 
-export type Mutations = readonly Mutation[] | ManyMutations;
+export type Mutations = readonly Mutation[] | LargeMutationList;
 
 /** The number of locked keys looked up in packed writes between two yields. */
 const LOCKED_KEYS_PER_YIELD = 4096;
@@ -53,7 +53,7 @@ export function mutationsOf(writes: Writes): Mutation[] {
 }
 
 /** Sorts the keys of a large transaction, which must not write any more. */
-export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
+export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint): Promise<LargeMutationList> {
   const { packed } = writes.buffer;
   if (packed === undefined) return mutationsOfKeys(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
   const locked = writes.locked?.keys();
@@ -62,7 +62,7 @@ export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint
 }
 
 /** Presents the sorted mutations of a transaction with few keys, but much data, like those of a large one. */
-export function asLargeMutationList(mutations: readonly Mutation[]): ManyMutations {
+export function asLargeMutationList(mutations: readonly Mutation[]): LargeMutationList {
   return {
     length: mutations.length,
     slice: (from, to) => mutations.slice(from, to),
@@ -93,7 +93,7 @@ function markNextLockedKeys(packed: PackedWrites, rest: MapIterator<Key>): boole
 }
 
 /** Builds the mutations of sorted keys on demand. */
-function mutationsOfKeys(writes: Writes, keys: readonly Key[]): ManyMutations {
+function mutationsOfKeys(writes: Writes, keys: readonly Key[]): LargeMutationList {
   const { buffer, isPessimistic, locked } = writes;
   const mutationAt = (key: Key): Mutation | undefined => {
     const write = buffer.get(key);
@@ -115,7 +115,7 @@ function mutationsOfKeys(writes: Writes, keys: readonly Key[]): ManyMutations {
   };
 }
 
-class PackedMutations implements ManyMutations {
+class PackedMutations implements LargeMutationList {
   readonly #writes: Writes;
   readonly #packed: PackedWrites;
   readonly #sortedEntryIndexes: Int32Array;
@@ -151,7 +151,7 @@ class PackedMutations implements ManyMutations {
     const keys: Key[] = [];
     for (const entry of this.#sortedEntryIndexes.subarray(from, to)) {
       const isLocked = isPessimistic && this.#packed.isLocked(entry);
-      if (isLocked || !this.#packed.isInsertTakenBack(entry)) keys.push(this.#packed.keyOf(entry));
+      if (isLocked || !this.#packed.isInsertedThenDeleted(entry)) keys.push(this.#packed.keyOf(entry));
     }
     return keys;
   }

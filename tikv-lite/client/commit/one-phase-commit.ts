@@ -19,7 +19,7 @@ import { backOffAfterError, isRetryable, regionFailure, requestMayHaveExecuted }
 import type { RangeLocks } from '../locks/range-locks.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
 import type { CommitResult, CommitState } from './commit-state.ts';
-import { asLargeMutationList, type ManyMutations } from './mutations.ts';
+import { asLargeMutationList, type LargeMutationList } from './mutations.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
 
 /** The limit on the data of one request. Above it, the region would write locks anyway. */
@@ -55,7 +55,7 @@ export class OnePhaseCommit {
     if (!isPromise(located)) return this.#commitStartingAtRegion(located, few);
     return located.then(
       (first) => this.#commitStartingAtRegion(first, few),
-      (error: unknown) => this.#twoPhase.giveUp(error),
+      (error: unknown) => this.#twoPhase.excludeVoters(error),
     );
   }
 
@@ -65,13 +65,13 @@ export class OnePhaseCommit {
     if (end !== undefined && last >= end) return this.#twoPhase.run();
     if (this.#validatedTs !== undefined) return this.#prewrite(first, few, this.#validatedTs, undefined);
     const { ranges } = this.#state.committing;
-    const reads = ranges?.needsValidation === true ? ranges.readsFor([first]) : undefined;
+    const reads = ranges?.needsValidation === true ? ranges.readsForPrewrite([first]) : undefined;
     if (ranges?.needsValidation === true && reads === undefined) return this.#validateFirst(first, few, ranges);
     const minCommitTs = this.#state.context.oracle.getTs();
     if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs, reads);
     return minCommitTs.then(
       (late) => this.#prewrite(first, few, late, reads),
-      (error: unknown) => this.#twoPhase.giveUp(regionFailure(error)),
+      (error: unknown) => this.#twoPhase.excludeVoters(regionFailure(error)),
     );
   }
 
@@ -90,7 +90,7 @@ export class OnePhaseCommit {
         this.#validatedTs = commitTs;
       }
     } catch (error) {
-      return this.#twoPhase.giveUp(regionFailure(error));
+      return this.#twoPhase.excludeVoters(regionFailure(error));
     }
     return this.#validatedTs === undefined ? this.#twoPhase.run() : this.run();
   }
@@ -148,14 +148,14 @@ export class OnePhaseCommit {
     const isPassing = error?.kind === 'key-is-locked' || error?.kind === 'range-locked';
     if ((isPassing || this.#state.committing.ranges?.needsValidation === true) && this.#state.context.router.isRemote)
       this.#state.isOpen = true;
-    return this.#twoPhase.giveUp(this.#state.failureOf(error!));
+    return this.#twoPhase.excludeVoters(this.#state.failureOf(error!));
   }
 
   async #onPrewriteError(region: RegionService, error: unknown): Promise<CommitResult> {
     this.#state.noteFailure(error, true);
     // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
     if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
-    if (!isRetryable(error)) return this.#twoPhase.giveUp(regionFailure(error));
+    if (!isRetryable(error)) return this.#twoPhase.excludeVoters(regionFailure(error));
     this.#state.context.router.failed(region, error);
     return this.#retryAfter(backOffAfterError(error, this.#state.backOff));
   }
@@ -164,7 +164,7 @@ export class OnePhaseCommit {
     try {
       await wait;
     } catch (error) {
-      return this.#twoPhase.giveUp(error);
+      return this.#twoPhase.excludeVoters(error);
     }
     return this.run();
   }
@@ -179,7 +179,7 @@ export class OnePhaseCommit {
       state.noteFailure(error, true);
       // Two-phase commit repeats its requests until the region serves, and needs less room in the Raft log.
       const mayGoOn = error instanceof RegionError && !requestMayHaveExecuted(error);
-      if (!mayGoOn) return this.#twoPhase.giveUp(regionFailure(error));
+      if (!mayGoOn) return this.#twoPhase.excludeVoters(regionFailure(error));
     }
     if (commitTs === undefined) return this.#twoPhase.run();
     state.committing.buffer.release();
@@ -205,7 +205,7 @@ export class OnePhaseCommit {
     return commitTs;
   }
 
-  async #batchesOf(mutations: ManyMutations): Promise<readonly LargeCommitBatch[]> {
+  async #batchesOf(mutations: LargeMutationList): Promise<readonly LargeCommitBatch[]> {
     const state = this.#state;
     const batches: LargeCommitBatch[] = [];
     for (let at = 0; at < mutations.length; ) {

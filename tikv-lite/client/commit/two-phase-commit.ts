@@ -8,7 +8,16 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import { chain, type Key, type KeyRange, messageOf, NO_TS, reportIfBug, type Ts, within } from '../../../base/index.ts';
+import {
+  awaitWithTimeout,
+  chain,
+  type Key,
+  type KeyRange,
+  messageOf,
+  NO_TS,
+  reportIfBug,
+  type Ts,
+} from '../../../base/index.ts';
 import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
@@ -23,7 +32,7 @@ import { lockedRanges } from '../prepared-transactions.ts';
 import { endOfBatch, forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
 import { type PreparedLocks, TransactionError } from '../storage.ts';
 import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
-import { lockingKeys, type ManyMutations } from './mutations.ts';
+import { type LargeMutationList, lockingKeys } from './mutations.ts';
 
 /** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
 const ASYNC_COMMIT_MAX_KEYS = 256;
@@ -108,7 +117,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       await record({ startTs: committing.startTs, primary, keyCount: mutations.length, ranges });
       await this.#prewriteChunks({ isAsync: false, minCommitTs: NO_TS });
     } catch (error) {
-      await this.giveUp(regionFailure(error));
+      await this.excludeVoters(regionFailure(error));
     }
   }
 
@@ -124,7 +133,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
       minCommitTs = await this.#prewriteChunks({ isAsync, minCommitTs: lowest, reads });
     } catch (error) {
-      return this.giveUp(regionFailure(error));
+      return this.excludeVoters(regionFailure(error));
     }
     if (!this.#hasLocks) {
       this.#state.committing.buffer.release();
@@ -133,16 +142,17 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
     const { background, router, timers } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
-    this.#state.committing.ranges?.leaveToCommits(this.#prewrittenRegions, finished);
+    this.#state.committing.ranges?.deferReleaseToCommits(this.#prewrittenRegions, finished);
     await background.run(() => finished);
-    if (this.#state.many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
+    if (this.#state.many !== undefined && !router.isRemote)
+      await awaitWithTimeout(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
   }
 
   async #readsToValidate(): Promise<readonly RangeRead[] | undefined> {
     const { committing, few = [] } = this.#state;
     if (committing.ranges?.combinesRequests !== true) return undefined;
-    return committing.ranges.readsFor((await this.#batches(few)).map(({ region }) => region));
+    return committing.ranges.readsForPrewrite((await this.#batches(few)).map(({ region }) => region));
   }
 
   /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
@@ -159,7 +169,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return undefined;
   }
 
-  #endOfChunk(many: ManyMutations, from: number, localKeys: number): number {
+  #endOfChunk(many: LargeMutationList, from: number, localKeys: number): number {
     const { keys, bytes, atOnce } = this.#batchLimits;
     if (this.#state.context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
     return many.endOfPiece(from, localKeys, bytes);
@@ -235,7 +245,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         try {
           await backOffOrThrow(this.#state.context.router, region, error, backOff);
         } catch (failure) {
-          return this.giveUp(failure);
+          return this.excludeVoters(failure);
         }
         continue;
       }
@@ -249,7 +259,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         continue;
       }
       this.#state.isOpen = mayHaveWritten(done.error);
-      return this.giveUp(keyFailure(done.error));
+      return this.excludeVoters(keyFailure(done.error));
     }
   }
 
@@ -300,7 +310,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   }
 
   /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
-  #forEachChunk(many: ManyMutations, work: (piece: MutationChunk) => Promise<void>): Promise<void> {
+  #forEachChunk(many: LargeMutationList, work: (piece: MutationChunk) => Promise<void>): Promise<void> {
     /** The start offsets of the slices in progress. */
     const open = new Set<number>();
     let at = 0;
@@ -322,7 +332,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   // Failure handling.
 
   /** Rolls back and throws, unless the transaction turns out to be committed. */
-  async giveUp(error: unknown): Promise<CommitResult> {
+  async excludeVoters(error: unknown): Promise<CommitResult> {
     if (this.#state.isOpen) {
       const commitTs = await this.#resolveOutcome(error);
       if (commitTs !== undefined) {
@@ -370,7 +380,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   }
 
   /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
-  #removeLocks(many: ManyMutations, backOff: BackOff): Promise<void> {
+  #removeLocks(many: LargeMutationList, backOff: BackOff): Promise<void> {
     const { startTs } = this.#state.committing;
     return this.#forEachChunk(many, ({ start, end, from }) =>
       forEachRegion(this.#state.context, many.keys(start, end), backOff, (region, keys) =>

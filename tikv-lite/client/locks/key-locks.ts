@@ -149,7 +149,7 @@ export class KeyLocks implements LockPrefetcher {
     const own = new Set(locked);
     const keys = locking.keys.filter((key) => (encounteredSharedLock(locking) ? !own.has(key) : readers.has(key)));
     const lockedTs = [...readers.values()].reduce(maxOfTs);
-    await this.#owner.openRangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
+    await this.#owner.openRangeLocks().joinSharedLocks(keys, lockedTs, { readTs, waitTimeoutMs });
     if (returnValues === true)
       for (const [key, value] of await this.#transaction.currentReader(readTs).batchGet(keys)) values.set(key, value);
     return { locked: locked.concat(onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys), values };
@@ -378,7 +378,7 @@ export class KeyLocks implements LockPrefetcher {
         probes = false;
         metRangeLock ||= kind === 'range-locked';
       },
-      mayHold: () => {
+      mayContain: () => {
         mayHold = true;
       },
     });

@@ -37,7 +37,7 @@ export interface LockRequest<Reply> {
   /** Returns what the transaction wants of a key on which the request is blocked. */
   modeAt(key: Key): LockWaitState['mode'];
   /** Called if a request may have been granted although its response was lost. */
-  mayHold?(): void;
+  mayContain?(): void;
   /** Called for each reply that names another transaction's lock. */
   blocked?(kind: LockConflictError['kind']): void;
 }
@@ -108,7 +108,7 @@ export class LockWaiter {
           reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
-          if (requestMayHaveExecuted(error)) request.mayHold?.();
+          if (requestMayHaveExecuted(error)) request.mayContain?.();
           router.failed(region, error);
           await this.until(backOffAfterError(error, backOff));
           this.#checkInterrupted?.();
@@ -134,7 +134,7 @@ export class LockWaiter {
         }
         // The stores themselves remove the range locks of dead transactions.
         if (blocked.kind === 'key-is-locked' && (await resolver.resolve(blocked.lock, NO_TS)) === 'resolved') {
-          await backOff.afterSettledLocks();
+          await backOff.afterResolvedLocks();
           continue;
         }
         if (skipsAt !== undefined) return undefined;

@@ -6,6 +6,7 @@
 
 import {
   type ActiveFeatures,
+  awaitWithTimeout,
   chain,
   isPromise,
   type Key,
@@ -15,7 +16,6 @@ import {
   reportIfBug,
   type Ts,
   type ValueOrPromise,
-  within,
 } from '../../../base/index.ts';
 import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
 import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
@@ -161,7 +161,7 @@ export class RangeLocks {
    * Relies on keys that other readers have locked, in place of locking them. `lockedTs` is the newest for_update_ts of
    * those locks. Throws TransactionError 'write-conflict' if one of the keys has changed since `options.readTs`.
    */
-  async joinReaders(keys: readonly Key[], lockedTs: Ts, options: RangeLockOptions): Promise<void> {
+  async joinSharedLocks(keys: readonly Key[], lockedTs: Ts, options: RangeLockOptions): Promise<void> {
     const ranges = [...new Set(keys)].sort().map((start) => ({ start, end: nextKey(start) }));
     const locks = ranges.map((range) => ({ range, mode: 'shared' as const }));
     if ((await this.lock(locks, options)) !== undefined)
@@ -219,7 +219,7 @@ export class RangeLocks {
   }
 
   /** Writes were undone, so the commit may not reach every region that has an intent. */
-  writesUndone(): void {
+  onWritesRolledBack(): void {
     if (this.#requestedRanges.size > 0) this.#holdsOnlyWriteIntents = false;
   }
 
@@ -295,7 +295,7 @@ export class RangeLocks {
   }
 
   /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */
-  readsFor(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
+  readsForPrewrite(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
     const { context, areLocked } = this.#dependencies;
     if (!areLocked || this.held.size > MAX_READS_IN_PREWRITE) return undefined;
     const reads = this.held.reads();
@@ -315,7 +315,7 @@ export class RangeLocks {
   }
 
   /** Leaves the release of the locks in `regions` to commit requests, which report to `committedIn`. */
-  leaveToCommits(regions: readonly KeyRange[], finished: Promise<void>): void {
+  deferReleaseToCommits(regions: readonly KeyRange[], finished: Promise<void>): void {
     if (this.combinesRequests) this.#pendingRegionCommits = { regions, finished };
   }
 
@@ -340,7 +340,7 @@ export class RangeLocks {
       if (this.#unansweredScans === 0) return released;
       return chain(
         context.background.run(() => released),
-        () => within(context.timers, UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS, released),
+        () => awaitWithTimeout(context.timers, UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS, released),
       );
     }
     const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));

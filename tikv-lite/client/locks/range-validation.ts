@@ -109,7 +109,7 @@ export async function readUnlockedPage(
     const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, new Set([startTs]));
     if (!(page instanceof LockedRead)) return page;
     if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw keyChangedError(page.lock.key);
-    await backOff.afterSettledLocks();
+    await backOff.afterResolvedLocks();
   }
 }
 

@@ -44,7 +44,7 @@ export class TransactionLocks implements TransactionRangeLocks {
   readonly #lockWaitTimeoutMs: (() => number) | undefined;
   keyLocks: KeyLocks | undefined;
   rangeLocks: RangeLocks | undefined;
-  /** The keys that were first written since the last `announceWrites`. */
+  /** The keys that were first written since the last `flushWriteIntents`. */
   #unsentWriteIntents: Key[] = [];
   #sentWriteIntentCount = 0;
   sharesKeys = false;
@@ -113,7 +113,7 @@ export class TransactionLocks implements TransactionRangeLocks {
     this.#sentWriteIntentCount++;
   }
 
-  announceWrites(): ValueOrPromise<void> {
+  flushWriteIntents(): ValueOrPromise<void> {
     // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
     const locksWrites = this.context.isTikv && !this.sharesKeys;
     if (this.#unsentWriteIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;

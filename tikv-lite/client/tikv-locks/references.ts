@@ -119,7 +119,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
       ]);
       // A parent may have been deleted after `earlyTs`, but not after a timestamp that follows its probe.
       const ts = changed.length === 0 ? earlyTs : await context.oracle.getTs();
-      const reader = new SnapshotReader(context, ts).bypassing(startTs);
+      const reader = new SnapshotReader(context, ts).bypassLocksOf(startTs);
       await Promise.all([
         inParallel(changed, PARALLEL_CHECKS, async (key) => {
           if ((await reader.get(key)) === undefined) throw parentRowRemovedError(key);
@@ -151,7 +151,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
         if (isUnchanged || error.kind === 'write-conflict') return;
         if (error.kind !== 'key-is-locked') throw keyFailure(error);
         if (error.lock.kind !== 'delete') return;
-        if (await this.#isResolved(error.lock)) await backOff.afterSettledLocks();
+        if (await this.#isResolved(error.lock)) await backOff.afterResolvedLocks();
         else if (context.clock.monotonicMs() < deadlineMs) await backOff.wait('lock', 'a lock');
         else throw parentRowRemovedError(key);
       }

@@ -177,7 +177,7 @@ class DagTranslator {
 
   /** The count is at least 1, because TiKV panics on a limit of 0. The gateway applies the limit again. */
   #limitRowCount({ count, offset }: DagLimit | DagTopN): number {
-    const numberOf = (each: Expression | undefined): number => Number(each ? this.#expressions.fixedValue(each) : 0);
+    const numberOf = (each: Expression | undefined): number => Number(each ? this.#expressions.constantValue(each) : 0);
     return Math.min(Math.max(1, numberOf(count) + numberOf(offset)), Number.MAX_SAFE_INTEGER);
   }
 

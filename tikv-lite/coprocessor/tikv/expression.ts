@@ -89,14 +89,14 @@ export class ExpressionTranslator {
     if (expression.kind === 'call') return this.#translateCall(expression, depth + 1);
     const type = tikvTypeOf(expression.type);
     if (expression.kind === 'column') return columnAt(this.columns?.[expression.index]?.position ?? 0, type);
-    const value = this.fixedValue(expression);
+    const value = this.constantValue(expression);
     if (value !== null && expression.type.name === 'timestamp')
       return constant(this.#convertToUtc(value, utcOfInstant), type);
     return constant(typeof value === 'string' ? Buffer.from(value, 'utf8') : value, type);
   }
 
   /** Returns the value of a constant or a parameter. */
-  fixedValue(expression: Expression): Datum {
+  constantValue(expression: Expression): Datum {
     if (!isFixed(expression) || expression.type.class === 'json') throwUnsupported('a computed constant');
     if (expression.kind === 'parameter' && expression.mayFail === true) throwUnsupported('a subquery that may fail');
     const value =
@@ -216,7 +216,8 @@ export class ExpressionTranslator {
     if (args.every(({ type }) => type.name === 'timestamp')) return args.map((arg) => this.value(arg, depth));
     if (args.filter((arg) => !isFixed(arg)).length !== 1) throwUnsupported('a comparison of local times');
     return args.map((arg) => {
-      if (isFixed(arg)) return constant(this.#convertToUtc(this.fixedValue(arg), utcOfLocalTime), tikvTypeOf(arg.type));
+      if (isFixed(arg))
+        return constant(this.#convertToUtc(this.constantValue(arg), utcOfLocalTime), tikvTypeOf(arg.type));
       const timestamp = localTimeOperand(arg) ?? arg;
       if (timestamp.type.name !== 'timestamp' || isFixed(timestamp)) throwUnsupported('a comparison of local times');
       return this.value(timestamp, depth);
@@ -236,7 +237,7 @@ export class ExpressionTranslator {
     const members = column.type.elements.length;
     const isPlain = node.name !== '<=>' && (node.name !== 'like' || node.args.length === 2);
     if (!isPlain || operand?.type.class !== 'string' || members > MAX_ENUM_MEMBERS) return undefined;
-    for (const arg of node.args) if (arg !== operand) this.fixedValue(arg);
+    for (const arg of node.args) if (arg !== operand) this.constantValue(arg);
     const stored = this.value(column);
     if (this.#execution === undefined) return call('is null', [stored]);
 
@@ -258,7 +259,7 @@ export class ExpressionTranslator {
   #widenedConstant(operand: Expression, type: FieldType): Expression {
     const isExact = operand.type.class === 'int' || operand.type.class === 'decimal';
     if (!isExact || type.class !== 'decimal') throwUnsupported('an explicit cast');
-    const value = this.fixedValue(operand);
+    const value = this.constantValue(operand);
     if (value === null) return constant(null, tikvTypeOf(type));
     const decimal = value instanceof Decimal ? value : Decimal.fromInt(value as number | bigint);
     const fits = decimal.scale <= type.scale && decimal.integerDigits <= type.length - type.scale;

@@ -71,7 +71,7 @@ export abstract class Cursor implements KeySlice {
     this.state = 'end';
   }
 
-  protected standAt({ view, places }: PackedEntries, entry: number): void {
+  protected positionAt({ view, places }: PackedEntries, entry: number): void {
     this.view = view;
     this.keyStart = places[ENTRY_OFFSETS * entry]!;
     this.keyEnd = places[ENTRY_OFFSETS * entry + 1]!;

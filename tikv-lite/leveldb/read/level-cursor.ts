@@ -7,7 +7,7 @@ import { ENTRY_OFFSETS, findEntry, gallopToKey, type KeySlice } from '../../kv/e
 import type { ReadLatency } from '../read-latency.ts';
 import type { Slab } from './block-cache.ts';
 import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
-import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
+import { releaseBlocks, type SstableReader, type StoredBlocks } from './table.ts';
 import type { Level, TableSpan } from './version.ts';
 
 const MAX_READ_BYTES = 256 << 10;
@@ -98,7 +98,7 @@ export class LevelCursor extends Cursor {
     this.#blockIndex = step > 0 ? this.#firstBlock : this.#lastBlock;
   }
 
-  #enterBlock(table: Table, cached: Slab): void {
+  #enterBlock(table: SstableReader, cached: Slab): void {
     const { step } = this.request;
     const block = this.#blockIndex;
     const startPlace = block === this.#firstBlock ? this.request.startPlace : undefined;
@@ -118,7 +118,7 @@ export class LevelCursor extends Cursor {
   #moveToEntry(entry: number): void {
     this.#entryIndex = entry;
     if (entry >= this.#firstEntry && entry < this.#endEntry) {
-      this.standAt(this.#slab!, entry);
+      this.positionAt(this.#slab!, entry);
       return;
     }
     this.state = 'unloaded';
@@ -129,7 +129,7 @@ export class LevelCursor extends Cursor {
   }
 
   /** Reads the current block, and the following ones that are in the range and not cached. */
-  #readBlocks(table: Table): Promise<void> | undefined {
+  #readBlocks(table: SstableReader): Promise<void> | undefined {
     const { index } = table;
     const { step } = this.request;
     let [first, end] = [this.#blockIndex, this.#blockIndex + 1];

@@ -9,7 +9,7 @@ import { type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from
 import { levelsOf, type Manifest, type ManifestTable, ManifestTailer } from '../recovery/manifest.ts';
 import { DamagedTableError } from '../sstable/sstable.ts';
 import { BlockCache } from './block-cache.ts';
-import { Table, type TableContext } from './table.ts';
+import { SstableReader, type TableContext } from './table.ts';
 import { Version } from './version.ts';
 
 export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
@@ -37,7 +37,7 @@ export class LiveTables {
   readonly cache: BlockCache;
   readonly #options: LiveTablesOptions;
   readonly #manifest: ManifestTailer;
-  readonly #openSstables = new Map<string, Table>();
+  readonly #openSstables = new Map<string, SstableReader>();
   /** The current version, and older ones that readers still hold. */
   readonly #versions = new Set<Version>();
   #current: Version;
@@ -138,7 +138,7 @@ export class LiveTables {
       if (this.#openSstables.has(table.name)) continue;
       try {
         const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
-        this.#openSstables.set(table.name, await Table.open(file, table, { cache: this.cache, latency }));
+        this.#openSstables.set(table.name, await SstableReader.open(file, table, { cache: this.cache, latency }));
       } catch (error) {
         if (error instanceof DiskError && error.code === 'ENOENT') return table;
         throw error;
@@ -148,7 +148,7 @@ export class LiveTables {
   }
 
   /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
-  async #divideCacheBudget(tables: readonly Table[]): Promise<void> {
+  async #divideCacheBudget(tables: readonly SstableReader[]): Promise<void> {
     const { cacheBytes } = this.#options;
     let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
     const limitBytes = Math.max(cacheBytes * METADATA_CACHE_SHARE, usedBytes + cacheBytes * MIN_CACHE_SHARE);
@@ -170,7 +170,7 @@ export class LiveTables {
     return version;
   }
 
-  #usedTables(): ReadonlySet<Table> {
+  #usedTables(): ReadonlySet<SstableReader> {
     return new Set([...this.#versions].flatMap((version) => version.levels.flat()));
   }
 

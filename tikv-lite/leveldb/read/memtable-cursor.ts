@@ -45,7 +45,7 @@ export class MemtableCursor extends Cursor {
     ) {
       this.#entry = memtable.visibleEntry(newest, this.#visibleEntryCount);
       if (this.#entry === NO_ENTRY) continue;
-      this.standAt(memtable.chunkOf(this.#entry), this.#entry);
+      this.positionAt(memtable.chunkOf(this.#entry), this.#entry);
       return;
     }
     this.state = 'end';

@@ -65,7 +65,7 @@ function appendUndecodedBlock(slab: Slab, contents: Uint8Array): number {
   return header;
 }
 
-export class Table {
+export class SstableReader {
   readonly name: string;
   readonly sizeBytes: number;
   readonly smallestKey: Key;
@@ -79,11 +79,11 @@ export class Table {
   readonly #slabIds: Float64Array;
   readonly #blockHeaderIndexes: Uint16Array;
 
-  static async open(file: DiskFile, listed: ManifestTable, context: TableContext): Promise<Table> {
+  static async open(file: DiskFile, listed: ManifestTable, context: TableContext): Promise<SstableReader> {
     try {
       const { index, filter } = await readMetadata(file, listed.sizeBytes);
       const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
-      return new Table(file, listed, context, new TableIndex(index, prefixLength), filter);
+      return new SstableReader(file, listed, context, new TableIndex(index, prefixLength), filter);
     } catch (error) {
       await file.close();
       throw new DamagedTableError(describeCorruption(error), listed.name);
@@ -134,8 +134,8 @@ export class Table {
     return key > this.largestKey ? this.index.blocks - 1 : this.index.blockOf(place, likely);
   }
 
-  mayHold(block: number, hash: number): boolean {
-    return this.#filter?.mayHold(this.index.offsetOf(block), hash) !== false;
+  mayContain(block: number, hash: number): boolean {
+    return this.#filter?.mayContain(this.index.offsetOf(block), hash) !== false;
   }
 
   /** Returns the slab that holds the block. It is valid until the next block is loaded. */

@@ -2,10 +2,10 @@
 
 import { type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
 import { scratchSliceOf } from './key-place.ts';
-import type { Table } from './table.ts';
+import type { SstableReader } from './table.ts';
 
 /** Tables in key order that do not overlap. Each table of LevelDB's level 0 is a level of its own here. */
-export type Level = readonly Table[];
+export type Level = readonly SstableReader[];
 
 export class Version {
   /** The level with the newest writes first. */
@@ -59,7 +59,7 @@ export function tablesIn(level: Level, { start, end }: KeyRange): TableSpan | un
   return first < after ? { level, first, last: after - 1 } : undefined;
 }
 
-function fractionBeforeKey(table: Table, key: Key): number {
+function fractionBeforeKey(table: SstableReader, key: Key): number {
   if (key > table.largestKey) return 1;
   const { index } = table;
   return index.offsetOf(table.blockOf(key, scratchSliceOf(key))) / index.offsetOf(index.blocks);

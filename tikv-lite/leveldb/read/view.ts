@@ -26,7 +26,7 @@ import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { type MergeStepResult, MergingIterator } from './merge.ts';
 import { PairList, valueAt } from './pair-list.ts';
-import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
+import { releaseBlocks, type SstableReader, type StoredBlocks } from './table.ts';
 import { firstTableFrom, tablesIn, type Version } from './version.ts';
 
 export interface ViewContext {
@@ -40,10 +40,10 @@ const MAX_EXPECTED_PAIRS = 1024;
 /** A lookup that has to read a block before it can continue at `level`. */
 class CacheMiss {
   readonly level: number;
-  readonly table: Table;
+  readonly table: SstableReader;
   readonly block: number;
 
-  constructor(level: number, table: Table, block: number) {
+  constructor(level: number, table: SstableReader, block: number) {
     this.level = level;
     this.table = table;
     this.block = block;
@@ -123,7 +123,7 @@ export class LsmReadView {
       if (at === tables.length || key < tables[at]!.smallestKey) continue;
       const table = tables[at]!;
       const block = table.blockOf(key, place);
-      if (!table.mayHold(block, hash)) continue;
+      if (!table.mayContain(block, hash)) continue;
       const slab = table.cached(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
       const value = findValueInBlock(slab, table, block, place);
@@ -184,7 +184,12 @@ export class LsmReadView {
 }
 
 /** Returns undefined for a deletion, and null if the block does not have the key. */
-function findValueInBlock(cached: Slab, table: Table, block: number, key: KeySlice): Uint8Array | undefined | null {
+function findValueInBlock(
+  cached: Slab,
+  table: SstableReader,
+  block: number,
+  key: KeySlice,
+): Uint8Array | undefined | null {
   const { slab, first, end } = table.entries(block, cached, key, key);
   const entry = findEntry(slab, key, first, end);
   return entry < end && compareEntry(slab, entry, key, 0) === 0 ? valueAt(slab, entry) : null;

@@ -7,7 +7,7 @@ import { type Key, keyFromBytes, type Timers } from '../../../base/index.ts';
 import type { BoundedRange } from '../../kv/key-tree.ts';
 import { damagedFileError } from '../checksums/damage-marker.ts';
 import { BlockCache } from '../read/block-cache.ts';
-import { Table } from '../read/table.ts';
+import { SstableReader } from '../read/table.ts';
 import { Version } from '../read/version.ts';
 import { LsmReadView } from '../read/view.ts';
 import { ReadLatency } from '../read-latency.ts';
@@ -36,12 +36,12 @@ export async function readStoredRange(
 ): Promise<StoredRange> {
   const context = { cache: new BlockCache(0), latency: new ReadLatency(), timers };
   const overlapping = tables.filter((table) => table.largestKey >= range.start && table.smallestKey < range.end);
-  const opened = new Map<string, Table>();
+  const opened = new Map<string, SstableReader>();
   const flushed = new Map<Key, Uint8Array>();
   try {
     for (const table of overlapping) {
       const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
-      opened.set(table.name, await Table.open(file, table, context));
+      opened.set(table.name, await SstableReader.open(file, table, context));
     }
     const levels = levelsOf(overlapping).map((level) => level.map(({ name }) => opened.get(name)!));
     const view = new LsmReadView(context, [], new Version(levels, () => {}));

@@ -35,7 +35,7 @@ export class BloomFilter {
   }
 
   /** Returns false if the block at this file offset certainly does not hold the key with this hash. */
-  mayHold(blockOffset: number, hash: number): boolean {
+  mayContain(blockOffset: number, hash: number): boolean {
     const view = this.#view;
     const at = this.#offsetArrayStart + 4 * Math.floor(blockOffset / this.#bytesPerFilter);
     if (at >= this.#offsetArrayEnd) return true;

@@ -87,7 +87,7 @@ function pushMinCommitTs(reader: MvccReader, request: CheckTxnStatusRequest, loc
   if (isInTheWay && mayRewriteLock(lock, currentTs)) {
     const above = (callerStartTs + 1n) as Ts;
     current = { ...lock, minCommitTs: currentTs > above ? currentTs : above };
-    changes.putLock(key, reader.wholeLock(key, current));
+    changes.putLock(key, reader.lockWithValue(key, current));
   }
   const isPushed = (callerStartTs !== NO_TS && current.minCommitTs > callerStartTs) || callerStartTs === MAX_TS;
   const action = isPushed ? 'min-commit-ts-pushed' : 'no-action';

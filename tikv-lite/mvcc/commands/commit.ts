@@ -82,7 +82,7 @@ export function commitKey(
   }
   if (commitTs < lock.minCommitTs)
     return { kind: 'commit-ts-expired', key, minCommitTs: lock.minCommitTs, attemptedTs: commitTs };
-  if (lock.kind !== 'pessimistic') writeVersion(reader, changes, key, reader.wholeLock(key, lock), commitTs);
+  if (lock.kind !== 'pessimistic') writeVersion(reader, changes, key, reader.lockWithValue(key, lock), commitTs);
   changes.removeLock(key, lock);
   return undefined;
 }

@@ -50,7 +50,7 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
 export function ingestFixedWidth(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
   if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
   const changes = new Changes();
-  changes.putOldEntries(pairs);
+  changes.putIngestedEntries(pairs);
   return changes;
 }
 

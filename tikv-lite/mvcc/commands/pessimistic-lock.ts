@@ -197,6 +197,6 @@ export function txnHeartBeat(reader: MvccReader, request: TxnHeartBeatRequest): 
   const mayRaise = lock.generation > 0 && !usesAsyncCommit(lock);
   const minCommitTs = mayRaise ? maxOfTs(lock.minCommitTs, request.minCommitTs ?? NO_TS) : lock.minCommitTs;
   if (ttlMs !== lock.ttlMs || minCommitTs !== lock.minCommitTs)
-    changes.putLock(primary, reader.wholeLock(primary, { ...lock, ttlMs, minCommitTs }));
+    changes.putLock(primary, reader.lockWithValue(primary, { ...lock, ttlMs, minCommitTs }));
   return { kind: 'ok', ttlMs, changes };
 }

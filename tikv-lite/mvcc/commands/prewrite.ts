@@ -418,7 +418,10 @@ class Prewrite {
       ttlMs: Math.max(request.lockTtlMs, own?.ttlMs ?? 0),
       value: mutation.op === 'put' || mutation.op === 'insert' ? mutation.value : undefined,
       forUpdateTs: maxOfTs(request.forUpdateTs, own?.forUpdateTs ?? NO_TS),
-      minCommitTs: maxOfTs(maxOfTs(promised, request.minCommitTs), own?.minCommitTs ?? this.#aboveNewest(outcome)),
+      minCommitTs: maxOfTs(
+        maxOfTs(promised, request.minCommitTs),
+        own?.minCommitTs ?? this.#minCommitTsAboveNewest(outcome),
+      ),
       txnSize: request.txnSize,
       generation: request.generation ?? 0,
       secondaries: request.secondaries === undefined ? undefined : isPrimary ? request.secondaries : [],
@@ -429,7 +432,7 @@ class Prewrite {
   /**
    * Returns the smallest commit_ts that keeps the versions of an unlocked key in order, if its newest version was read.
    */
-  #aboveNewest({ newest }: WritableMutation): Ts {
+  #minCommitTsAboveNewest({ newest }: WritableMutation): Ts {
     if (!this.#isPessimistic || newest === undefined || newest === 'unread') return NO_TS;
     const newestTs = commitTsOf(newest);
     return newestTs > this.#request.startTs ? ((newestTs + 1n) as Ts) : NO_TS;

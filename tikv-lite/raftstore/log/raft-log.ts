@@ -6,7 +6,7 @@
  * time. After a failed write, the log cannot be used until it is reopened, because its contents on disk are unknown.
  *
  * Disk space is reserved in advance, so an accepted proposal never fails on a full disk. A spare segment is prepared
- * before the current one is full, and `roomBytes` reports how many more bytes can be accepted.
+ * before the current one is full, and `availableBytes` reports how many more bytes can be accepted.
  *
  * An old segment is deleted once all its entries are truncated and a newer checkpoint exists. The truncation points and
  * hard states that it holds are first written again to the current segment (`stateItems`).
@@ -84,7 +84,7 @@ export class RaftLog {
   }
 
   /** Whether anything is known of a region, without making a log for it. */
-  knows(regionId: RegionId): boolean {
+  hasRegion(regionId: RegionId): boolean {
     return this.#regions.has(regionId);
   }
 
@@ -92,12 +92,12 @@ export class RaftLog {
    * Returns whether the region's log has a starting point, which means that its replica is or was initialized. An
    * uninitialized replica has at most votes.
    */
-  isFounded(regionId: RegionId): boolean {
-    return this.knows(regionId) && this.region(regionId).truncatedIndex > 0;
+  isInitialized(regionId: RegionId): boolean {
+    return this.hasRegion(regionId) && this.region(regionId).truncatedIndex > 0;
   }
 
   /** The bytes of entries that can be accepted now with guaranteed disk space. */
-  get roomBytes(): number {
+  get availableBytes(): number {
     if (this.#failure !== undefined) return 0;
     const segment = this.#spareSegment ?? this.#currentSegment();
     return Math.max(0, segment.remainingBytes - RESERVE_BYTES - 2 * this.#checkpointBytes);
@@ -162,7 +162,7 @@ export class RaftLog {
     await this.#options.disk.remove(path);
   }
 
-  /** Whether the spare segment is ready, so that `roomBytes` is at its maximum. */
+  /** Whether the spare segment is ready, so that `availableBytes` is at its maximum. */
   get hasSpare(): boolean {
     return this.#spareSegment !== undefined;
   }
@@ -216,7 +216,7 @@ export class RaftLog {
   }
 
   /** Regions that have entries in segments older than the newest `count`, which are therefore kept. */
-  regionsBehind(count: number): ReadonlySet<RegionId> {
+  regionsInOldSegments(count: number): ReadonlySet<RegionId> {
     const regions = new Set<RegionId>();
     for (const { id, lastIndexes } of this.#segments) {
       if (id > this.#currentSegment().id - count) break;

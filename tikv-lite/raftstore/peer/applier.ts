@@ -30,7 +30,10 @@ import type { Proposals } from './proposals.ts';
 export interface ApplyingReplica extends Omit<PeerView, 'applier'> {
   readonly statistics: Pick<PeerStatistics, 'flow' | 'noteWritten'>;
   /** The target of a merge calls these on the source. */
-  readonly applier: { catchUp(command: CommitMergeCommand, batch: ApplyBatch): boolean; yieldAt(commit: number): void };
+  readonly applier: {
+    catchUp(command: CommitMergeCommand, batch: ApplyBatch): boolean;
+    markMerged(commit: number): void;
+  };
 }
 
 export interface ApplierDependencies {
@@ -55,7 +58,7 @@ export class Applier<R extends ApplyingReplica> {
   mergeState: MergeState | undefined;
   /** Committed entries that wait for the source replica of a merge. */
   #backlog: readonly Entry[] = [];
-  #hasYielded = false;
+  #isMerged = false;
   /** The end of the log at startup. While entries up to it are replayed, the engine may already have later writes. */
   readonly #replayedIndex: number;
 
@@ -96,9 +99,9 @@ export class Applier<R extends ApplyingReplica> {
   }
 
   /** Marks the region as merged, after which it applies nothing. */
-  yieldAt(commit: number): void {
+  markMerged(commit: number): void {
     assert(this.mergeState?.commit === commit, 'a region that is taken over was stopped');
-    this.#hasYielded = true;
+    this.#isMerged = true;
   }
 
   /** Whether committed entries wait for the source replica of a merge. This happens only during log replay. */
@@ -113,7 +116,7 @@ export class Applier<R extends ApplyingReplica> {
 
   /** Applies committed entries, skipping those that are already applied or queued. */
   apply(entries: readonly Entry[], batch: ApplyBatch): void {
-    if (this.#hasYielded || (entries.length === 0 && !this.isBlocked)) return;
+    if (this.#isMerged || (entries.length === 0 && !this.isBlocked)) return;
     const { queuedIndex } = this;
     const fresh = entries[0]?.index === queuedIndex + 1 ? entries : entries.filter(({ index }) => index > queuedIndex);
     assert(fresh.length === 0 || fresh[0]?.index === queuedIndex + 1, 'entries are applied without a gap');
@@ -250,7 +253,7 @@ export class Applier<R extends ApplyingReplica> {
   #applyCommitMerge(command: CommitMergeCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
     const region = regionAfterMerge(this.region, command.source);
     const source = defined(this.#host.peers.get(command.source.regionId), 'the source of a merge is here');
-    source.applier.yieldAt(command.commit);
+    source.applier.markMerged(command.commit);
     this.region = region;
     batch.effects.push(() => {
       this.#host.changes.regionMerged(source, this.#peer, region);

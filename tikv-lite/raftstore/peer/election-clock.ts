@@ -42,7 +42,7 @@ export class ElectionClock {
   }
 
   /** Called at every tick. Returns whether a pre-candidate should repeat its pre-vote. */
-  asksAgain(isAsking: boolean): boolean {
+  shouldRetryPreVote(isAsking: boolean): boolean {
     if (!isAsking) {
       this.#voteRetries = 0;
       this.#ticksUntilRetry = 0;

@@ -36,7 +36,7 @@ export class ForceLeader {
   }
 
   /** Stands for election without the members on these stores. */
-  leadWithout(stores: ReadonlySet<StoreId>): void {
+  campaignWithoutStores(stores: ReadonlySet<StoreId>): void {
     this.#failedStores = stores;
     this.membersChanged();
     if (!this.#replica.isLeader) this.#node.campaign();
@@ -45,7 +45,7 @@ export class ForceLeader {
   membersChanged(): void {
     if (this.#failedStores.size === 0) return;
     this.#lostPeerIds = new Set(this.#lostMembers().map(({ peerId }) => peerId));
-    this.#node.goOnWithout(this.#lostPeerIds);
+    this.#node.excludeLostVoters(this.#lostPeerIds);
     if (this.#lostPeerIds.size === 0) this.#failedStores = NO_STORES;
   }
 

@@ -34,16 +34,16 @@ export class LeaderLease {
   }
 
   get isHeld(): boolean {
-    return this.#node.isLeader && !this.isHandedOver && this.#nowMs() < this.#expiresAtMs;
+    return this.#node.isLeader && !this.isRevokedForTransfer && this.#nowMs() < this.#expiresAtMs;
   }
 
   /** Whether the lease was renewed so recently that a quiet leader can skip a tick. */
-  get isFresh(): boolean {
-    return !this.isHandedOver && this.#nowMs() < this.#expiresAtMs - LEASE_MS + SKIP_TICKS_AFTER_RENEWAL_MS;
+  get needsNoHistory(): boolean {
+    return !this.isRevokedForTransfer && this.#nowMs() < this.#expiresAtMs - LEASE_MS + SKIP_TICKS_AFTER_RENEWAL_MS;
   }
 
   /** Whether a leader transfer began in this term. */
-  get isHandedOver(): boolean {
+  get isRevokedForTransfer(): boolean {
     return this.#leaderTransferTerm === this.#node.term;
   }
 
@@ -59,7 +59,7 @@ export class LeaderLease {
   }
 
   /** A change of the region was proposed at `index`. */
-  reorganisedAt(index: number): void {
+  regionChangeProposed(index: number): void {
     this.#regionChangeIndex = index;
   }
 
@@ -69,13 +69,13 @@ export class LeaderLease {
   }
 
   /** Called when the node has won the election, before it notifies the others. */
-  elected(): void {
+  onElected(): void {
     this.#electedAtMs = this.#nowMs();
   }
 
   /** Called when the first entry of the term is applied, which proves that a quorum acknowledged the new leader. */
-  began(appliedIndex: number): void {
-    if (this.isHandedOver || appliedIndex < this.#regionChangeIndex) return;
+  onFirstEntryApplied(appliedIndex: number): void {
+    if (this.isRevokedForTransfer || appliedIndex < this.#regionChangeIndex) return;
     this.#expiresAtMs = Math.max(this.#expiresAtMs, this.#electedAtMs + LEASE_MS);
     if (this.isHeld) this.settle(true);
   }
@@ -88,7 +88,7 @@ export class LeaderLease {
   /** Resolves with true when the lease is held, or with false after a timeout. All waiters share one renewal round. */
   whenHeld(): Promise<boolean> {
     if (this.isHeld) return Promise.resolve(true);
-    if (this.isHandedOver || this.#waiters.length >= MAX_WAITING_READS) return Promise.resolve(false);
+    if (this.isRevokedForTransfer || this.#waiters.length >= MAX_WAITING_READS) return Promise.resolve(false);
     this.renew();
     return new Promise((settle) => {
       this.#waiters.push({ settle, untilMs: this.#nowMs() + READ_TIMEOUT_MS });
@@ -104,7 +104,7 @@ export class LeaderLease {
       for (const { settle } of this.#waiters.filter(({ untilMs }) => untilMs <= nowMs)) settle(false);
       this.#waiters = this.#waiters.filter(({ untilMs }) => untilMs > nowMs);
     }
-    if (this.#node.beatsNext) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
+    if (this.#node.isHeartbeatDue) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
     else if (!this.isHeld) this.renew();
   }
 

@@ -36,7 +36,7 @@ export class Leadership<R extends PeerView> {
   startServing(applied: EntryId): boolean {
     if (this.#isServing || !this.#node.isLeader || applied.term !== this.#node.term) return false;
     if (this.#replica.isDiverged) return false;
-    this.lease.began(applied.index);
+    this.lease.onFirstEntryApplied(applied.index);
     for (const observer of this.#host.observers) observer.becameLeader?.(this.#replica);
     this.#isServing = true;
     return true;
@@ -64,7 +64,7 @@ export class Leadership<R extends PeerView> {
     if (target === undefined || target.role === 'learner' || target.role === 'demoting-voter')
       return Promise.reject(errors.refuse('invalid-change', `peer ${to} cannot lead`));
     if (to === published.own.peerId) return Promise.resolve();
-    const trouble = this.#host.health.worseTroubleOf(target.storeId);
+    const trouble = this.#host.health.worseHealthProblemOf(target.storeId);
     if (trouble === undefined) return this.#transferLeadership(to);
     return Promise.reject(errors.refuse('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`));
   }
@@ -81,10 +81,10 @@ export class Leadership<R extends PeerView> {
         role === 'voter' &&
         peerId !== id &&
         isReplicating &&
-        this.#host.clock.silenceOf(storeId) < MAX_TRANSFEREE_SILENCE_MS
+        this.#host.clock.msSinceLastMessage(storeId) < MAX_TRANSFEREE_SILENCE_MS
       );
     });
-    const stores = this.#host.health.fitterStores(able.map(({ storeId }) => storeId));
+    const stores = this.#host.health.healthierStores(able.map(({ storeId }) => storeId));
     const heirs = able.filter(({ storeId }) => stores.includes(storeId));
     const heir = heirs.length === 0 ? undefined : heirs[this.#host.randomBelow(heirs.length)];
     if (heir === undefined) return false;

@@ -3,7 +3,7 @@
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { trimmableLogIndex } from '../log-trimming.ts';
-import { preparedFrom } from '../merging.ts';
+import { pendingMergeMinIndex } from '../merging.ts';
 import type { PeerView } from './peer-view.ts';
 
 export class LogRetention {
@@ -30,7 +30,8 @@ export class LogRetention {
   release(which: 'unneeded' | 'applied'): void {
     const { appliedIndex, applier, proposals } = this.#replica;
     // Entries after this index may have to be sent with CommitMerge.
-    const mergeFrom = applier.mergeState?.minIndex ?? proposals.stoppingFrom ?? preparedFrom(this.#log, appliedIndex);
+    const mergeFrom =
+      applier.mergeState?.minIndex ?? proposals.stoppingFrom ?? pendingMergeMinIndex(this.#log, appliedIndex);
     // During a log write Raft's applied index lags behind the peer's, and Raft may still read the entries between them.
     const limit = Math.min(this.#node.applied, mergeFrom ?? appliedIndex);
     this.#log.release(which === 'applied' ? limit : Math.min(limit, trimmableLogIndex(this.#node, this.#log)));

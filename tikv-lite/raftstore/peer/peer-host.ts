@@ -49,10 +49,10 @@ export interface PeerHost<P> {
   /** `take` returns a snapshot of the region for Raft, if one is ready. */
   readonly sender: { take(peer: P): Snapshot | undefined };
   /** See `ReplicaClock`. `attentiveMs` is the time excluding stalls of this store. */
-  readonly clock: { readonly attentiveMs: number; silenceOf(storeId: StoreId): number };
+  readonly clock: { readonly attentiveMs: number; msSinceLastMessage(storeId: StoreId): number };
   readonly loop: {
     /** See `RegionKv.untilRoomForMany`. */
-    readonly room: { untilFree(): Promise<void> | undefined };
+    readonly room: { waitForCapacity(): Promise<void> | undefined };
     /** Sends Raft messages directly, bypassing Raft's own queue. */
     send(peer: P, messages: readonly Message[]): void;
     /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */

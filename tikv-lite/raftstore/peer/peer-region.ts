@@ -51,7 +51,7 @@ export class PeerRegion {
   }
 
   /** The region has no other member, not even a learner. */
-  get isAlone(): boolean {
+  get isOnlyReplica(): boolean {
     return this.#isOnlyReplica;
   }
 

@@ -33,7 +33,7 @@ export class PeerHibernation {
   }
 
   /** Whether this is a leader with nothing to replicate, so that only its lease depends on its heartbeats. */
-  get isQuietLeader(): boolean {
+  get isIdleLeader(): boolean {
     return this.#node.isLeader && (this.#areOtherPeersHibernating || (this.#idleTicks > 1 && this.#hasNoPendingWork()));
   }
 
@@ -48,7 +48,7 @@ export class PeerHibernation {
   }
 
   /** Whether a replica without a leader is due for its periodic stale peer check. */
-  get isUnled(): boolean {
+  get needsStalePeerCheck(): boolean {
     return this.#leaderlessTicks > 0 && this.#leaderlessTicks % LEADERLESS_TICKS === 0 && !this.#node.isLeader;
   }
 
@@ -75,7 +75,7 @@ export class PeerHibernation {
   }
 
   /** Whether this leader should send a hibernate request now. */
-  get asks(): boolean {
+  get shouldRequestHibernation(): boolean {
     const isTime = this.#idleTicks >= HIBERNATE_TICKS && this.#idleTicks % HEARTBEAT_TICKS === 0;
     if (!isTime || (this.#areOtherPeersHibernating && this.#wasRecentlyRead())) return false;
     return this.#node.isLeader && this.#isIdle();
@@ -89,7 +89,7 @@ export class PeerHibernation {
    * Whether this follower has long been idle without a hibernate request. Its leader may be hibernated and must be
    * woken.
    */
-  get isForgotten(): boolean {
+  get shouldWakeLeader(): boolean {
     return this.#idleTicks > 0 && this.#idleTicks % (2 * HIBERNATE_TICKS) === 0 && !this.#node.isLeader;
   }
 
@@ -97,13 +97,13 @@ export class PeerHibernation {
    * Returns whether a follower can hibernate under `leader`, which requires that its whole log is known to be
    * committed.
    */
-  isPossibleUnder(leader: PeerId): boolean {
+  canHibernateUnder(leader: PeerId): boolean {
     const { isInitialised, isMerging } = this.#replica;
     return isInitialised && !isMerging && this.#node.lead === leader && this.#hasNoPendingWork();
   }
 
   /** Records a follower's consent. Returns true if all have consented and the leader can still hibernate. */
-  consent(follower: PeerId): boolean {
+  recordHibernateVote(follower: PeerId): boolean {
     if (!this.#node.isLeader || this.#idleTicks < HIBERNATE_TICKS) return false;
     this.#hibernateVotes.add(follower);
     const { region, peerId: own } = this.#replica;

@@ -46,7 +46,7 @@ export class PeerStatistics {
   }
 
   takeFlow(): SampledFlow | undefined {
-    const flow = this.flow.takeForStore();
+    const flow = this.flow.takeStoreHeartbeatFlow();
     return flow && { flow, samples: this.#load.take() };
   }
 
@@ -61,7 +61,7 @@ export class PeerStatistics {
 
   /** Returns true, once, when a follower that was reported as down or pending is healthy again. */
   hasRecovered(follower: PeerId): boolean {
-    return this.#followers.isAnybodyAiling && this.#followers.hasRecovered(follower, this.#followerView());
+    return this.#followers.hasUnhealthyPeers && this.#followers.hasRecovered(follower, this.#followerView());
   }
 
   forgetFollowers(): void {
@@ -79,7 +79,7 @@ export class PeerStatistics {
   #peersOnSilentStores(): RegionReport['downPeers'] {
     return this.#replica.region.peers
       .filter(({ peerId }) => peerId !== this.#replica.peerId)
-      .map((peer) => ({ peer, downMs: this.#host.clock.silenceOf(peer.storeId) }))
+      .map((peer) => ({ peer, downMs: this.#host.clock.msSinceLastMessage(peer.storeId) }))
       .filter(({ downMs }) => downMs >= PEER_DOWN_AFTER_MS);
   }
 

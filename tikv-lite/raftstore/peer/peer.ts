@@ -187,7 +187,7 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   maxGradualBytes(): number {
-    return this.published.isAlone ? this.#host.admission.maxEntryBytes() : 0;
+    return this.published.isOnlyReplica ? this.#host.admission.maxEntryBytes() : 0;
   }
 
   proposeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
@@ -201,8 +201,8 @@ export class Peer implements RegionAdmin, PeerView {
     return Promise.resolve(tracer.span('raft.propose', { attributes }, propose));
   }
 
-  untilRoomForMany(): Promise<void> | undefined {
-    return this.#host.loop.room.untilFree();
+  waitForBulkCapacity(): Promise<void> | undefined {
+    return this.#host.loop.room.waitForCapacity();
   }
 
   async destroyRange(range: KeyRange): Promise<void> {
@@ -245,7 +245,7 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   get hasUnanswered(): boolean {
-    return this.proposals.areUnanswered || this.applier.isBlocked || this.#readIndex.isWaiting;
+    return this.proposals.hasPending || this.applier.isBlocked || this.#readIndex.isWaiting;
   }
 
   /** What a checkpoint records for this peer once everything applied so far is durable. */
@@ -261,7 +261,7 @@ export class Peer implements RegionAdmin, PeerView {
     if (isResized) this.statistics.rangeChanged();
     this.forceLeader.membersChanged();
     if (this.published.isSoleVoter) this.leadership.lease.settle(true);
-    if (!this.published.isAlone) this.#host.wake(this);
+    if (!this.published.isOnlyReplica) this.#host.wake(this);
     if (hasNewMembers && this.#node.isLeader) this.#node.ping();
   }
 
@@ -300,7 +300,7 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   #onEntriesApplied(last: Entry, batch: ApplyBatch, log: RegionLog): void {
-    if (this.published.isAlone) log.release(last.index);
+    if (this.published.isOnlyReplica) log.release(last.index);
     if (this.#readIndex.isWaiting) batch.effects.push(() => this.#readIndex.applied());
     if (this.isServing || !this.#node.isLeader || last.term !== this.#node.term) return;
     batch.effects.push(() => {

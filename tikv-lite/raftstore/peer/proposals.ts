@@ -68,11 +68,11 @@ export class Proposals<R extends PeerView> {
   }
 
   /** The size of the next waiting proposal. */
-  get nextBytes(): number {
+  get nextProposalBytes(): number {
     return this.#waitingProposals.first?.data.length ?? 0;
   }
 
-  get areUnanswered(): boolean {
+  get hasPending(): boolean {
     return this.#waitingProposals.length > 0 || this.#submittedProposals.length > 0;
   }
 
@@ -139,7 +139,7 @@ export class Proposals<R extends PeerView> {
       }
       next.index = this.#node.lastIndex;
       next.term = this.#node.term;
-      if (!isWrite(next.command)) this.#lease.reorganisedAt(next.index);
+      if (!isWrite(next.command)) this.#lease.regionChangeProposed(next.index);
       this.#submittedProposals.push(next);
     }
   }

@@ -63,7 +63,9 @@ export class RaftDriver<R extends RaftDriverReplica> {
   /** A hibernating peer needs no ticks, nor does the leader of a region without other members. */
   get needsTicks(): boolean {
     const { isRemoved, sleep, published } = this.#replica;
-    return !isRemoved && !sleep.isAsleep && !(published.isAlone && this.node.isLeader && !this.#replica.isMerging);
+    return (
+      !isRemoved && !sleep.isAsleep && !(published.isOnlyReplica && this.node.isLeader && !this.#replica.isMerging)
+    );
   }
 
   tick(): void {
@@ -77,25 +79,25 @@ export class RaftDriver<R extends RaftDriverReplica> {
     }
     if (this.#replica.isDiverged && this.node.isLeader && this.node.leadTransferee === 0)
       this.#replica.leadership.transferToAny();
-    if (sleep.isQuietLeader && lease.isFresh) return;
+    if (sleep.isIdleLeader && lease.needsNoHistory) return;
     if (this.node.isLeader && !published.isSoleVoter) lease.tick();
     for (let due = this.#dueTicks(); due > 0; due--) {
       if (this.#defersElection()) this.node.tickQuiesced();
       else this.node.tick();
     }
-    if (this.#elections.asksAgain(this.node.isPreCandidate)) this.node.campaign();
-    if (lease.isHandedOver && this.node.leadTransferee === 0) this.node.standAgain();
+    if (this.#elections.shouldRetryPreVote(this.node.isPreCandidate)) this.node.campaign();
+    if (lease.isRevokedForTransfer && this.node.leadTransferee === 0) this.node.campaignInNewTerm();
   }
 
   /** A diverged peer, or one on an unfit store, campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
-    const isFit = this.#host.health.leaderTrouble === undefined && !this.#replica.isDiverged;
+    const isFit = this.#host.health.leaderHealthProblem === undefined && !this.#replica.isDiverged;
     if (isFit || this.node.isLeader) return false;
     return this.#deferredTicks++ < ELECTION_TICKS + UNHEALTHY_ELECTION_TICKS;
   }
 
   /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
-  noteSilence(): void {
+  advanceElectionTimeout(): void {
     for (let i = 0; i < ELECTION_TICKS; i++) this.node.tickQuiesced();
     this.#replica.stir();
   }
@@ -155,7 +157,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
       if (requestContext[0] === LEASE_CONTEXT_TAG) lease.confirmed(requestContext, this.#replica.appliedIndex);
       else readIndex.confirmed(requestContext, index);
     }
-    if (ready.softState?.raftState === 'StateLeader') lease.elected();
+    if (ready.softState?.raftState === 'StateLeader') lease.onElected();
     else if (ready.softState !== undefined) steppedDown();
     return ready;
   }
@@ -188,7 +190,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
   #dueTicks(): number {
     if (this.node.isLeader) return 1;
     const { leader } = this.#replica;
-    const silentMs = leader && this.#host.clock.silenceOf(leader.storeId);
+    const silentMs = leader && this.#host.clock.msSinceLastMessage(leader.storeId);
     return this.#elections.dueTicks(this.#host.clock.attentiveMs, silentMs !== undefined && silentMs < KEEPALIVE_MS);
   }
 }

@@ -76,7 +76,7 @@ export class FlowMeter {
   }
 
   /** Returns the flow since the last store heartbeat, or undefined if there was none. */
-  takeForStore(): ReadWriteTraffic | undefined {
+  takeStoreHeartbeatFlow(): ReadWriteTraffic | undefined {
     const { readRequests, writeRequests } = this.#flowAtStoreHeartbeat;
     if (this.#flow.readRequests === readRequests && this.#flow.writeRequests === writeRequests) return undefined;
     const flow = flowDelta(this.#flow, this.#flowAtStoreHeartbeat);
@@ -143,7 +143,7 @@ export class FollowerHealthTracker {
     return { downPeers, pendingPeers };
   }
 
-  get isAnybodyAiling(): boolean {
+  get hasUnhealthyPeers(): boolean {
     return this.#unhealthyPeers.size > 0;
   }
 

@@ -118,7 +118,7 @@ export class SnapshotReceiver {
     arrival.hasBegun = true;
     const { region } = arrival;
     const replica = { state: 'applying' as const, region, peerId: peer.peerId, index, term };
-    return { replica, replacing: this.#host.stale.replacedBy(region) };
+    return { replica, replacing: this.#host.stale.replicasReplacedBySnapshot(region) };
   }
 
   /** Discards a received snapshot that Raft ignored or whose replica is gone. */
@@ -129,7 +129,7 @@ export class SnapshotReceiver {
     if (!arrival.hasBegun) this.#staging.discard(arrival.point).catch(reportIfBug);
   }
 
-  get hasArrivals(): boolean {
+  get hasReceivedSnapshots(): boolean {
     return this.#receivedSnapshots.size > 0;
   }
 
@@ -205,7 +205,7 @@ export class SnapshotReceiver {
   #overlappingRegion(region: Region): RegionId | undefined {
     const others = this.#host.peers.overlapping(region.range).filter((other) => other.regionId !== region.regionId);
     if (others.length === 0) return undefined;
-    const replaced = this.#host.stale.replacedBy(region);
+    const replaced = this.#host.stale.replicasReplacedBySnapshot(region);
     return others.find((other) => !replaced.has(other))?.regionId;
   }
 
@@ -217,7 +217,7 @@ export class SnapshotReceiver {
     const knownVersion = known?.state === 'normal' || known?.state === 'merging' ? known.region.epoch.version : 0;
     if (peer.isInitialised && knownVersion !== peer.epoch.version) return false;
     const replaced = new Set<RegionId>();
-    for (const [{ regionId, epoch }] of this.#host.stale.replacedBy(region)) {
+    for (const [{ regionId, epoch }] of this.#host.stale.replicasReplacedBySnapshot(region)) {
       if (checkpoint.get(regionId)?.region.epoch.version !== epoch.version) return false;
       replaced.add(regionId);
     }

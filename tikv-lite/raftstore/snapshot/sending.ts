@@ -63,7 +63,7 @@ export class SnapshotSender {
   }
 
   /** Whether a snapshot is waiting to be prepared. */
-  get wantsTurn(): boolean {
+  get hasPendingRequests(): boolean {
     return this.#requestingPeers.size > 0;
   }
 

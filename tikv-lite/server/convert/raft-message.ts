@@ -19,7 +19,12 @@ import {
   regionToProto,
 } from '../../../pd/rpc/index.ts';
 import type { EntryId } from '../../../raft/index.ts';
-import { type HealthReport, LEADER_TROUBLES, type PeerSignal, type RegionMessage } from '../../raftstore/transport.ts';
+import {
+  type HealthReport,
+  LEADER_HEALTH_PROBLEMS,
+  type PeerSignal,
+  type RegionMessage,
+} from '../../raftstore/transport.ts';
 import { NO_BYTES } from './basics.ts';
 
 const WIRE_SIGNALS = {
@@ -88,7 +93,7 @@ function healthToProto({ trouble, hasPd, isFull, syncMs }: HealthReport): raft_s
 
 function healthFromProto({ trouble, hasPd, isFull, syncMs }: raft_serverpb.HealthReport): HealthReport {
   return {
-    trouble: LEADER_TROUBLES.find((known) => known === trouble),
+    trouble: LEADER_HEALTH_PROBLEMS.find((known) => known === trouble),
     hasPd,
     isFull,
     syncMs: syncMs < 0 ? undefined : syncMs,

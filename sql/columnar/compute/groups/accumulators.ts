@@ -22,7 +22,7 @@ export interface GroupResult<Result = ComputedColumn> {
 }
 
 /** A list of things that are identified by a purpose and by expressions. */
-export class ByExpressions {
+export class ExpressionKeyedCache {
   readonly #entries: { readonly purpose: string; readonly args: readonly Expression[]; readonly value: unknown }[] = [];
 
   get<T>(purpose: string, args: readonly Expression[], make: () => T): T {
@@ -49,7 +49,7 @@ export interface GroupedRow {
   /** The variable with the number of the row's group, or undefined if there is no GROUP BY. */
   readonly group: string | undefined;
   /** The compiled arguments. Each is evaluated once per row. */
-  readonly operands: ByExpressions;
+  readonly operands: ExpressionKeyedCache;
 }
 
 /** The accumulators that the same rows update: all rows, or those with a new value of a DISTINCT argument. */
@@ -57,11 +57,11 @@ export class Accumulators {
   readonly row: GroupedRow;
   /** The statements that update the accumulators. They run after the group has been found. */
   readonly updates: string[] = [];
-  readonly #states: ByExpressions;
-  readonly #emittedUpdates = new ByExpressions();
+  readonly #states: ExpressionKeyedCache;
+  readonly #emittedUpdates = new ExpressionKeyedCache();
 
   /** `states` holds the accumulators for all loops of the pipeline. */
-  constructor(row: GroupedRow, states: ByExpressions) {
+  constructor(row: GroupedRow, states: ExpressionKeyedCache) {
     this.row = row;
     this.#states = states;
   }
@@ -80,7 +80,7 @@ export class Accumulators {
   /** Returns the assignable code for the group's element of a column. A single group is kept in a variable. */
   cell(column: KeyColumn): string {
     const { writer, table, group } = this.row;
-    const array = table.arrayIn(writer, column);
+    const array = table.arrayVariable(writer, column);
     if (group !== undefined) return `${array}[${group}]`;
     const name = writer.name();
     writer.head(`let ${name} = ${array}[0];`);
@@ -99,7 +99,7 @@ export class Accumulators {
   count(args: readonly Expression[]): KeyColumn<Float64Array> {
     const nullable = args.filter((arg) => isNullCode(this.operand(arg)) !== 'false');
     const update = (column: KeyColumn): string =>
-      unlessNull(
+      withNullGuard(
         nullable.map((arg) => this.operand(arg)),
         `${this.cell(column)}++;`,
       );
@@ -112,7 +112,7 @@ export function isNullCode(operand: CompiledTerm | WideNumberTerm): string {
 }
 
 /** Returns statements that run only if none of the operands is NULL. */
-export function unlessNull(operands: readonly (CompiledTerm | WideNumberTerm)[], statements: string): string {
+export function withNullGuard(operands: readonly (CompiledTerm | WideNumberTerm)[], statements: string): string {
   const tests = operands.map(isNullCode).filter((code) => code !== 'false');
   return tests.length === 0 ? statements : `if (!(${tests.join(' || ')})) { ${statements} }`;
 }

@@ -6,7 +6,7 @@ import { NumericRowBuffer, shapeOf } from '../number-rows.ts';
 import { copyValuesFromBlocks } from '../own-values.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { SORT_BYTES_PER_ROW, sortedRowNumbers } from '../sort/row-order.ts';
-import { type Accumulators, GROUP_NUMBER, type GroupedRow, type GroupResult, unlessNull } from './accumulators.ts';
+import { type Accumulators, GROUP_NUMBER, type GroupedRow, type GroupResult, withNullGuard } from './accumulators.ts';
 
 /** Joining offers to yield after this many values. */
 const ROWS_PER_YIELD = 16_384;
@@ -23,7 +23,7 @@ export function compileGroupConcat(
     const stores = [group, ...values.map(({ code }) => code)].map(
       (code, c) => `${buffer}.columns[${c}][${row}] = ${code};`,
     );
-    return unlessNull(
+    return withNullGuard(
       values.slice(0, descriptor.args.length),
       `const ${row} = ${buffer}.addRow(); ${stores.join(' ')}`,
     );

@@ -8,7 +8,7 @@ import {
   type MemoryTracker,
 } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
-import type { NumberForm } from '../../storage/number-form.ts';
+import type { NumberEncoding } from '../../storage/number-form.ts';
 import { flooredInteger, NO_ID, valueDecoderFor } from '../form.ts';
 import { boundsIn, idShape, type NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
@@ -21,7 +21,7 @@ import { WideNumberList } from '../wide/wide-pool.ts';
 /** An integer for each row: the sum of its limbs times powers of 2^32, and of its carry. NaN in a limb means NULL. */
 export interface MultiLimbIntegers {
   readonly count: number;
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
   readonly limbs: readonly Float64Array[];
   readonly carries?: ReadonlyMap<number, bigint>;
 }

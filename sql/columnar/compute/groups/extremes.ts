@@ -9,7 +9,7 @@ import {
 import { NO_ID, Unsupported } from '../form.ts';
 import { NumericRowBuffer, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { type CompiledTerm, hasAllDigits } from '../terms/term-code.ts';
+import { type CompiledTerm, hasDeclaredScale } from '../terms/term-code.ts';
 import { idComparator, sortRanksOf } from '../text/ranks.ts';
 import { type TextOrder, textOrderOf } from '../text/text-order.ts';
 import { TextList, TextPool } from '../text/text-pool.ts';
@@ -18,11 +18,11 @@ import {
   emitSetupStatements,
   LIMB_BASE,
   normalizeLimbs,
+  termToWideNumber,
   type WideNumberTerm,
-  wideOfTerm,
 } from '../wide/limb-code.ts';
 import { WidePool } from '../wide/wide-pool.ts';
-import { type Accumulators, GROUP_NUMBER, type GroupResult, unlessNull } from './accumulators.ts';
+import { type Accumulators, GROUP_NUMBER, type GroupResult, withNullGuard } from './accumulators.ts';
 import { exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
 
@@ -30,7 +30,7 @@ import type { KeyColumn } from './key-table.ts';
 export function compileMinMax(states: Accumulators, name: string, arg: Expression): GroupResult {
   const { writer, terms, operands } = states.row;
   // MIN and MAX pad their result to the declared scale.
-  const isPadded = name !== 'any_value' && (hasAllDigits(arg) || arg.type.computedScale === undefined);
+  const isPadded = name !== 'any_value' && (hasDeclaredScale(arg) || arg.type.computedScale === undefined);
   const value = operands.get(`extreme ${isPadded}`, [arg], () => (isPadded ? terms.termOrWide(arg) : terms.value(arg)));
   const sign = name === 'min' ? '<' : '>';
   if ('limbs' in value) return compileWideMinMax(states, name, arg, value);
@@ -39,7 +39,7 @@ export function compileMinMax(states: Accumulators, name: string, arg: Expressio
     const update = (column: KeyColumn): string => {
       const best = states.cell(column);
       const isBetter = name === 'any_value' ? `${best} !== ${best}` : `!(${best} ${sign}= ${code})`;
-      return unlessNull([value], `if (${isBetter}) ${best} = ${code};`);
+      return withNullGuard([value], `if (${isBetter}) ${best} = ${code};`);
     };
     const column = states.state(name, [arg], () => states.column(Number.NaN), update);
     const isAlways = !value.nullable && states.row.group !== undefined;
@@ -48,7 +48,7 @@ export function compileMinMax(states: Accumulators, name: string, arg: Expressio
   }
   const { values } = form;
   if (name !== 'any_value' && values instanceof WidePool)
-    return compileWideMinMax(states, name, arg, wideOfTerm(writer, value)!);
+    return compileWideMinMax(states, name, arg, termToWideNumber(writer, value)!);
   const isCopied = name !== 'any_value' && values instanceof TextPool && values.size === Number.POSITIVE_INFINITY;
   const make = (): { readonly column: KeyColumn<Int32Array>; readonly copies: StringMinMax | undefined } => ({
     column: states.row.table.addColumn(Int32Array, 1, NO_ID),
@@ -89,7 +89,7 @@ class StringMinMax extends TextList {
   }
 
   /** Returns the copy `best`, or a new copy of the source's string if that is better. */
-  better(best: number, id: number): number {
+  pickMinOrMax(best: number, id: number): number {
     const run = this.#source.runOf(id);
     if (best >= 0) {
       const own = this.runOf(best);
@@ -112,7 +112,7 @@ function compileWideMinMax(states: Accumulators, name: string, arg: Expression, 
     });
     // The difference is NaN while the group has no value.
     const stores = wide.limbs.map(({ code }, k) => `${best[k]} = ${code};`);
-    return unlessNull([wide], `if (!(${difference} ${name === 'min' ? '>=' : '<='} 0)) { ${stores.join(' ')} }`);
+    return withNullGuard([wide], `if (!(${difference} ${name === 'min' ? '>=' : '<='} 0)) { ${stores.join(' ')} }`);
   };
   const columns = states.state(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
   const limbs = (): Float64Array[] => columns.map(({ values }) => values);
@@ -131,7 +131,7 @@ export function compileBitAggregate(states: Accumulators, { name, args }: Aggreg
   const wide = emitSetupStatements(writer, normalizeLimbs(writer, operand, 2));
   const operator = { bit_and: '&', bit_or: '|' }[name] ?? '^';
   const update = (columns: readonly KeyColumn[]): string =>
-    unlessNull(
+    withNullGuard(
       [wide],
       columns
         .map((column) => states.cell(column))
@@ -168,7 +168,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
     'percentile',
     [arg],
     () => new GroupValues([GROUP_NUMBER, shapeOf(term)], memory),
-    (own) => unlessNull([term], `${writer.constant(own, 'values', () => own)}.add(${group}, ${term.code});`),
+    (own) => withNullGuard([term], `${writer.constant(own, 'values', () => own)}.add(${group}, ${term.code});`),
   );
   return (): ComputedColumn => {
     const [groups, values] = rows.columns as [Int32Array, Int32Array | Float64Array];

@@ -7,7 +7,7 @@ import {
   type Form,
   flooredInteger,
   NO_ID,
-  type OrderedForm,
+  type OrderedEncoding,
   toNumericOperand,
   type ValuePool,
   valueDecoderFor,
@@ -21,7 +21,7 @@ import {
   emitSetupStatements,
   LIMB_BASE,
   normalizeLimbs,
-  wideOfTerm,
+  termToWideNumber,
 } from '../wide/limb-code.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { KeyTable, NOT_FOUND } from './key-table.ts';
@@ -52,13 +52,13 @@ export class JoinKeyEncoder {
   }
 
   /** Encodes a key of the other side, after all keys have been stored. */
-  sought(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
+  encodeProbeKey(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
     return this.#encode(writer, term, false);
   }
 
   #encode(writer: KernelWriter, term: CompiledTerm, isStored: boolean): CompiledTerm {
     const form = this.#buildSideEncoding ?? term.form;
-    if (form.kind !== 'id' && !needsEquivalenceClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
+    if (form.kind !== 'id' && !needsEquivalenceClasses(this.#type)) return toBuildSideEncoding(writer, term, form, this.#type);
     const code =
       form.kind === 'id' && form.values instanceof WidePool
         ? this.#wideNumberIdCode(writer, term, form.values, isStored)
@@ -75,7 +75,7 @@ export class JoinKeyEncoder {
         `${writer.constant(this, `${lookup} ${encodingIdentifier(writer, form.values)}`, () => classes.over(form.values, lookup))}.of(${code})`,
       );
     const classOf = writer.constant(this, `${lookup} ${JSON.stringify(form)}`, () =>
-      classes.ofNumbers(valueDecoderFor(form), lookup),
+      classes.numberClassifier(valueDecoderFor(form), lookup),
     );
     return writer.bind(`(${isNull(term)} ? ${NO_ID} : ${classOf}(${code}))`);
   }
@@ -84,7 +84,7 @@ export class JoinKeyEncoder {
     const count = stored.limbCount;
     const least = stored.isUnsigned ? 0 : -LIMB_BASE / 2;
     this.#wideNumberKeys ??= new KeyTable(count, this.#memory);
-    const own = wideOfTerm(writer, term);
+    const own = termToWideNumber(writer, term);
     let fits: string;
     let limbs: readonly string[];
     if (own !== undefined && isSameForm(own.form, stored.form)) {
@@ -132,7 +132,7 @@ function limbWriter(
 }
 
 /** Converts a key to the numbers of the hashed side. */
-function inNumberForm(writer: KernelWriter, term: CompiledTerm, form: OrderedForm, type: FieldType): CompiledTerm {
+function toBuildSideEncoding(writer: KernelWriter, term: CompiledTerm, form: OrderedEncoding, type: FieldType): CompiledTerm {
   const own = term.form;
   if (isSameForm(own, form) || (own.kind !== 'id' && term.least > term.greatest)) return { ...term, form };
   const converted = (code: string): CompiledTerm => ({
@@ -146,7 +146,7 @@ function inNumberForm(writer: KernelWriter, term: CompiledTerm, form: OrderedFor
     if (own.scale < form.scale) return converted(`${term.code} * ${factor}`);
     return converted(`(${term.code} % ${factor} === 0 ? ${term.code} / ${factor} : ${UNMATCHABLE_KEY})`);
   }
-  const wide = wideOfTerm(writer, term);
+  const wide = termToWideNumber(writer, term);
   // A value that is not a safe integer is rounded to another such value, which no stored key equals.
   if (wide !== undefined && isSameForm(wide.form, form))
     return converted(doubleApproximationCode(emitSetupStatements(writer, wide)));

@@ -58,7 +58,7 @@ export class KeyIndex {
   lookup(writer: KernelWriter, keys: readonly EncodedGroupKey[], number: string, whenNew = ''): string {
     const { table, ids } = this.#keysAndTable!;
     const stores = ids.flatMap((column, k) =>
-      column === undefined ? [] : [`${table.arrayIn(writer, column)}[${number}] = ${keys[k]!.id};`],
+      column === undefined ? [] : [`${table.arrayVariable(writer, column)}[${number}] = ${keys[k]!.id};`],
     );
     const added = `${stores.join(' ')} ${whenNew}`;
     const codes = keys.flatMap(({ words }) => words);

@@ -130,7 +130,7 @@ export class KeyTable {
   }
 
   /** Returns the number of a key of one word that is at least −1, or −1 if the key is new. */
-  denseNumber(word: number): number {
+  findDense(word: number): number {
     if (this.#isIdentityMapping) return word < this.count ? word : -1;
     return word + 1 < this.#directIndex.length ? this.#directIndex[word + 1]! - 1 : -1;
   }
@@ -173,7 +173,7 @@ export class KeyTable {
   }
 
   /** Returns the variable that holds a column's array. It must be declared before the code that adds keys is generated. */
-  arrayIn(writer: KernelWriter, column: KeyColumn): string {
+  arrayVariable(writer: KernelWriter, column: KeyColumn): string {
     const names = memoized(this.#columnVariableNames, writer, () => new Map<KeyColumn, string>());
     return memoized(names, column, () => {
       const name = writer.name();
@@ -184,7 +184,7 @@ export class KeyTable {
 
   /** Returns the statements that add a key by `call`, store its words, and put its number into the variable `number`. */
   addition(writer: KernelWriter, number: string, words: readonly string[], call = 'add()'): string {
-    const keys = this.arrayIn(writer, this.words);
+    const keys = this.arrayVariable(writer, this.words);
     const reloads = [...this.#columnVariableNames.get(writer)!].map(
       ([column, name]) => `${name} = ${writer.constant(column, 'column', () => column)}.values;`,
     );
@@ -200,7 +200,7 @@ export class KeyTable {
   lookup(writer: KernelWriter, number: string, words: readonly string[], whenNew: string | undefined): string {
     this.#hash ??= new HashSlots(this.#memory);
     const index = writer.constant(this, 'slots', () => this.#hash);
-    const keys = this.arrayIn(writer, this.words);
+    const keys = this.arrayVariable(writer, this.words);
     const [hash, slot, slots, shift, mask, lastNumber] = Array.from({ length: 6 }, () => writer.name());
     const last = words.map(() => writer.name());
     const load = `${slots} = ${index}.slots, ${shift} = ${index}.shift | 0, ${mask} = ${index}.mask | 0`;

@@ -12,8 +12,8 @@ import {
   LIMB_BASE,
   normalizeLimbs,
   shapeOfWide,
+  termToWideNumber,
   type WideNumberTerm,
-  wideOfTerm,
 } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { type WideNumberLayout, WidePool } from '../wide/wide-pool.ts';
@@ -60,7 +60,7 @@ export class KeyEncoder {
     if ('limbs' in key) return this.#encodeWideKey(writer, key);
     const { form } = key;
     if (form.kind !== 'id') return this.#encodeNumberKey(writer, key);
-    if (form.values instanceof WidePool) return this.#encodeWideKey(writer, wideOfTerm(writer, key)!);
+    if (form.values instanceof WidePool) return this.#encodeWideKey(writer, termToWideNumber(writer, key)!);
     this.#equivalenceClasses ??= newEquivalenceClasses(this.#type, this.#memory);
     const classes = this.#equivalenceClasses;
     // The strings of a block are copied, so that the result need not read the block again.
@@ -174,15 +174,15 @@ function decodeIntegerKey(words: Int32Array, at: number): number {
 
 /** The wide keys of a hash table, which are read where they are. An id is the number of a group. */
 class WideNumberKeys extends WidePool {
-  readonly #stored: StoredKeyEncoding;
+  readonly #storedEncoding: StoredKeyEncoding;
 
   constructor(shape: WideNumberLayout, stored: StoredKeyEncoding) {
     super(shape);
-    this.#stored = stored;
+    this.#storedEncoding = stored;
   }
 
   limb(id: number, k: number): number {
-    const { words, stride, offset } = this.#stored;
+    const { words, stride, offset } = this.#storedEncoding;
     return id < 0 ? 0 : words[id * stride + offset + k]!;
   }
 }

@@ -6,7 +6,7 @@ import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { type CompiledTerm, INT, isSameForm, REAL, UNBOUNDED_RANGE } from '../terms/term-code.ts';
 import { emitSetupStatements, limbMagnitude, withSmallLimbs } from '../wide/limb-code.ts';
-import { type Accumulators, type GroupResult, isNullCode, unlessNull } from './accumulators.ts';
+import { type Accumulators, type GroupResult, isNullCode, withNullGuard } from './accumulators.ts';
 import { averagesOf, BIGINT_MAP_ENTRY_BYTES, exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
 
@@ -99,7 +99,7 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
       const carry = `${writer.constant(totals, 'totals', () => totals)}.carry(${k}, ${group}, ${sum})`;
       return `const ${sum} = ${cell} + ${limb.code}; ${cell} = ${isLarge} ? +${carry} : ${sum};`;
     });
-    return unlessNull([wide], additions.join(' '));
+    return withNullGuard([wide], additions.join(' '));
   };
   const totals = states.state('sum', [base], () => new LimbSums(states, wide.limbs.length), update);
   const form = { kind: 'decimal', scale: wide.form.kind === 'decimal' ? wide.form.scale : 0 } as const;
@@ -147,7 +147,7 @@ function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | un
     'real sum',
     [arg],
     () => states.column(),
-    (column) => unlessNull([term], `${states.cell(column)} += ${term.code};`),
+    (column) => withNullGuard([term], `${states.cell(column)} += ${term.code};`),
   );
   return () => {
     const { count } = states.row.table;
@@ -167,7 +167,7 @@ export function varianceOf(states: Accumulators, { name, args }: AggregateDescri
   const update = (columns: readonly KeyColumn[]): string => {
     const [count, mean, squares] = columns.map((column) => states.cell(column));
     const [x, distance] = [term.code, writer.name()];
-    return unlessNull(
+    return withNullGuard(
       [term],
       `const ${distance} = ${x} - ${mean}; ${mean} += ${distance} / ++${count}; ${squares} += ${distance} * (${x} - ${mean});`,
     );

@@ -11,25 +11,25 @@ import { JsonDocumentPool } from '../json/documents.ts';
 import { accessedMemberPaths } from '../json/read-members.ts';
 import {
   type CompiledTerm,
-  compiledOf,
-  hasAllDigits,
+  cachedCompiledExpression,
+  hasDeclaredScale,
   INT,
   MAX_EXACT_INTEGER,
   rangeOf,
   sideEffectFreeTerm,
   type TermContext,
-  withValues,
+  withTemporaries,
 } from '../terms/term-code.ts';
 import { substringKeys, substringOf } from '../text/substrings.ts';
 import { TextPool } from '../text/text-pool.ts';
 import { DAY_SECONDS } from '../time/calendar.ts';
 import {
-  divided,
+  floorDivideTerm,
   fractionDigitsOf,
   inLocalTime,
   mayBeZeroDate,
-  withDigits,
   withExactDivisionBounds,
+  withFractionDigits,
 } from '../time/time-code.ts';
 import { ClassCache } from '../value-classes.ts';
 import { WidePool } from '../wide/wide-pool.ts';
@@ -74,12 +74,12 @@ export function memoKeyOf(context: TermContext, expression: Expression): MemoKey
   const only = parts.length === 1 ? parts[0] : undefined;
   if (size > MAX_EXACT_INTEGER) {
     if (only === undefined) return undefined;
-    const code = withValues(writer, [only.term.code], (x) => `${x} === ${x} ? ${x} : ${NULL_KEY}`);
+    const code = withTemporaries(writer, [only.term.code], (x) => `${x} === ${x} ? ${x} : ${NULL_KEY}`);
     return { code, size: Number.POSITIVE_INFINITY, isDense: false };
   }
   const code = parts.reduce((high, { term }, at) => {
     const first = context.constant(expression, `key first ${at}`, () => rangeOf(term)[0] - 1);
-    const index = withValues(writer, [term.code], (x) =>
+    const index = withTemporaries(writer, [term.code], (x) =>
       term.nullable ? `${x} === ${x} ? ${x} - ${first} : 0` : `${x} - ${first}`,
     );
     return at === 0
@@ -111,7 +111,7 @@ class KeyPartFinder {
 
   of(source: Expression, period: number): readonly KeyPart[] | undefined {
     if (source.kind === 'column') return this.#compileKeyParts(source, period);
-    if (source.kind !== 'call' || compiledOf(source).columns.length === 0) return [];
+    if (source.kind !== 'call' || cachedCompiledExpression(source).columns.length === 0) return [];
     const below = this.ofArguments(source, period);
     if (combinationCount(below) <= SMALL_KEY_SPACE) return below;
     const own = this.#compileKeyParts(source, period);
@@ -138,7 +138,7 @@ class KeyPartFinder {
   #formattedUnixTimeKeyParts(call: CallExpression): readonly KeyPart[] | undefined {
     const [seconds, format] = call.args;
     if (call.name !== 'from_unixtime' || seconds === undefined || format === undefined) return undefined;
-    const period = granularityOfDateFormat(this.#context.quietValue(format));
+    const period = granularityOfDateFormat(this.#context.constantValueIfWarningFree(format));
     if (period === NO_TIME_TRUNCATION) return undefined;
     const type = fieldTypes.datetime(Math.min(seconds.type.scale, 6));
     return this.#compileKeyParts(
@@ -170,7 +170,7 @@ class KeyPartFinder {
   #compileKeyParts(source: Expression, period: number): readonly KeyPart[] | undefined {
     const context = this.#context;
     const { writer } = context;
-    const term = hasAllDigits(source) ? sideEffectFreeTerm(context, source) : undefined;
+    const term = hasDeclaredScale(source) ? sideEffectFreeTerm(context, source) : undefined;
     if (term === undefined) return undefined;
     const { form, code } = term;
     const exact = (key: CompiledTerm): KeyPart[] => [{ source, period: NO_TIME_TRUNCATION, term: key }];
@@ -182,15 +182,15 @@ class KeyPartFinder {
       return form.values instanceof WidePool ? undefined : exact(idTerm(code, form.values.size));
     }
     // A TIME is encoded in microseconds, whatever its precision.
-    if (source.type.class === 'time') return exact(divided(term, 10 ** (6 - source.type.scale)));
+    if (source.type.class === 'time') return exact(floorDivideTerm(term, 10 ** (6 - source.type.scale)));
     const time = withExactDivisionBounds(term);
     if (time === undefined || (form.kind === 'date' && period <= DAY_SECONDS) || period === NO_TIME_TRUNCATION)
       return exact(time ?? term);
-    const local = form.kind === 'date' ? withDigits(time, 0)! : inLocalTime(writer, time);
+    const local = form.kind === 'date' ? withFractionDigits(time, 0)! : inLocalTime(writer, time);
     // SQL modes distinguish the zero value from other times on the zero date.
     const marked = mayBeZeroDate(local)
-      ? { ...local, least: -1, code: withValues(writer, [local.code], (x) => `${x} === 0 ? -1 : ${x}`) }
+      ? { ...local, least: -1, code: withTemporaries(writer, [local.code], (x) => `${x} === 0 ? -1 : ${x}`) }
       : local;
-    return [{ source, period, term: divided(marked, period * 10 ** fractionDigitsOf(local)) }];
+    return [{ source, period, term: floorDivideTerm(marked, period * 10 ** fractionDigitsOf(local)) }];
   }
 }

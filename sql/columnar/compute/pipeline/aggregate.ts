@@ -5,7 +5,7 @@ import { CompiledHashAggregation } from '../group-step.ts';
 import { streamOf } from '../stream.ts';
 import { columnsIn } from '../wanted-columns.ts';
 import type { OperatorStream } from './builder.ts';
-import { mapFiltersToInput, withProbes } from './key-filter.ts';
+import { applyKeyFilters, mapFiltersToInput } from './key-filter.ts';
 
 /**
  * A filter on group keys also applies to the aggregation's input (semi-join reduction). That saves most of the work of
@@ -18,8 +18,8 @@ export const aggregateStream: OperatorStream<'aggregate'> = async (builder, plan
   const filters = mapFiltersToInput(demand.filters ?? [], (column) => columnOf(groupBy[column]));
   const extremes = child.kind === 'scan' ? groups.extremes : undefined;
   await builder.consume(
-    async (inner) => withProbes(await inner.stream(child, { wanted, filters, extremes }), filters),
+    async (inner) => applyKeyFilters(await inner.stream(child, { wanted, filters, extremes }), filters),
     groups.sink,
   );
-  return streamOf(await builder.paced(groups.finish()));
+  return streamOf(await builder.runWithYields(groups.finish()));
 };

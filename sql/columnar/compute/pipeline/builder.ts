@@ -112,7 +112,7 @@ export class PipelineBuilder {
   async watched(plan: PhysicalPlan, make: () => Promise<Stream> | Stream): Promise<Stream> {
     const { watch, root } = this.run;
     if (watch === undefined) return make();
-    const statistics = watch.countFor(plan);
+    const statistics = watch.ensureStatistics(plan);
     statistics.isColumnar = true;
     profileExpressions(this.evaluation, expressionsOf(plan) ?? [], statistics);
     // The top operator is counted by the wrapper around the whole fused part.
@@ -122,7 +122,7 @@ export class PipelineBuilder {
   }
 
   noteSpills(plan: PhysicalPlan, parts: number): void {
-    if (this.run.watch !== undefined) this.run.watch.countFor(plan).spills = parts;
+    if (this.run.watch !== undefined) this.run.watch.ensureStatistics(plan).spills = parts;
   }
 
   /** Other threads cannot use this one's join tables, so a plan with a selective runtime filter stays here. */
@@ -172,7 +172,7 @@ export class PipelineBuilder {
   }
 
   /** Runs a computation, and pauses between its steps if that is due. */
-  async paced<T>(steps: Generator<void, T>): Promise<T> {
+  async runWithYields<T>(steps: Generator<void, T>): Promise<T> {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;

@@ -33,7 +33,7 @@ export function noteFallback({ context, watch }: Execution, plan: PhysicalPlan, 
   const fallback = hasGroups && maySpill && !known.has(plan) ? 'partitions' : 'rows';
   fallbacks.set(context.statement, known.set(plan, fallback));
   if (fallback === 'rows' && watch !== undefined)
-    Object.assign(watch.countFor(plan), { isColumnar: false, fallback: reason });
+    Object.assign(watch.ensureStatistics(plan), { isColumnar: false, fallback: reason });
 }
 
 /** Discards what EXPLAIN ANALYZE has counted below a plan that starts again. */
@@ -41,7 +41,7 @@ export function resetOperatorStatistics(execution: Execution, plan: PhysicalPlan
   const { watch, context } = execution;
   if (watch === undefined || (plan.kind === 'cte-scan' && context.spools.has(plan.definition))) return;
   for (const child of physicalChildren(plan)) {
-    const statistics = watch.countFor(child);
+    const statistics = watch.ensureStatistics(child);
     Object.assign(statistics, { loops: 0, rows: 0, firstMs: 0, totalMs: 0, isColumnar: false });
     delete statistics.spills;
     delete statistics.packs;

@@ -37,5 +37,5 @@ export async function groupRows(
 ): Promise<ComputedRows> {
   const groups = new CompiledHashAggregation(aggregationOf(grouping), builder.evaluation, builder.memory);
   await builder.consume(stream, groups.sink);
-  return builder.paced(groups.finish());
+  return builder.runWithYields(groups.finish());
 }

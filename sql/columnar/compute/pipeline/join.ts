@@ -13,7 +13,7 @@ import { NO_ROWS, type Stream, withStep } from '../stream.ts';
 import { columnsIn, requiredJoinColumns, withColumnsIn } from '../wanted-columns.ts';
 import { type BufferedStream, materializeStream } from './buffered-stream.ts';
 import type { OperatorStream, PipelineBuilder, StreamRequirements } from './builder.ts';
-import { type JoinKeys, type KeyFilter, mapFiltersToInput, pushableFilters, withProbes } from './key-filter.ts';
+import { applyKeyFilters, type JoinKeys, type KeyFilter, mapFiltersToInput, pushableFilters } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,
@@ -56,7 +56,7 @@ export async function hashJoinStream(
   }
   const spill = type === 'null-aware-anti' ? undefined : builder.run.attempt;
   const build = new RightBuildHashJoin(join, 'right', kept.right, evaluation, memory, spill);
-  await builder.consume(async (inner) => withProbes(await right(inner, [...filters, ...own]), own), build.sink);
+  await builder.consume(async (inner) => applyKeyFilters(await right(inner, [...filters, ...own]), own), build.sink);
   const { table } = build;
   if (table !== undefined && table.parts.length > 0) {
     table.spillRows();
@@ -68,7 +68,7 @@ export async function hashJoinStream(
   }
   const needsMatch = type === 'inner' || type === 'semi';
   if (needsMatch && (table?.count ?? 0) === 0) return NO_ROWS;
-  if (table !== undefined) await builder.paced(copyValuesFromBlocks(table, rightKeys.length, memory));
+  if (table !== undefined) await builder.runWithYields(copyValuesFromBlocks(table, rightKeys.length, memory));
   const probe = early?.stream ?? (await left(builder, needsMatch ? filterOf(build, leftKeys) : []));
   return {
     ...withStep(probe, build.step),

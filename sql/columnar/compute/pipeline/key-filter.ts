@@ -52,7 +52,7 @@ export function pushableFilters(
 }
 
 /** Applies the filters whose keys are all known by probing their tables. This pays before an expensive sink. */
-export function withProbes(stream: Stream, filters: readonly KeyFilter[]): Stream {
+export function applyKeyFilters(stream: Stream, filters: readonly KeyFilter[]): Stream {
   let result = stream;
   for (const { side, columns } of filters) {
     const step = columns.every((column) => column !== undefined) ? side.filterStep?.(columns) : undefined;

@@ -25,22 +25,22 @@ export const scanStream: OperatorStream<'scan'> = ({ run, evaluation }, plan, de
   const extremes = conditions.every((condition) => raisesNoWarnings(condition, evaluation))
     ? demand.extremes
     : undefined;
-  if (extremes !== undefined) zoneMaps.keepBeyond(extremes, (index) => columnAt(plan, index));
-  if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
-  if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
+  if (extremes !== undefined) zoneMaps.pruneByMinMax(extremes, (index) => columnAt(plan, index));
+  if (run.watch !== undefined) run.watch.ensureStatistics(plan).packs = zoneMaps;
+  if (run.watch !== undefined) run.watch.ensureStatistics(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, forRows);
   for (const { side, columns } of pushableFilters(demand.filters ?? [], conditions, evaluation)) {
     const { table } = side;
     for (const [k, index] of columns.entries()) {
       const column = index === undefined ? undefined : columnAt(plan, index);
       if (column?.type.class !== 'int' || table?.shapes[k]?.form.kind !== 'int') continue;
-      for (const filter of [zoneMaps, runtimeFilter]) filter.keepOnly(column, table.columns[k]!, table.count);
+      for (const filter of [zoneMaps, runtimeFilter]) filter.addKeyFilter(column, table.columns[k]!, table.count);
     }
   }
   const source = new ColumnSource(plan, view, zoneMaps, runtimeFilter, evaluation.timeZone);
   if (cutoff?.descending === true && sorted !== undefined && isAscending(sorted, view)) source.readBackwards();
   if (extremes !== undefined) {
-    source.readFirst(
+    source.prioritizeBlocks(
       extremes.flatMap(({ index, isMax }) => blockWithMinOrMax(view, columnAt(plan, index), isMax) ?? []),
     );
   }

@@ -7,14 +7,14 @@ import type { CompiledTerm } from '../term.ts';
 import { allColumnPositions } from '../wanted-columns.ts';
 import type { OperatorStream, PipelineBuilder } from './builder.ts';
 import { columnExpression, groupRows } from './grouping.ts';
-import { withProbes } from './key-filter.ts';
+import { applyKeyFilters } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 const BRANCH_COLUMN_TYPE = withNullable(bigintType(), false);
 
 export const distinctStream: OperatorStream<'distinct'> = async (builder, plan, { filters = [] }) => {
   const input = async (inner: PipelineBuilder): Promise<Stream> =>
-    withProbes(await inner.stream(plan.child, { filters }), filters);
+    applyKeyFilters(await inner.stream(plan.child, { filters }), filters);
   const groupBy = typesOf(plan).map(columnExpression);
   return streamOf(await groupRows(builder, { groupBy, aggregates: [], input: plan.child }, input));
 };

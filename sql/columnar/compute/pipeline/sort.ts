@@ -103,7 +103,7 @@ export const topNStream: OperatorStream<'top-n'> = async (builder, plan, demand)
       threshold.write(writer, terms);
       buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
     };
-    for await (const _ of runPipeline(input, sink, inner.pacing)) buffer.rows?.tighten();
+    for await (const _ of runPipeline(input, sink, inner.pacing)) buffer.rows?.tightenThreshold();
     return { rows: buffer.rows, keys: threshold.keys };
   });
   if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, keep));
@@ -119,13 +119,14 @@ async function sortBufferedRows(
   keep: number,
 ): Promise<Int32Array> {
   // The sort reads the limbs of its keys in random order.
-  if (keep > MAX_UNCOPIED_TOP_ROWS) await builder.paced(copyValuesFromBlocks(rows, 0, builder.memory, true));
+  if (keep > MAX_UNCOPIED_TOP_ROWS) await builder.runWithYields(copyValuesFromBlocks(rows, 0, builder.memory, true));
   builder.memory.consume(rows.count * SORT_BYTES_PER_ROW);
-  const order = await builder.paced(
+  const order = await builder.runWithYields(
     sortedRowNumbers(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),
   );
   builder.memory.release(rows.count * (SORT_BYTES_PER_ROW - Int32Array.BYTES_PER_ELEMENT));
-  if (keep > MAX_UNCOPIED_TOP_ROWS) await builder.paced(copyValuesFromBlocks(rows, keys.length, builder.memory));
+  if (keep > MAX_UNCOPIED_TOP_ROWS)
+    await builder.runWithYields(copyValuesFromBlocks(rows, keys.length, builder.memory));
   return order;
 }
 

@@ -32,13 +32,13 @@ export function unionOf(branches: readonly Stream[], wanted: ReadonlySet<number>
 
 class UnionSource implements Source {
   readonly #streams: readonly Stream[];
-  readonly #wanted: ReadonlySet<number>;
+  readonly #requiredColumns: ReadonlySet<number>;
   /** The branches that have rows, each with the layout of its first chunk. */
   #branches: readonly { readonly stream: Stream; readonly layout: string }[] = [];
 
   constructor(streams: readonly Stream[], wanted: ReadonlySet<number>) {
     this.#streams = streams;
-    this.#wanted = wanted;
+    this.#requiredColumns = wanted;
   }
 
   *chunks(): Generator<Chunk> {
@@ -74,7 +74,7 @@ class UnionSource implements Source {
 
   /** Generates each branch's code once, and discards it, to learn the shapes of its columns. */
   #unifyBranchColumns({ state }: KernelWriter): Map<number, UnifiedColumn> {
-    const wanted = [...this.#wanted];
+    const wanted = [...this.#requiredColumns];
     const shapes = this.#branches.map(({ stream, layout }) => {
       const columns = emitPipelineSteps(new KernelWriter(state), stream, layout);
       return wanted.map((c) => columns[c]!());

@@ -8,7 +8,7 @@ import type { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, NumericRowBuffer } from '../number-rows.ts';
 import type { CompiledTerm } from '../term.ts';
 import { nullsFirstOrder } from './id-order.ts';
-import { orderSync } from './row-order.ts';
+import { sortedRowNumbersSync } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
 /** Returns the sort keys of rows whose first columns are the keys. */
@@ -77,12 +77,12 @@ export class TopRows extends NumericRowBuffer {
   }
 
   /** Moves the threshold between calls of the loop, because the rows of a selective filter may never fill the buffer. */
-  tighten(): void {
+  tightenThreshold(): void {
     if (this.count >= (this.#threshold.isSet ? 2 : 1) * this.#rowLimit) this.#sortAndTruncate();
   }
 
   #sortAndTruncate(): void {
-    const order = orderSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#rowLimit, this.memory);
+    const order = sortedRowNumbersSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#rowLimit, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {
       for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;

@@ -115,7 +115,7 @@ async function* aggregatePartition(
   try {
     const groups = new CompiledHashAggregation(plan, evaluation, memory);
     await builder.drain({ source: rows.source, steps: [] }, groups.sink);
-    yield* decodeRows(await builder.paced(groups.finish()), typesOf(plan), batchRows);
+    yield* decodeRows(await builder.runWithYields(groups.finish()), typesOf(plan), batchRows);
     return;
   } catch (error) {
     if (fallbackReasonOf(error) === undefined) throw error;

@@ -49,7 +49,7 @@ export class SpilledJoinSource implements Source {
     const table = this.#table;
     for (const [number, part] of parts.entries()) {
       this.#state?.forget(table.index);
-      table.refill(part.blocks());
+      table.replaceRows(part.blocks());
       const probes = table.probesPerCall();
       for (const chunk of probe.source.chunks()) {
         for (let from = chunk.from; from < chunk.to; from += probes) {

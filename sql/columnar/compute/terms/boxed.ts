@@ -5,15 +5,15 @@
 
 import { computedScaleOf, countWarnings, type Datum, type Decimal, type Expression } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
-import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
+import { type NumberEncoding, numberEncodingOf, toInteger } from '../../storage/number-form.ts';
 import { type Form, NO_ID, Unsupported, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
 import { JsonDocumentPool } from '../json/documents.ts';
 import { accessedMemberPaths } from '../json/read-members.ts';
 import { memoKeyOf, SMALL_KEY_SPACE } from '../memo/memo-key.ts';
 import { CACHE_MISS, ResultCache } from '../memo/result-cache.ts';
-import { builtValue, textBuilderPredicateCode } from '../text/built-texts.ts';
+import { textBuilderPredicateCode, textBuilderValueCode } from '../text/built-texts.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
-import { TextRun } from '../text/text-pool.ts';
+import { StringChunk } from '../text/text-pool.ts';
 import { MAX_DATE } from '../time/calendar.ts';
 import { TextClasses } from '../value-classes.ts';
 import { LIMB_BASE, limbsOfWords, type WideNumberTerm } from '../wide/limb-code.ts';
@@ -21,12 +21,12 @@ import { callCounter, type InterpreterCallFrequency } from './interpreted-calls.
 import {
   type CompiledTerm,
   callCode,
-  compiledOf,
+  cachedCompiledExpression,
   isNull,
   type TermContext,
-  temporary,
+  declareTempVariable,
   UNBOUNDED_RANGE,
-  withValues,
+  withTemporaries,
 } from './term-code.ts';
 
 /** The most limbs that an intermediate DECIMAL, which has up to 81 digits, can need. */
@@ -53,7 +53,7 @@ export function interpretedTruthCode(context: TermContext, expression: Expressio
 }
 
 /** The code throws Unsupported for a value that has no encoding in `form`, or whose magnitude is above `most`. */
-export function boxedTerm(context: TermContext, expression: Expression, form: Form, most?: number): CompiledTerm {
+export function interpretedTerm(context: TermContext, expression: Expression, form: Form, most?: number): CompiledTerm {
   const isPassing = form.kind === 'id' && form.values instanceof ValueList && form.values.isPassing;
   const isSure =
     form.kind === 'id' ? isPassing || hasMemoTable(context, expression) : form.kind === 'real' || form.kind === 'date';
@@ -71,7 +71,7 @@ export function boxedTerm(context: TermContext, expression: Expression, form: Fo
   const code = interpretedCallCode(context, expression, {
     purpose: `${form.kind} ${isPassing} ${most}`,
     areLasting: !isPassing,
-    kernel: () => builtValue(context, expression, form),
+    kernel: () => textBuilderValueCode(context, expression, form),
     convert,
   });
   if (form.kind === 'date') return { code, form, nullable: true, least: 0, greatest: MAX_DATE };
@@ -79,17 +79,17 @@ export function boxedTerm(context: TermContext, expression: Expression, form: Fo
 }
 
 function stringInternerFor(texts: TextClasses): (value: Datum) => number {
-  const run = TextRun.of('');
+  const run = StringChunk.of('');
   return (value) => (value === null ? NO_ID : texts.copyOf(run.hold(value as string)));
 }
 
 /** Returns any integer, decimal or time as limbs. */
 export function interpretedWideNumber(context: TermContext, expression: Expression): WideNumberTerm {
   const { type } = expression;
-  const form: NumberForm =
+  const form: NumberEncoding =
     type.class === 'decimal'
       ? { kind: 'decimal', scale: computedScaleOf(type) }
-      : (numberFormOf(type) ?? { kind: 'int' });
+      : (numberEncodingOf(type) ?? { kind: 'int' });
   const digits = type.length - type.scale + computedScaleOf(type);
   // The precision of a result is only an estimate, so one limb is spare.
   const count =
@@ -110,10 +110,10 @@ export function interpretedWideNumber(context: TermContext, expression: Expressi
   const call = interpretedCallCode(context, expression, {
     purpose: 'wide',
     areLasting: true,
-    kernel: () => builtValue(context, expression, form),
+    kernel: () => textBuilderValueCode(context, expression, form),
     convert: () => convert,
   });
-  const [name, isPresent] = [context.constant(expression, 'limbs', () => limbs), temporary(context.writer)];
+  const [name, isPresent] = [context.constant(expression, 'limbs', () => limbs), declareTempVariable(context.writer)];
   const words = Array.from(limbs, (_, k) => `${name}[${k}]`);
   const top = { topLeast: -LIMB_BASE / 2, topGreatest: LIMB_BASE / 2 - 1 };
   return {
@@ -149,8 +149,8 @@ export function withInterpreterFallback(
     { purpose: 'special', convert: () => valueEncoderFor(shape.form) },
     'for special values',
   );
-  const code = withValues(writer, [input.code], (x) =>
-    withValues(
+  const code = withTemporaries(writer, [input.code], (x) =>
+    withTemporaries(
       writer,
       [ordinary({ ...input, code: x })],
       (y) => `${y} === ${y} || ${isNull({ ...input, code: x })} ? ${y} : ${special}`,
@@ -174,13 +174,13 @@ function isTooLongToMemoize({ type: { class: typeClass, length } }: Expression):
 function interpretedCallCode(context: TermContext, expression: Expression, results: ResultConversion): string {
   const { writer } = context;
   const { purpose, areLasting } = results;
-  if (!compiledOf(expression).quiet) context.effects++;
+  if (!cachedCompiledExpression(expression).quiet) context.effects++;
   const key = areLasting ? memoKeyOf(context, expression) : undefined;
   const kernel = key !== undefined && key.size <= SMALL_KEY_SPACE ? undefined : results.kernel?.();
   const unlessComputed = (call: string, use = (result: string) => result): string =>
     kernel === undefined
       ? call
-      : withValues(writer, [kernel], (result) => `${result} === ${CACHE_MISS} ? ${call} : ${use(result)}`);
+      : withTemporaries(writer, [kernel], (result) => `${result} === ${CACHE_MISS} ? ${call} : ${use(result)}`);
   const usual = key === undefined ? 'row by row' : 'per distinct input';
   const frequency = kernel === undefined ? usual : 'for special values';
   if (key === undefined) return unlessComputed(unmemoizedCallCode(context, expression, results, frequency));
@@ -203,13 +203,13 @@ function interpretedCallCode(context: TermContext, expression: Expression, resul
       return result;
     };
   });
-  return withValues(writer, [key.code], (at) => {
+  return withTemporaries(writer, [key.code], (at) => {
     const miss = unlessComputed(`${compute}(${at}, ${callArgumentsCode(context, expression)})`, (result) =>
       key.isDense ? `(${name}[${at}] = ${result})` : `(${name}.set(${at}, ${result}), ${result})`,
     );
     if (isFlags) return `${name}[${at}] || ${miss}`;
     const lookup = key.isDense ? `${name}[${at}] ?? ${CACHE_MISS}` : `${name}.get(${at})`;
-    return withValues(writer, [lookup], (known) => `${known} === ${CACHE_MISS} ? ${miss} : ${known}`);
+    return withTemporaries(writer, [lookup], (known) => `${known} === ${CACHE_MISS} ? ${miss} : ${known}`);
   });
 }
 
@@ -227,7 +227,7 @@ function unmemoizedCallCode(
 
 /** Returns the arguments for the result of `interpreterFunctionOf`. */
 function callArgumentsCode({ columns }: TermContext, expression: Expression): string {
-  return compiledOf(expression)
+  return cachedCompiledExpression(expression)
     .columns.map((column) => columns[column]!().code)
     .join(', ');
 }
@@ -241,7 +241,7 @@ function interpreterFunctionOf(
 ): (...numbers: number[]) => number {
   const convert = results.convert();
   const countCall = callCounter(context, expression, frequency);
-  const { columns, evaluateRow } = compiledOf(expression);
+  const { columns, evaluateRow } = cachedCompiledExpression(expression);
   const boxes = columns.map((column) => {
     const { form } = context.columns[column]!();
     if (form.kind !== 'id' || !(form.values instanceof JsonDocumentPool)) return valueDecoderFor(form);

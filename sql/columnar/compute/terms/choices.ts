@@ -4,7 +4,7 @@ import { type CallExpression, computedScaleOf, type Expression, type FieldType }
 import { type Form, NO_ID } from '../form.ts';
 import { idShape } from '../number-rows.ts';
 import { CombinedStringPool, stringIdRangeOf } from '../text/joined-texts.ts';
-import { inFixedZone, withDigits } from '../time/time-code.ts';
+import { inFixedZone, withFractionDigits } from '../time/time-code.ts';
 import { padToScale } from './numbers.ts';
 import {
   branchesOf,
@@ -13,7 +13,7 @@ import {
   isSameForm,
   NULL_TERM,
   type TermContext,
-  withValues,
+  withTemporaries,
 } from './term-code.ts';
 
 export const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
@@ -54,7 +54,7 @@ export function compileConditional(context: TermContext, call: CallExpression): 
   }
   if (conditions.length === 0) {
     const code = codes.reduceRight((rest, first) =>
-      withValues(context.writer, [first], (x) => `${nullTestCode(form, x)} ? ${rest} : ${x}`),
+      withTemporaries(context.writer, [first], (x) => `${nullTestCode(form, x)} ? ${rest} : ${x}`),
     );
     return { ...shape, code, nullable: terms.every(({ nullable }) => nullable) };
   }
@@ -73,7 +73,8 @@ function nullTestCode(form: Form, code: string): string {
 function compileBranch(context: TermContext, value: Expression, type: FieldType): CompiledTerm | undefined {
   if (value.type.class === 'null') return NULL_TERM;
   const term = value.type.class === type.class ? context.operand(value) : undefined;
-  if (term !== undefined && type.name === 'datetime') return withDigits(inFixedZone(context.writer, term), type.scale);
+  if (term !== undefined && type.name === 'datetime')
+    return withFractionDigits(inFixedZone(context.writer, term), type.scale);
   return term && type.class === 'decimal' ? padToScale(term, computedScaleOf(type)) : term;
 }
 
@@ -93,7 +94,7 @@ function toCommonValuePool(
     if (term === NULL_TERM) return term;
     const at = list++;
     const start = context.constant(call, `start ${at}`, () => values.starts[at]);
-    const code = withValues(context.writer, [term.code], (x) => `${x} < 0 ? ${NO_ID} : ${x} + ${start}`);
+    const code = withTemporaries(context.writer, [term.code], (x) => `${x} < 0 ? ${NO_ID} : ${x} + ${start}`);
     return { code, ...idShape(values, term.nullable, values.starts.at(-1)!) };
   });
 }

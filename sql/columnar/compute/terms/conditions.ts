@@ -2,17 +2,17 @@
 
 import type { CallExpression, Datum, Expression } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
-import { comparableNumber, flooredInteger, type OrderedForm, toNumericOperand } from '../form.ts';
+import { comparableNumber, flooredInteger, type OrderedEncoding, toNumericOperand } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';
-import { fractionDigitsOf, inFixedZone, withDigits } from '../time/time-code.ts';
+import { fractionDigitsOf, inFixedZone, withFractionDigits } from '../time/time-code.ts';
 import {
-  after,
   doubleApproximationCode,
+  integerToWideNumber,
   negated,
   normalizeLimbs,
   sumOf,
   type WideNumberTerm,
-  wideOfInteger,
+  withSetupCode,
 } from '../wide/limb-code.ts';
 import { toCommonScale } from '../wide/wide-calls.ts';
 import { interpretedTruthCode } from './boxed.ts';
@@ -25,7 +25,7 @@ import {
   isSameForm,
   type TermContext,
   UNBOUNDED_RANGE,
-  withValues,
+  withTemporaries,
 } from './term-code.ts';
 import { stringPredicateCode } from './texts.ts';
 
@@ -80,7 +80,7 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     const term = context.tryTerm(first);
     return (
       term &&
-      `${wanted === (name === 'is null') ? '' : '!'}${withValues(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
+      `${wanted === (name === 'is null') ? '' : '!'}${withTemporaries(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
     );
   }
   if (name === 'in') return compileInList(context, call, wanted);
@@ -97,7 +97,7 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     return undefined;
   const terms = comparableOperands(context, first, second);
   if (terms === undefined) return operator && compileWideComparison(context, first, second, operator);
-  return withValues(context.writer, [terms[0].code, terms[1].code], (x, y) => {
+  return withTemporaries(context.writer, [terms[0].code, terms[1].code], (x, y) => {
     if (operator === undefined) return `${wanted ? '' : '!'}(${x} === ${y} || (${x} !== ${x} && ${y} !== ${y}))`;
     // NaN (NULL) is unequal to everything, so it must be excluded explicitly.
     const present = operator === '!==' ? [x, y].filter((_, at) => terms[at]!.nullable) : [];
@@ -114,7 +114,7 @@ export function comparisonValue(context: TermContext, { name, args }: CallExpres
       : comparableOperands(context, args[0]!, args[1]!);
   if (terms === undefined) return undefined;
   const codes = terms.map(({ code }) => code);
-  const code = withValues(
+  const code = withTemporaries(
     context.writer,
     codes,
     (x, y) => `${x} === ${x} && ${y} === ${y} ? +(${x} ${operator} ${y}) : NaN`,
@@ -145,15 +145,19 @@ function comparableOperands(
 function toFinerEncoding(term: CompiledTerm, { form }: CompiledTerm): CompiledTerm | undefined {
   if (term.form.kind === 'decimal' && form.kind === 'decimal')
     return padToScale(term, Math.max(term.form.scale, form.scale));
-  return form.kind === 'datetime' ? withDigits(term, Math.max(form.digits, fractionDigitsOf(term))) : term;
+  return form.kind === 'datetime' ? withFractionDigits(term, Math.max(form.digits, fractionDigitsOf(term))) : term;
 }
 
-function comparedValue(context: TermContext, constant: Expression, form: OrderedForm): Datum {
-  return toNumericOperand(context.fixedValue(constant), constant.type, form);
+function comparedValue(context: TermContext, constant: Expression, form: OrderedEncoding): Datum {
+  return toNumericOperand(context.constantValue(constant), constant.type, form);
 }
 
 /** Encodes a constant expression for comparison with numbers of `form`. */
-function comparableConstant(context: TermContext, expression: Expression, form: OrderedForm): CompiledTerm | undefined {
+function comparableConstant(
+  context: TermContext,
+  expression: Expression,
+  form: OrderedEncoding,
+): CompiledTerm | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
   const number = context.shared(expression, purpose, () =>
     comparableNumber(form, comparedValue(context, expression, form)),
@@ -178,11 +182,11 @@ function compileWideComparison(
   let rest = '0';
   if (isExecutionConstant(other)) {
     const constant = comparedValue(context, other, one.form);
-    if (constant === null) return after(one, 'false');
+    if (constant === null) return withSetupCode(one, 'false');
     const { floor, isExact } = flooredInteger(one.form, constant);
     both = [
       one,
-      wideOfInteger(floor, one.form, (limb, k) =>
+      integerToWideNumber(floor, one.form, (limb, k) =>
         context.constant(other, `limb ${k} ${JSON.stringify(one.form)}`, () => limb),
       ),
     ];
@@ -198,10 +202,10 @@ function compileWideComparison(
   ];
   const difference = sumOf(writer, a, negated(b));
   const sides = [doubleApproximationCode(difference), rest];
-  const test = after(difference, (isMirrored ? sides.toReversed() : sides).join(` ${operator} `));
+  const test = withSetupCode(difference, (isMirrored ? sides.toReversed() : sides).join(` ${operator} `));
   // The lowest 32 bits tell nearly all unequal values apart.
   const mayBeEqual = operator === '===' ? `(${a.limbs[0]!.code} | 0) === (${b.limbs[0]!.code} | 0) && ` : '';
-  return after(
+  return withSetupCode(
     { ...difference, setup: [...both[0].setup, ...both[1].setup] },
     `${mayBeEqual}!${difference.isNull} && ${test}`,
   );
@@ -223,7 +227,7 @@ function compileInList(context: TermContext, call: CallExpression, wanted: boole
   const numbers = context.shared(call, 'members', () =>
     items.map((item) => comparableNumber(form, comparedValue(context, item, form)) ?? 0.5),
   );
-  return withValues(writer, [term.code], (x) => {
+  return withTemporaries(writer, [term.code], (x) => {
     const isMember =
       items.length > MAX_INLINED_IN_ITEMS
         ? `${context.constant(call, 'set', () => new Set(numbers.filter((number) => !Number.isNaN(number))))}.has(${x})`
@@ -236,13 +240,13 @@ function compileInList(context: TermContext, call: CallExpression, wanted: boole
 /** The lowest limb rules out nearly all values that are not in the list. The engine tests the others. */
 function compileWideInList(context: TermContext, call: CallExpression, value: WideNumberTerm, wanted: boolean): string {
   const wide = normalizeLimbs(context.writer, value);
-  const items = context.shared(call, 'values', () => call.args.slice(1).map((item) => context.fixedValue(item)));
+  const items = context.shared(call, 'values', () => call.args.slice(1).map((item) => context.constantValue(item)));
   const lowest = context.constant(call, 'lowest', () => {
     const floors = items.flatMap((item) => (item === null ? [] : [flooredInteger(wide.form, item).floor]));
     return new Set(floors.map((floor) => Number(BigInt.asIntN(32, floor))));
   });
   const exact = `${interpretedTruthCode(context, call)} === ${wanted ? TRUE : FALSE}`;
-  return after(
+  return withSetupCode(
     wide,
     `!${wide.isNull} && (${lowest}.has(${wide.limbs[0]!.code} | 0) ? ${exact} : ${!wanted && !items.includes(null)})`,
   );

@@ -14,7 +14,7 @@ import {
 } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import type { Form } from '../form.ts';
-import { after, doubleApproximationCode, LIMB_BASE, normalizeLimbs } from '../wide/limb-code.ts';
+import { doubleApproximationCode, LIMB_BASE, normalizeLimbs, withSetupCode } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { roundedWide } from '../wide/wide-rounding.ts';
 import { compileMathCall } from './reals.ts';
@@ -22,17 +22,17 @@ import {
   type CompiledTerm,
   callCode,
   exactTerm,
-  hasAllDigits,
+  hasDeclaredScale,
   INT,
   magnitudeOf,
-  multiplied,
+  multiplyByConstant,
   outOfRange,
   REAL,
   rangeOf,
   scaleOf,
   type TermContext,
   UNBOUNDED_RANGE,
-  withValues,
+  withTemporaries,
 } from './term-code.ts';
 
 /** Powers of ten up to this are exact doubles. */
@@ -81,7 +81,7 @@ export function padToScale(term: CompiledTerm, scale: number): CompiledTerm | un
   if (form.kind !== 'decimal' || form.scale > scale) return undefined;
   if (form.scale === scale) return term;
   if (scale - form.scale > MAX_EXACT_POWER_OF_TEN) return undefined;
-  return multiplied(term, 10 ** (scale - form.scale), decimalEncoding(scale));
+  return multiplyByConstant(term, 10 ** (scale - form.scale), decimalEncoding(scale));
 }
 
 /** Brings a decimal to any scale. `method` is `round` for half away from zero, or the name of a function of Math. */
@@ -96,7 +96,7 @@ function rescaled(
   if (form.scale <= scale) return padToScale(term, scale);
   const factor = 10 ** (form.scale - scale);
   if (magnitudeOf(term) + factor > MAX_DIVIDEND) return undefined;
-  const code = withValues(writer, [term.code], (x) =>
+  const code = withTemporaries(writer, [term.code], (x) =>
     method === 'round'
       ? `Math.trunc((${x} < 0 ? ${x} - ${factor / 2} : ${x} + ${factor / 2}) / ${factor})`
       : `Math.${method}(${x} / ${factor})`,
@@ -116,14 +116,18 @@ function operandsOf(context: TermContext, { args }: CallExpression): Operands | 
 }
 
 function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): CompiledTerm {
-  const checked = withValues(writer, [code], (x) => `Math.abs(${x}) === Infinity ? ${outOfRange(writer)} : ${x}`);
+  const checked = withTemporaries(writer, [code], (x) => `Math.abs(${x}) === Infinity ? ${outOfRange(writer)} : ${x}`);
   return { code: checked, form: REAL, nullable, ...UNBOUNDED_RANGE };
 }
 
 /** Adds the check that the result of an unsigned operation is not negative. */
-function inType({ writer }: TermContext, term: CompiledTerm | undefined, type: FieldType): CompiledTerm | undefined {
+function withUnsignedCheck(
+  { writer }: TermContext,
+  term: CompiledTerm | undefined,
+  type: FieldType,
+): CompiledTerm | undefined {
   if (term === undefined || type.class !== 'int' || !type.unsigned || term.least >= 0) return term;
-  const code = withValues(writer, [term.code], (x) => `${x} < 0 ? ${outOfRange(writer)} : ${x}`);
+  const code = withTemporaries(writer, [term.code], (x) => `${x} < 0 ? ${outOfRange(writer)} : ${x}`);
   return { ...term, code, least: 0, greatest: Math.max(0, term.greatest) };
 }
 
@@ -142,7 +146,7 @@ function compileArithmetic(context: TermContext, call: CallExpression): Compiled
   const bounds = name === '+' ? [a + c, b + d] : name === '-' ? [a - d, b - c] : [a * c, a * d, b * c, b * d];
   const form = type.class === 'int' ? INT : decimalEncoding(scale);
   const result = exactTerm(`${left.code} ${name} ${right.code}`, form, nullable, bounds);
-  if (result === undefined || type.class === 'int') return inType(context, result, type);
+  if (result === undefined || type.class === 'int') return withUnsignedCheck(context, result, type);
   return scale <= MAX_EXACT_POWER_OF_TEN ? rescaled(context, result, computedScaleOf(type)) : undefined;
 }
 
@@ -153,10 +157,10 @@ export function guardZeroDivisor(
   use: (x: string, y: string) => string,
 ): string {
   const { evaluation, writer } = context;
-  if (right.least > 0 || right.greatest < 0) return withValues(writer, [left.code, right.code], use);
+  if (right.least > 0 || right.greatest < 0) return withTemporaries(writer, [left.code, right.code], use);
   context.effects++;
   const warn = context.constant(divisionByZero, 'call', () => () => divisionByZero(evaluation) ?? Number.NaN);
-  return withValues(
+  return withTemporaries(
     writer,
     [left.code, right.code],
     (x, y) => `${y} === 0 ? (${x} === ${x} ? ${warn}() : NaN) : ${use(x, y)}`,
@@ -182,7 +186,7 @@ export function decimalDivision(
   context: TermContext,
   call: CallExpression,
 ): ({ readonly operands: Operands } & ReturnType<typeof describeDecimalDivision>) | undefined {
-  const operands = call.args.every(hasAllDigits) ? operandsOf(context, call) : undefined;
+  const operands = call.args.every(hasDeclaredScale) ? operandsOf(context, call) : undefined;
   const [a, b] = operands?.map(({ form }) => form) ?? [];
   if (operands === undefined || a?.kind !== 'decimal' || b?.kind !== 'decimal') return undefined;
   return { operands, ...describeDecimalDivision([a.scale, b.scale], call.args[0]!.type.scale, call.type) };
@@ -264,7 +268,11 @@ function integerDivision(context: TermContext, call: CallExpression): CompiledTe
   const nullable = left.nullable || right.nullable || !(right.least > 0);
   if (call.name === 'div') {
     const code = guardZeroDivisor(context, operands, (x, y) => `Math.trunc(${x} / ${y}) + 0`);
-    return inType(context, exactTerm(code, INT, nullable, quotientBounds(operands, magnitudeOf(left))), call.type);
+    return withUnsignedCheck(
+      context,
+      exactTerm(code, INT, nullable, quotientBounds(operands, magnitudeOf(left))),
+      call.type,
+    );
   }
   const most = Math.min(magnitudeOf(left), magnitudeOf(right));
   const code = guardZeroDivisor(context, operands, (x, y) => `${x} - Math.trunc(${x} / ${y}) * ${y}`);
@@ -282,12 +290,16 @@ function wideRemainder(context: TermContext, { name, args, type }: CallExpressio
   const m = divisor.code;
   const floored = wide.limbs.reduceRight(
     (high, { code }) =>
-      withValues(writer, [`${high} * ${LIMB_BASE} + ${code}`], (x) => `${x} - Math.floor(${x} / ${m}) * ${m}`),
+      withTemporaries(writer, [`${high} * ${LIMB_BASE} + ${code}`], (x) => `${x} - Math.floor(${x} / ${m}) * ${m}`),
     '0',
   );
-  const rest = withValues(writer, [floored], (r) => `${r} > 0 && ${wide.limbs.at(-1)!.code} < 0 ? ${r} - ${m} : ${r}`);
+  const rest = withTemporaries(
+    writer,
+    [floored],
+    (r) => `${r} > 0 && ${wide.limbs.at(-1)!.code} < 0 ? ${r} - ${m} : ${r}`,
+  );
   const most = divisor.greatest - 1;
-  const code = after(wide, `${wide.isNull} ? NaN : ${rest}`);
+  const code = withSetupCode(wide, `${wide.isNull} ? NaN : ${rest}`);
   return exactTerm(code, INT, wide.isNull !== 'false', [wide.limbs.at(-1)!.least < 0 ? -most : 0, most]);
 }
 
@@ -306,7 +318,7 @@ function compileSignOperation(context: TermContext, { name, args, type }: CallEx
 }
 
 function compileRounding(context: TermContext, { name, args, type }: CallExpression): CompiledTerm | undefined {
-  const digits = args[1] === undefined ? 0 : context.quietValue(args[1]);
+  const digits = args[1] === undefined ? 0 : context.constantValueIfWarningFree(args[1]);
   if (typeof digits !== 'number' || Math.abs(digits) > MAX_EXACT_POWER_OF_TEN) return undefined;
   const method = { truncate: 'trunc', ceiling: 'ceil' }[name] ?? name;
   if (type.class === 'real') return roundedReal(context, args[0]!, digits, method);
@@ -363,7 +375,7 @@ function compileNumericCast(
     // With two limbs, there is only one rounding.
     if (both === undefined || both.limbs.length > 2) return undefined;
     return {
-      code: after(both, `${both.isNull} ? NaN : ${doubleApproximationCode(both)} + 0`),
+      code: withSetupCode(both, `${both.isNull} ? NaN : ${doubleApproximationCode(both)} + 0`),
       form: REAL,
       nullable: true,
       ...UNBOUNDED_RANGE,

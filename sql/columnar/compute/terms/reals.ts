@@ -8,7 +8,7 @@ import {
   REAL,
   type TermContext,
   UNBOUNDED_RANGE,
-  withValues,
+  withTemporaries,
 } from './term-code.ts';
 
 /** Each function agrees with the row engine wherever its result is finite. Its `length` is its number of arguments. */
@@ -40,14 +40,14 @@ export function compileMathCall(context: TermContext, call: CallExpression): Com
   if (evaluate?.length !== args.length) return undefined;
   const terms = args.map((arg) => context.operand(arg));
   if (!terms.every((term): term is CompiledTerm => term?.form.kind === 'real')) return undefined;
-  const code = withValues(
+  const code = withTemporaries(
     writer,
     terms.map((term) => term.code),
     (...names) => {
       const result = callCode(writer, evaluate, ...names);
       if (name !== 'ln' && !name.startsWith('log')) {
         const checked = MAY_OVERFLOW.has(name)
-          ? withValues(writer, [result], (y) => `Math.abs(${y}) < Infinity ? ${y} : ${outOfRange(writer)}`)
+          ? withTemporaries(writer, [result], (y) => `Math.abs(${y}) < Infinity ? ${y} : ${outOfRange(writer)}`)
           : result;
         return `${names.map((x) => `${x} === ${x}`).join(' && ')} ? ${checked} : NaN`;
       }

@@ -41,9 +41,9 @@ export interface TermContext {
   shared<T>(owner: unknown, purpose: string, make: () => T): T;
   /** Like `shared`, but returns the name by which the loop refers to the value. */
   constant(owner: unknown, purpose: string, make: () => unknown): string;
-  fixedValue(expression: Expression): Datum;
+  constantValue(expression: Expression): Datum;
   /** Returns undefined unless the expression is constant during the statement, and neither warns nor fails. */
-  quietValue(expression: Expression): Datum | undefined;
+  constantValueIfWarningFree(expression: Expression): Datum | undefined;
   /** Returns undefined if the expression cannot be computed as one number without the engine's function. */
   tryTerm(expression: Expression): CompiledTerm | undefined;
   /** Like `tryTerm`, but also accepts a memoized call of the engine's function whose result is sure to be small. */
@@ -115,7 +115,7 @@ export function exactTerm(
 }
 
 /** Multiplies a term by a constant. Returns undefined if the product may be too large to be exact. */
-export function multiplied(term: CompiledTerm, factor: number, form: Form): CompiledTerm | undefined {
+export function multiplyByConstant(term: CompiledTerm, factor: number, form: Form): CompiledTerm | undefined {
   const bounds = rangeOf(term).map((bound) => bound * factor);
   return exactTerm(`${term.code} * ${factor}`, form, term.nullable, bounds);
 }
@@ -125,7 +125,7 @@ export function scaleOf({ form }: Pick<CompiledTerm, 'form'>): number {
 }
 
 /** Declares a variable for an intermediate result. */
-export function temporary(writer: KernelWriter): string {
+export function declareTempVariable(writer: KernelWriter): string {
   const name = writer.name();
   writer.head(`let ${name};`);
   return name;
@@ -149,12 +149,12 @@ export function isVariableName(code: string): boolean {
 }
 
 /** Returns code that evaluates each of `codes` once, in order, and then what `use` makes of their results. */
-export function withValues(
+export function withTemporaries(
   writer: KernelWriter,
   codes: readonly string[],
   use: (...names: string[]) => string,
 ): string {
-  const names = codes.map((code) => (isVariableName(code) ? code : temporary(writer)));
+  const names = codes.map((code) => (isVariableName(code) ? code : declareTempVariable(writer)));
   const steps = names.flatMap((name, at) => (name === codes[at] ? [] : [`${name} = ${codes[at]}`]));
   return `(${[...steps, use(...names)].join(', ')})`;
 }
@@ -204,23 +204,23 @@ const PASS_THROUGH_CALLS: ReadonlySet<string> = new Set(['if', 'case', 'nullif',
  * Returns false for a DECIMAL expression whose values may have fewer fraction digits than its type, such as the 0 of
  * `IF(a, 1.50, 0)`. The number of digits shows in the output, and decides how far a quotient is computed.
  */
-export function hasAllDigits(expression: Expression): boolean {
+export function hasDeclaredScale(expression: Expression): boolean {
   const { type } = expression;
   if (expression.kind !== 'call' || type.class !== 'decimal') return true;
   const scale = computedScaleOf(type);
   const isPadded = SCALE_PADDING_CALLS.has(expression.name);
   if (isPadded && type.computedScale === undefined) return true;
-  if (!PASS_THROUGH_CALLS.has(expression.name)) return isPadded ? expression.args.every(hasAllDigits) : scale === 0;
+  if (!PASS_THROUGH_CALLS.has(expression.name)) return isPadded ? expression.args.every(hasDeclaredScale) : scale === 0;
   return branchesOf(expression).results.every((result) => {
     const { class: own } = result.type;
     if (own !== 'decimal') return own === 'null' || scale === 0;
-    return computedScaleOf(result.type) === scale && hasAllDigits(result);
+    return computedScaleOf(result.type) === scale && hasDeclaredScale(result);
   });
 }
 
 const compiledExpressions = new WeakMap<Expression, CompiledExpression>();
 
 /** Compiles an expression with the engine, once for all the attempts and loops that ask about it. */
-export function compiledOf(expression: Expression): CompiledExpression {
+export function cachedCompiledExpression(expression: Expression): CompiledExpression {
   return memoized(compiledExpressions, expression, compileExpression);
 }

@@ -4,7 +4,7 @@ import type { CallExpression, Expression, FieldType } from '../../../../engine/i
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import {
   COMPARISON_TRUTH_TABLE,
-  comparedWith,
+  comparisonCondition,
   type DictionaryEntryCondition,
   DictionaryEntryFilter,
   FALSE,
@@ -19,7 +19,7 @@ import { withInterpreterFallback } from './boxed.ts';
 import { type CompiledTerm, INT, type TermContext } from './term-code.ts';
 
 /** With fewer entries than this, the engine's function is called for each, and a row costs only a table lookup. */
-const FEW_ENTRIES = 1024;
+const SMALL_DICTIONARY_ENTRIES = 1024;
 const MAX_STRING_LENGTH = 2 ** 32;
 /** The character sets whose bytes are those that a replica stores. */
 const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
@@ -64,7 +64,7 @@ export function compileStringCall(context: TermContext, call: CallExpression): C
 /** Compiles the search for a punctuation mark, which equals no other ASCII character. */
 function compileCharacterSearch(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const [value, sought, start] = call.name === 'instr' ? call.args : [call.args[1], call.args[0], call.args[2]];
-  const mark = context.quietValue(sought!);
+  const mark = context.constantValueIfWarningFree(sought!);
   const { collation } = value!.type;
   if (start !== undefined || value!.kind !== 'column' || typeof mark !== 'string' || !/^[ -/:-@_|]$/.test(mark))
     return undefined;
@@ -93,15 +93,19 @@ export function stringPredicateCode(context: TermContext, call: CallExpression):
     return undefined;
   const { type } = left!;
   if (outcomes === undefined) {
-    return entryTruth(context, call, [left!, right!], (pattern) =>
+    return dictionaryPredicateCode(context, call, [left!, right!], (pattern) =>
       typeof pattern === 'string' ? likeCondition(pattern, type.collation) : undefined,
     );
   }
   const [less, equal, greater] = outcomes;
   if (isExecutionConstant(right!))
-    return entryTruth(context, call, [left!, right!], (value) => comparedWith(value, type, outcomes));
+    return dictionaryPredicateCode(context, call, [left!, right!], (value) =>
+      comparisonCondition(value, type, outcomes),
+    );
   if (isExecutionConstant(left!))
-    return entryTruth(context, call, [right!, left!], (value) => comparedWith(value, type, [greater, equal, less]));
+    return dictionaryPredicateCode(context, call, [right!, left!], (value) =>
+      comparisonCondition(value, type, [greater, equal, less]),
+    );
   const [one, other] = [stringOperandOf(context, left!), stringOperandOf(context, right!)];
   if (one === undefined || other === undefined) return undefined;
   const order = textOrderOf(type);
@@ -121,7 +125,7 @@ function withoutCaseChange(value: Expression): Expression {
   return changesCase && IGNORES_ASCII_CASE.test(value.type.collation.name) ? value.args[0]! : value;
 }
 
-function entryTruth(
+function dictionaryPredicateCode(
   context: TermContext,
   call: CallExpression,
   [tested, fixed]: readonly [Expression, Expression],
@@ -129,10 +133,10 @@ function entryTruth(
 ): string | undefined {
   const value = withoutCaseChange(tested);
   const text = stringOperandOf(context, value);
-  if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
+  if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < SMALL_DICTIONARY_ENTRIES && value.kind === 'column'))
     return undefined;
   const test = context.shared(call, 'test', () => {
-    const wanted = context.tryTerm(fixed) && (context.fixedValue(fixed) as string | Uint8Array | null);
+    const wanted = context.tryTerm(fixed) && (context.constantValue(fixed) as string | Uint8Array | null);
     const condition = wanted === null || wanted === undefined ? undefined : conditionOf(wanted);
     return condition && new DictionaryEntryFilter(text.texts, value === tested ? condition : onlyForAscii(condition));
   });

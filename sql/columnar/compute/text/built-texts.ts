@@ -8,9 +8,15 @@ import type { Form } from '../form.ts';
 import { JsonDocumentPool } from '../json/documents.ts';
 import { memberPathOf } from '../json/read-members.ts';
 import { CACHE_MISS } from '../memo/result-cache.ts';
-import { MAX_EXACT_INTEGER, sideEffectFreeTerm, type TermContext, temporary, withValues } from '../terms/term-code.ts';
+import {
+  MAX_EXACT_INTEGER,
+  sideEffectFreeTerm,
+  type TermContext,
+  declareTempVariable,
+  withTemporaries,
+} from '../terms/term-code.ts';
 import { TextClasses } from '../value-classes.ts';
-import { COMPARISON_TRUTH_TABLE, comparedWith, FALSE, TRUE } from './entry-test.ts';
+import { COMPARISON_TRUTH_TABLE, comparisonCondition, FALSE, TRUE } from './entry-test.ts';
 import { substringStepOf } from './substrings.ts';
 import { TextBuilder } from './text-builder.ts';
 import { TextPool } from './text-pool.ts';
@@ -29,11 +35,11 @@ export function canUseTextBuilder(context: TermContext, expression: Expression):
 }
 
 /** Returns code for the value of an expression in `form`. Strings need a list that can look up their bytes. */
-export function builtValue(context: TermContext, expression: Expression, form: Form): string | undefined {
+export function textBuilderValueCode(context: TermContext, expression: Expression, form: Form): string | undefined {
   if (expression.kind !== 'call') return undefined;
   const truth = form.kind === 'int' ? textBuilderPredicateCode(context, expression) : undefined;
   if (truth !== undefined)
-    return withValues(context.writer, [truth], (x) => `${x} === ${CACHE_MISS} ? ${x} : +(${x} === ${TRUE})`);
+    return withTemporaries(context.writer, [truth], (x) => `${x} === ${CACHE_MISS} ? ${x} : +(${x} === ${TRUE})`);
   const compiler = new TextCompiler(context, expression);
   if (form.kind !== 'id') return compiler.number(expression);
   const { values } = form;
@@ -50,14 +56,14 @@ export function textBuilderPredicateCode(context: TermContext, call: Expression)
   const [value, other] = call.args as [Expression, Expression];
   const outcomes = COMPARISON_TRUTH_TABLE[call.name];
   if (outcomes === undefined && call.name !== 'like') return undefined;
-  const [compiler, constant] = [new TextCompiler(context, call), context.quietValue(other)];
+  const [compiler, constant] = [new TextCompiler(context, call), context.constantValueIfWarningFree(other)];
   if (typeof constant === 'string') {
     const steps = compiler.append(value);
     if (steps === undefined) return undefined;
     const condition = context.shared(call, 'condition', () =>
       outcomes === undefined
         ? likeCondition(constant, value.type.collation)
-        : comparedWith(constant, value.type, outcomes),
+        : comparisonCondition(constant, value.type, outcomes),
     );
     const name = context.constant(call, 'condition', () => condition);
     return condition && compiler.build(steps, (builder) => `${name}.test(${builder}.run, 0) || ${CACHE_MISS}`);
@@ -67,7 +73,7 @@ export function textBuilderPredicateCode(context: TermContext, call: Expression)
   if (number === undefined || outcomes === undefined) return undefined;
   const [less, equal, greater] = outcomes.map((holds) => (holds ? TRUE : FALSE));
   const y = context.constant(call, 'bound', () => bound);
-  return withValues(
+  return withTemporaries(
     context.writer,
     [number],
     (x) => `${x} === ${CACHE_MISS} ? ${x} : ${x} < ${y} ? ${less} : ${x} > ${y} ? ${greater} : ${equal}`,
@@ -139,11 +145,11 @@ class TextCompiler {
       if (parts.includes(undefined)) return undefined;
       if (name === 'concat') return parts.join(' && ');
       // A separator that is itself computed would be repeated at each level of nesting.
-      return args.length > 2 && this.#context.quietValue(first) !== undefined
+      return args.length > 2 && this.#context.constantValueIfWarningFree(first) !== undefined
         ? parts.slice(1).join(` && ${parts[0]} && `)
         : undefined;
     }
-    const start = temporary(this.#context.writer);
+    const start = declareTempVariable(this.#context.writer);
     const change = this.#transformationCode(call, start);
     const text = change && this.append(first);
     return text && `(${start} = ${this.#builder}.length, ${text}) && ${this.#builder}.${change}`;
@@ -156,7 +162,7 @@ class TextCompiler {
     if (['lower', 'lcase', 'upper', 'ucase'].includes(name)) return `changeCase(${start}, ${name.startsWith('u')})`;
     if (name in TRIMMED_SIDES) return args.length === 1 ? `trim(${start}, ${TRIMMED_SIDES[name]})` : undefined;
     if (name === 'replace') {
-      const texts = args.slice(1).map((arg) => context.quietValue(arg));
+      const texts = args.slice(1).map((arg) => context.constantValueIfWarningFree(arg));
       if (texts[0] === '' || !texts.every((text) => typeof text === 'string')) return undefined;
       return `replace(${start}, ${texts.map((text, at) => context.constant(call, `bytes ${at}`, () => Buffer.from(text))).join(', ')})`;
     }
@@ -181,7 +187,10 @@ class TextCompiler {
   #compileJsonExtract(call: Expression, acceptsStrings: boolean): string | undefined {
     const context = this.#context;
     if (call.kind !== 'call' || call.name !== 'json_extract' || call.args.length !== 2) return undefined;
-    const [term, path] = [sideEffectFreeTerm(context, call.args[0]!), memberPathOf(context.quietValue(call.args[1]!))];
+    const [term, path] = [
+      sideEffectFreeTerm(context, call.args[0]!),
+      memberPathOf(context.constantValueIfWarningFree(call.args[1]!)),
+    ];
     const documents = term?.form.kind === 'id' ? term.form.values : undefined;
     if (term === undefined || path?.isWhole !== true || !(documents instanceof JsonDocumentPool)) return undefined;
     const append = context.constant(call, `appender ${acceptsStrings}`, () =>

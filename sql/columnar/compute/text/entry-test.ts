@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../../../../engine/index.ts';
 import { textOrderOf } from './text-order.ts';
-import { type TextPool, TextRun } from './text-pool.ts';
+import { StringChunk, type TextPool } from './text-pool.ts';
 
 /** The results of a condition. UNDECIDED means that the engine's function must evaluate it. */
 export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
@@ -18,9 +18,9 @@ export const COMPARISON_TRUTH_TABLE: Readonly<Record<string, readonly [boolean, 
 };
 
 export interface DictionaryEntryCondition {
-  test(run: TextRun, entry: number): number;
+  test(run: StringChunk, entry: number): number;
   /** Writes the results of all entries faster than `test` would. Returns false if it cannot. */
-  testAll?(run: TextRun, results: Uint8Array): boolean;
+  testAll?(run: StringChunk, results: Uint8Array): boolean;
 }
 
 /** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
@@ -86,20 +86,20 @@ export function onlyForAscii(condition: DictionaryEntryCondition): DictionaryEnt
   };
 }
 
-function isAscii({ encoding, bytes, ends }: TextRun, entry: number): boolean {
+function isAscii({ encoding, bytes, ends }: StringChunk, entry: number): boolean {
   if (encoding === 'ascii') return true;
   for (let at = ends[entry]!; at < ends[entry + 1]!; at++) if (bytes[at]! > 0x7f) return false;
   return true;
 }
 
 /** Returns the condition that an entry is before, equal to or after `value`, as far as `passes` lists each case. */
-export function comparedWith(
+export function comparisonCondition(
   value: string | Uint8Array,
   type: FieldType,
   passes: readonly [less: boolean, equal: boolean, greater: boolean],
 ): DictionaryEntryCondition {
   const order = textOrderOf(type);
-  const other = TextRun.of(value);
+  const other = StringChunk.of(value);
   const [less, equal, greater] = passes.map((isPassing) => (isPassing ? TRUE : FALSE)) as [number, number, number];
   return {
     test: (run, entry) => {
@@ -109,7 +109,7 @@ export function comparedWith(
     testAll: (run, results) => {
       if (value.length > 0 || less !== greater) return false;
       results.fill(less);
-      for (const entry of order.emptyEntries(run)) if (entry < results.length) results[entry] = equal;
+      for (const entry of order.emptyStringEntries(run)) if (entry < results.length) results[entry] = equal;
       return true;
     },
   };

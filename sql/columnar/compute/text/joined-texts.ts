@@ -3,21 +3,21 @@
 import type { Datum } from '../../../../engine/index.ts';
 import type { ValuePool } from '../form.ts';
 import type { ColumnShape } from '../number-rows.ts';
-import { TextPool, TextRun } from './text-pool.ts';
+import { StringChunk, TextPool } from './text-pool.ts';
 
 /** One string at id 0. */
 export class TextConstant extends TextPool {
   readonly size = 1;
   readonly #value: string | Uint8Array;
-  #chunk: TextRun | undefined;
+  #chunk: StringChunk | undefined;
 
   constructor(value: string | Uint8Array) {
     super();
     this.#value = value;
   }
 
-  runOf(): TextRun {
-    this.#chunk ??= TextRun.of(this.#value);
+  runOf(): StringChunk {
+    this.#chunk ??= StringChunk.of(this.#value);
     return this.#chunk;
   }
 
@@ -46,8 +46,8 @@ export class CombinedStringPool extends TextPool {
   readonly starts: readonly number[];
   readonly #lists: readonly TextPool[];
   /** For each list, the last run that it returned, and the same run at its joined ids. */
-  readonly #lastSourceChunks: (TextRun | undefined)[];
-  readonly #rebasedChunks: (TextRun | undefined)[];
+  readonly #lastSourceChunks: (StringChunk | undefined)[];
+  readonly #rebasedChunks: (StringChunk | undefined)[];
 
   constructor(ranges: readonly StringIdRange[]) {
     super();
@@ -67,12 +67,12 @@ export class CombinedStringPool extends TextPool {
     return list;
   }
 
-  runOf(id: number): TextRun {
+  runOf(id: number): StringChunk {
     const list = this.#poolIndexOf(id);
     const start = this.starts[list]!;
     const run = this.#lists[list]!.runOf(id - start);
     if (run !== this.#lastSourceChunks[list]) {
-      const moved = new TextRun(start + run.first, run.stored ?? run, run.stored !== undefined);
+      const moved = new StringChunk(start + run.first, run.stored ?? run, run.stored !== undefined);
       // A shared dictionary may have grown since the query began.
       moved.count = Math.min(run.count, this.starts[list + 1]! - moved.first);
       this.#lastSourceChunks[list] = run;

@@ -6,7 +6,7 @@
 import { DateTime } from '../../../../engine/index.ts';
 import { CACHE_MISS } from '../memo/result-cache.ts';
 import { narrowToCharacters, type SubstringStep } from './substrings.ts';
-import { type TextPool, TextRun } from './text-pool.ts';
+import { StringChunk, type TextPool } from './text-pool.ts';
 
 /** This is the least value of max_allowed_packet, so no result can exceed that. */
 const MAX_BYTES = 1024;
@@ -18,7 +18,7 @@ const POWERS_OF_TEN = Array.from({ length: MAX_DIGITS + 1 }, (_, exponent) => Nu
 
 export class TextBuilder {
   readonly #bytes = Buffer.alloc(MAX_BYTES);
-  readonly #resultChunk = new TextRun(
+  readonly #resultChunk = new StringChunk(
     0,
     { count: 1, bytes: this.#bytes, ends: new Uint32Array(2), encoding: 'utf8' },
     false,
@@ -27,7 +27,7 @@ export class TextBuilder {
   length = 0;
 
   /** The string as the only entry of a run. */
-  get run(): TextRun {
+  get run(): StringChunk {
     this.#resultChunk.ends[1] = this.length;
     return this.#resultChunk;
   }

@@ -8,9 +8,9 @@ import type { Dictionary, TextEntries } from '../../storage/dictionary.ts';
 import type { BlockView } from '../../storage/table-view.ts';
 import { CACHED_BLOCK_COUNT, type ColumnReader, ID_BITS, IDS_PER_BLOCK, RecentBlockCache } from '../column-reader.ts';
 import { NO_ID } from '../form.ts';
-import { TextPool, TextRun } from './text-pool.ts';
+import { StringChunk, TextPool } from './text-pool.ts';
 
-const EMPTY_STRING_CHUNK = TextRun.of('');
+const EMPTY_STRING_CHUNK = StringChunk.of('');
 
 /** Returns the first id after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
 function defaultValueId(dictionary: Dictionary | undefined): number {
@@ -23,9 +23,9 @@ export class TextColumn extends TextPool {
   /** The id of the first block's first entry. */
   readonly firstOwn: number;
   readonly #dictionary: Dictionary | undefined;
-  readonly #defaultValueChunk: TextRun;
-  readonly #blockChunks: RecentBlockCache<TextRun>;
-  #sharedDictionaryChunk: TextRun | undefined;
+  readonly #defaultValueChunk: StringChunk;
+  readonly #blockChunks: RecentBlockCache<StringChunk>;
+  #sharedDictionaryChunk: StringChunk | undefined;
   #lastIdRange = -1;
   #lastChunk = EMPTY_STRING_CHUNK;
 
@@ -36,18 +36,18 @@ export class TextColumn extends TextPool {
     this.hasManyBlocks = !isShared && blocks.length > CACHED_BLOCK_COUNT;
     this.#dictionary = dictionary;
     this.firstOwn = defaultValueId(dictionary) + IDS_PER_BLOCK;
-    this.#defaultValueChunk = new TextRun(
+    this.#defaultValueChunk = new StringChunk(
       defaultValueId(dictionary),
-      TextRun.of((column.originDefault ?? '') as string | Uint8Array),
+      StringChunk.of((column.originDefault ?? '') as string | Uint8Array),
       false,
     );
     this.#blockChunks = new RecentBlockCache(
       (block) =>
-        new TextRun(this.firstOwn + block * IDS_PER_BLOCK, blocks[block]!.part(column.id) as TextEntries, true),
+        new StringChunk(this.firstOwn + block * IDS_PER_BLOCK, blocks[block]!.part(column.id) as TextEntries, true),
     );
   }
 
-  runOf(id: number): TextRun {
+  runOf(id: number): StringChunk {
     if (id >>> ID_BITS !== this.#lastIdRange) {
       this.#lastChunk = this.#findChunk(id);
       this.#lastIdRange = id >>> ID_BITS;
@@ -55,10 +55,10 @@ export class TextColumn extends TextPool {
     return this.#lastChunk;
   }
 
-  #findChunk(id: number): TextRun {
+  #findChunk(id: number): StringChunk {
     if (id >= this.firstOwn) return this.#blockChunks.get((id - this.firstOwn) >>> ID_BITS);
     if (id === this.#defaultValueChunk.first) return this.#defaultValueChunk;
-    this.#sharedDictionaryChunk ??= new TextRun(0, this.#dictionary!.entries, true);
+    this.#sharedDictionaryChunk ??= new StringChunk(0, this.#dictionary!.entries, true);
     // The dictionary may have grown since the query began.
     this.#sharedDictionaryChunk.count = Math.min(this.#sharedDictionaryChunk.count, this.#defaultValueChunk.first);
     return this.#sharedDictionaryChunk;

@@ -6,7 +6,7 @@
 import { memoized } from '../../../../base/index.ts';
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
-import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
+import { commonPrefix, haveSameBytes, StringChunk } from './text-pool.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */
@@ -72,7 +72,7 @@ export class TextOrder {
   }
 
   /** Returns a negative number, zero or a positive number, as `comparatorOf` does for the decoded strings. */
-  compare(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): number {
+  compare(one: StringChunk, oneEntry: number, other: StringChunk, otherEntry: number): number {
     const prefix = commonPrefix(one, oneEntry, other, otherEntry);
     let a = one.ends[oneEntry]! + prefix;
     let b = other.ends[otherEntry]! + prefix;
@@ -97,16 +97,16 @@ export class TextOrder {
   }
 
   /** Returns whether two strings belong to one group. */
-  areEqual(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): boolean {
+  areEqual(one: StringChunk, oneEntry: number, other: StringChunk, otherEntry: number): boolean {
     if (haveSameBytes(one, oneEntry, other, otherEntry)) return true;
     return this.#keyOf(entryAt(one, oneEntry)) === this.#keyOf(entryAt(other, otherEntry));
   }
 
   /** Returns the entries that equal the empty string. They are kept, because many queries exclude that string. */
-  emptyEntries(run: TextRun): readonly number[] {
+  emptyStringEntries(run: StringChunk): readonly number[] {
     const known = run.stored && this.#emptyStringEntries.get(run.stored);
     if (known !== undefined) return known;
-    const none = TextRun.of(this.isBinary ? new Uint8Array(0) : '');
+    const none = StringChunk.of(this.isBinary ? new Uint8Array(0) : '');
     const found: number[] = [];
     const { count } = run.stored ?? run;
     for (let entry = 0; entry < count; entry++) if (this.compare(run, entry, none, 0) === 0) found.push(entry);
@@ -115,7 +115,7 @@ export class TextOrder {
   }
 
   /** Returns the cache for the hashes of a run's entries, in which 0 stands for a hash that is not known yet. */
-  knownHashes({ stored }: TextRun): Int32Array | undefined {
+  hashCacheOf({ stored }: StringChunk): Int32Array | undefined {
     if (stored === undefined) return undefined;
     let hashes = this.#hashes.get(stored);
     if (hashes === undefined) {
@@ -126,7 +126,7 @@ export class TextOrder {
   }
 
   /** Returns a hash that is the same for equal strings, in every process. It is never 0. */
-  hash(run: TextRun, entry: number): number {
+  hash(run: StringChunk, entry: number): number {
     let hash = 1;
     if (this.isBinary) {
       for (let at = run.ends[entry]!; at < run.ends[entry + 1]!; at++) hash = fnvHashStep(hash, run.bytes[at]!);
@@ -169,17 +169,17 @@ function fnvHashStep(hash: number, unit: number): number {
 /** Hashes the entries of runs, and reuses the hashes that earlier queries computed. */
 export class TextHasher {
   readonly #order: TextOrder;
-  #currentChunk: TextRun | undefined;
+  #currentChunk: StringChunk | undefined;
   #cachedHashes: Int32Array | undefined;
 
   constructor(order: TextOrder) {
     this.#order = order;
   }
 
-  hash(run: TextRun, entry: number): number {
+  hash(run: StringChunk, entry: number): number {
     if (run !== this.#currentChunk) {
       this.#currentChunk = run;
-      this.#cachedHashes = this.#order.knownHashes(run);
+      this.#cachedHashes = this.#order.hashCacheOf(run);
     }
     const known = this.#cachedHashes;
     if (known === undefined) return this.#order.hash(run, entry);

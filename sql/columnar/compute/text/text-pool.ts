@@ -7,7 +7,7 @@ import { ID_BITS, IDS_PER_BLOCK } from '../column-reader.ts';
 import type { ValuePool } from '../form.ts';
 
 /** The strings of consecutive ids. Id p is entry p − `first`. */
-export class TextRun implements TextEntries {
+export class StringChunk implements TextEntries {
   readonly first: number;
   count: number;
   bytes: Buffer;
@@ -29,9 +29,11 @@ export class TextRun implements TextEntries {
   }
 
   /** Returns a run that holds one value, which `hold` replaces. */
-  static of(value: string | Uint8Array): TextRun {
+  static of(value: string | Uint8Array): StringChunk {
     const encoding = typeof value === 'string' ? 'utf8' : 'binary';
-    return new TextRun(0, { count: 1, bytes: Buffer.alloc(0), ends: new Uint32Array(2), encoding }, false).hold(value);
+    return new StringChunk(0, { count: 1, bytes: Buffer.alloc(0), ends: new Uint32Array(2), encoding }, false).hold(
+      value,
+    );
   }
 
   hold(value: string | Uint8Array): this {
@@ -52,7 +54,7 @@ export class TextRun implements TextEntries {
 }
 
 /** Returns the number of bytes with which two entries begin alike. */
-export function commonPrefix(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): number {
+export function commonPrefix(one: StringChunk, oneEntry: number, other: StringChunk, otherEntry: number): number {
   const a = one.ends[oneEntry]!;
   const b = other.ends[otherEntry]!;
   const length = Math.min(one.ends[oneEntry + 1]! - a, other.ends[otherEntry + 1]! - b);
@@ -62,7 +64,7 @@ export function commonPrefix(one: TextRun, oneEntry: number, other: TextRun, oth
   return at;
 }
 
-export function haveSameBytes(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): boolean {
+export function haveSameBytes(one: StringChunk, oneEntry: number, other: StringChunk, otherEntry: number): boolean {
   const length = one.ends[oneEntry + 1]! - one.ends[oneEntry]!;
   if (length !== other.ends[otherEntry + 1]! - other.ends[otherEntry]!) return false;
   return commonPrefix(one, oneEntry, other, otherEntry) === length;
@@ -72,7 +74,7 @@ export abstract class TextPool implements ValuePool {
   abstract readonly size: number;
 
   /** Returns the run that contains the id. The caller must not keep many runs, because each may retain a block. */
-  abstract runOf(id: number): TextRun;
+  abstract runOf(id: number): StringChunk;
 
   at(id: number): Datum {
     const run = this.runOf(id);
@@ -118,7 +120,7 @@ const MAX_LOOP_COPY_BYTES = 256;
 /** A growing list of copied strings, for values that must outlive their block. */
 export class TextList extends TextPool {
   readonly size = Number.POSITIVE_INFINITY;
-  readonly #chunks: TextRun[] = [];
+  readonly #chunks: StringChunk[] = [];
   readonly #encoding: TextEntries['encoding'];
   protected readonly memory: MemoryTracker;
   count = 0;
@@ -129,12 +131,12 @@ export class TextList extends TextPool {
     this.memory = memory;
   }
 
-  runOf(id: number): TextRun {
+  runOf(id: number): StringChunk {
     return this.#chunks[id >>> ID_BITS]!;
   }
 
   /** Appends a copy of the entry and returns its id. Throws error 1037 if the memory quota is exceeded. */
-  append(from: TextRun, entry: number): number {
+  append(from: StringChunk, entry: number): number {
     const start = from.ends[entry]!;
     const length = from.ends[entry + 1]! - start;
     const run = this.#chunks[this.count >>> ID_BITS] ?? this.#addChunk();
@@ -152,18 +154,18 @@ export class TextList extends TextPool {
   }
 
   /** A run starts a little larger than the one before it, so that it seldom has to grow. */
-  #addChunk(): TextRun {
+  #addChunk(): StringChunk {
     const last = this.#chunks.at(-1);
     const size = last === undefined ? INITIAL_BYTES : Math.ceil(last.ends[last.count]! * 1.1);
     const entries = last === undefined ? INITIAL_ENTRIES : IDS_PER_BLOCK + 1;
     this.memory.consume(size + 4 * entries);
     const arrays = { bytes: Buffer.allocUnsafeSlow(size), ends: new Uint32Array(entries) };
-    const run = new TextRun(this.count, { count: 0, ...arrays, encoding: this.#encoding }, false);
+    const run = new StringChunk(this.count, { count: 0, ...arrays, encoding: this.#encoding }, false);
     this.#chunks.push(run);
     return run;
   }
 
-  #grow(run: TextRun, used: number, added: number): void {
+  #grow(run: StringChunk, used: number, added: number): void {
     if (used + added > run.bytes.length) {
       const size = Math.max(2 * run.bytes.length, used + added);
       this.memory.consume(size - run.bytes.length);
@@ -182,7 +184,7 @@ export class TextList extends TextPool {
 export class TextCursor {
   readonly #pool: ValuePool;
   readonly #texts: TextPool | undefined;
-  #singleStringChunk: TextRun | undefined;
+  #singleStringChunk: StringChunk | undefined;
   /** The entry of the last id that was sought. */
   entry = 0;
 
@@ -192,14 +194,14 @@ export class TextCursor {
   }
 
   /** The result is valid until the next call. */
-  seek(id: number): TextRun {
+  seek(id: number): StringChunk {
     if (this.#texts !== undefined) {
       const run = this.#texts.runOf(id);
       this.entry = id - run.first;
       return run;
     }
     const value = this.#pool.at(id) as string | Uint8Array;
-    this.#singleStringChunk = this.#singleStringChunk?.hold(value) ?? TextRun.of(value);
+    this.#singleStringChunk = this.#singleStringChunk?.hold(value) ?? StringChunk.of(value);
     return this.#singleStringChunk;
   }
 }

@@ -8,7 +8,7 @@ import { type Collation, type LikeSegment, likeSegments } from '../../../../engi
 import type { TextEntries } from '../../storage/dictionary.ts';
 import { type DictionaryEntryCondition, FALSE, TRUE, UNDECIDED } from './entry-test.ts';
 import { codePointAt, utf8SequenceLength } from './text-order.ts';
-import type { TextRun } from './text-pool.ts';
+import type { StringChunk } from './text-pool.ts';
 
 /** Instead of a character class, this stands for `_`. */
 const ANY_CHARACTER = -1;
@@ -46,7 +46,7 @@ class LikeCondition implements DictionaryEntryCondition {
     this.#isOnlyLiteral = pieces.length === 3 && this.#longestLiteral.length === this.#patternLength;
   }
 
-  test({ bytes, ends }: TextRun, entry: number): number {
+  test({ bytes, ends }: StringChunk, entry: number): number {
     const pieces = this.#patternSegments;
     let end = ends[entry + 1]!;
     if ((end - ends[entry]!) * this.#patternLength > MAX_MATCH_STEPS) return UNDECIDED;
@@ -89,7 +89,7 @@ class LikeCondition implements DictionaryEntryCondition {
     return MISMATCH;
   }
 
-  testAll(run: TextRun, results: Uint8Array): boolean {
+  testAll(run: StringChunk, results: Uint8Array): boolean {
     if (Buffer.byteLength(this.#longestLiteral) < 2) return false;
     const { masks, length, isExact, others } = this.#literalByteMasks(alphabetOf(run.stored ?? run));
     const isDecided = isExact && this.#isOnlyLiteral;

@@ -16,7 +16,7 @@ import {
   exactTerm,
   INT,
   magnitudeOf,
-  multiplied,
+  multiplyByConstant,
   rangeOf,
   scaleOf,
   type TermContext,
@@ -31,8 +31,8 @@ import {
   fractionDigitsOf,
   localTimeOperand,
   packedTimeToEpoch,
-  withDigits,
   withExactDivisionBounds,
+  withFractionDigits,
 } from './time-code.ts';
 
 export function dateArithmeticCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
@@ -45,7 +45,7 @@ export function dateArithmeticCall(context: TermContext, call: CallExpression): 
 
 /** Returns the length of the unit that a constant names. It is empty for a composite unit. */
 function unitOf(context: TermContext, name: Expression): Interval {
-  return simpleInterval(String(context.fixedValue(name)).toLowerCase(), 1);
+  return simpleInterval(String(context.constantValue(name)).toLowerCase(), 1);
 }
 
 /** Returns the length of an interval without months, in the units of a time with these fraction digits. */
@@ -65,12 +65,12 @@ function compileDateAdd(context: TermContext, call: CallExpression): CompiledTer
   const { writer, effects } = context;
   if (type.class !== 'datetime') return undefined;
   const digits = type.scale;
-  const start = withExactDivisionBounds(withDigits(localTimeOperand(context, args[0]!), digits));
+  const start = withExactDivisionBounds(withFractionDigits(localTimeOperand(context, args[0]!), digits));
   const amount = start && context.operand(args[1]!);
   if (start === undefined || (amount?.form.kind !== 'int' && amount?.form.kind !== 'decimal')) return undefined;
   const unit = unitOf(context, args[2]!);
   const factor = (DATE_ADD_SIGNS[name]! * (unit.months || intervalInTimeUnits(unit, digits))) / 10 ** scaleOf(amount);
-  const step = multiplied(amount, factor, INT);
+  const step = multiplyByConstant(amount, factor, INT);
   if (step === undefined || !Number.isInteger(factor) || magnitudeOf(step) > MAX_DIVIDEND / 2) return undefined;
   const add = (term: CompiledTerm): CompiledTerm => {
     const epoch = packedTimeToEpoch(writer, term);
@@ -95,7 +95,7 @@ function timestampDifference(context: TermContext, { args }: CallExpression): Co
   const digits = Math.max(args[1]!.type.scale, args[2]!.type.scale);
   const [from, to] = args
     .slice(1)
-    .map((arg) => withExactDivisionBounds(withDigits(localTimeOperand(context, arg), digits)));
+    .map((arg) => withExactDivisionBounds(withFractionDigits(localTimeOperand(context, arg), digits)));
   if (from === undefined || to === undefined || args[0]!.kind !== 'constant') return undefined;
   const unit = unitOf(context, args[0]!);
   const elapsed = difference(packedTimeToEpoch(writer, to), packedTimeToEpoch(writer, from));
@@ -105,7 +105,7 @@ function timestampDifference(context: TermContext, { args }: CallExpression): Co
     const most = Math.ceil(magnitudeOf(elapsed) / (SHORTEST_MONTH_DAYS * unitsPerDay(digits) * unit.months));
     return exactTerm(`Math.trunc(${months} / ${unit.months}) + 0`, INT, true, [-most, most]);
   }
-  if (unit.micros === 1) return multiplied(elapsed, MICROS_PER_SECOND / 10 ** fractionDigitsOf(from), INT);
+  if (unit.micros === 1) return multiplyByConstant(elapsed, MICROS_PER_SECOND / 10 ** fractionDigitsOf(from), INT);
   const divisor = intervalInTimeUnits(unit, digits);
   const bounds = rangeOf(elapsed).map((bound) => Math.trunc(bound / divisor) + 0);
   return exactTerm(`Math.trunc(${elapsed.code} / ${divisor}) + 0`, INT, true, bounds);

@@ -3,18 +3,18 @@
 import { type CallExpression, EPOCH_DAY_NUMBER, type Expression, MICROS_PER_DAY } from '../../../../engine/index.ts';
 import { unitsPerDay } from '../../storage/number-form.ts';
 import { withInterpreterFallback } from '../terms/boxed.ts';
-import { type CompiledTerm, exactTerm, INT, type TermContext, withValues } from '../terms/term-code.ts';
+import { type CompiledTerm, exactTerm, INT, type TermContext, withTemporaries } from '../terms/term-code.ts';
 import { DAY_SECONDS, DAYS, MONTHS } from './calendar.ts';
 import {
   dateOf,
-  divided,
+  floorDivideTerm,
   epochDaysOf,
   fractionDigitsOf,
   localTimeOperand,
   mayBeZeroDate,
   packedTimeToEpoch,
   remainder,
-  withDigits,
+  withFractionDigits,
 } from './time-code.ts';
 
 type DatePartCompiler = (context: TermContext, local: CompiledTerm) => CompiledTerm | undefined;
@@ -24,14 +24,14 @@ function plus(term: CompiledTerm, addend: number): CompiledTerm {
 }
 
 function monthOf({ writer }: TermContext, local: CompiledTerm): CompiledTerm {
-  return remainder(writer, divided(dateOf(local), DAYS), MONTHS);
+  return remainder(writer, floorDivideTerm(dateOf(local), DAYS), MONTHS);
 }
 
 function timeOfDayPart(seconds: number, count: number): DatePartCompiler {
   return ({ writer }, local) =>
     local.form.kind === 'date'
       ? undefined
-      : remainder(writer, divided(local, seconds * 10 ** fractionDigitsOf(local)), count);
+      : remainder(writer, floorDivideTerm(local, seconds * 10 ** fractionDigitsOf(local)), count);
 }
 
 const dayOfMonth: DatePartCompiler = ({ writer }, local) => remainder(writer, dateOf(local), DAYS);
@@ -41,8 +41,8 @@ const EPOCH_WEEKDAY = 3;
 
 /** The parts, by the name of their function or of their unit in EXTRACT. */
 const DATE_PART_COMPILERS: Readonly<Record<string, DatePartCompiler>> = {
-  year: (_, local) => divided(dateOf(local), MONTHS * DAYS),
-  quarter: (context, local) => divided(plus(monthOf(context, local), 2), 3),
+  year: (_, local) => floorDivideTerm(dateOf(local), MONTHS * DAYS),
+  quarter: (context, local) => floorDivideTerm(plus(monthOf(context, local), 2), 3),
   month: monthOf,
   day: dayOfMonth,
   dayofmonth: dayOfMonth,
@@ -50,10 +50,10 @@ const DATE_PART_COMPILERS: Readonly<Record<string, DatePartCompiler>> = {
   dayofweek: ({ writer }, local) => plus(remainder(writer, plus(epochDaysOf(writer, local), EPOCH_WEEKDAY + 1), 7), 1),
   to_days: ({ writer }, local) => plus(epochDaysOf(writer, local), EPOCH_DAY_NUMBER),
   to_seconds: ({ writer }, local) => {
-    const time = withDigits(local, fractionDigitsOf(local));
+    const time = withFractionDigits(local, fractionDigitsOf(local));
     return (
       time &&
-      plus(divided(packedTimeToEpoch(writer, time), 10 ** fractionDigitsOf(time)), EPOCH_DAY_NUMBER * DAY_SECONDS)
+      plus(floorDivideTerm(packedTimeToEpoch(writer, time), 10 ** fractionDigitsOf(time)), EPOCH_DAY_NUMBER * DAY_SECONDS)
     );
   },
   hour: timeOfDayPart(3600, 24),
@@ -86,7 +86,7 @@ function compileTemporalCast(context: TermContext, call: CallExpression): Compil
   if (local === undefined) return undefined;
   if (type.name === 'time') return timeOfDay(context, local, type.scale);
   const convert = (term: CompiledTerm): CompiledTerm | undefined =>
-    type.name === 'date' ? dateOf(term) : withDigits(term, type.scale);
+    type.name === 'date' ? dateOf(term) : withFractionDigits(term, type.scale);
   const result = convert(local);
   const hasNoZeroPart = args[0]!.kind === 'column' && args[0]!.type.name === 'timestamp' && !mayBeZeroDate(local);
   if (result === undefined || name === 'cast' || hasNoZeroPart) return result;
@@ -94,7 +94,7 @@ function compileTemporalCast(context: TermContext, call: CallExpression): Compil
   // The SQL mode decides whether a date with a zero part is kept, or becomes NULL with a warning.
   context.effects++;
   return withInterpreterFallback(context, call, local, result, (term) =>
-    withValues(
+    withTemporaries(
       writer,
       [epochDaysOf(writer, term).code],
       (days) => `${days} === ${days} ? ${convert(term)!.code} : NaN`,

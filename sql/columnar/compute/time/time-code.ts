@@ -11,7 +11,7 @@ import {
   magnitudeOf,
   rangeOf,
   type TermContext,
-  withValues,
+  withTemporaries,
 } from '../terms/term-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { DAYS, type DayConversion, dateOfEpochDay, MAX_DATE, TO_EPOCH, TO_PACKED } from './calendar.ts';
@@ -33,7 +33,7 @@ function isNonNegativeInt32({ least, greatest }: Pick<CompiledTerm, 'least' | 'g
 }
 
 /** Returns the quotient, rounded down. It is exact up to MAX_DIVIDEND. */
-export function divided(term: CompiledTerm, divisor: number): CompiledTerm {
+export function floorDivideTerm(term: CompiledTerm, divisor: number): CompiledTerm {
   if (divisor === 1) return { ...term, form: INT };
   const [least, greatest] = rangeOf(term).map((bound) => Math.floor(bound / divisor)) as [number, number];
   const isSmall = !term.nullable && isNonNegativeInt32({ least, greatest });
@@ -42,7 +42,7 @@ export function divided(term: CompiledTerm, divisor: number): CompiledTerm {
 }
 
 export function remainder(writer: KernelWriter, term: CompiledTerm, divisor: number): CompiledTerm {
-  const code = withValues(writer, [term.code], (x) =>
+  const code = withTemporaries(writer, [term.code], (x) =>
     isNonNegativeInt32(term)
       ? `${x} === ${x} ? (${x} | 0) % ${divisor} : NaN`
       : `${x} - Math.floor(${x} / ${divisor}) * ${divisor}`,
@@ -73,12 +73,16 @@ export function inLocalTime(writer: KernelWriter, term: CompiledTerm): CompiledT
   const local = (code: string): CompiledTerm =>
     epochToPackedTime(
       writer,
-      zoneShifted(writer, packedTimeToEpoch(writer, { ...term, code }), digits, zone, 'to local'),
+      applyZoneOffset(writer, packedTimeToEpoch(writer, { ...term, code }), digits, zone, 'to local'),
       digits,
     );
   const shifted = { ...local(term.code), nullable: term.nullable };
   if (!mayBeZeroDate(term)) return shifted;
-  return { ...shifted, least: 0, code: withValues(writer, [term.code], (x) => `${x} === 0 ? 0 : ${local(x).code}`) };
+  return {
+    ...shifted,
+    least: 0,
+    code: withTemporaries(writer, [term.code], (x) => `${x} === 0 ? 0 : ${local(x).code}`),
+  };
 }
 
 /** Like `inLocalTime`, but only if that keeps the order and identity of all instants. */
@@ -92,7 +96,7 @@ export function mayBeZeroDate(term: CompiledTerm): boolean {
 }
 
 /** Converts an epoch number between UTC and the local time of a zone. */
-export function zoneShifted(
+export function applyZoneOffset(
   writer: KernelWriter,
   epoch: CompiledTerm,
   digits: number,
@@ -100,10 +104,10 @@ export function zoneShifted(
   direction: 'to local' | 'to UTC',
 ): CompiledTerm {
   const [sign, method] = direction === 'to local' ? ['+', 'atInstant'] : ['-', 'atLocalTime'];
-  const code = withValues(writer, [epoch.code], (x) => {
+  const code = withTemporaries(writer, [epoch.code], (x) => {
     const offset = zone.isFixed
       ? writer.constant(zone, 'offset', () => zone.offsetSecondsAt(0))
-      : `${zoneOffsetsVariable(writer, zone)}.${method}(${divided({ ...epoch, code: x }, 10 ** digits).code})`;
+      : `${zoneOffsetsVariable(writer, zone)}.${method}(${floorDivideTerm({ ...epoch, code: x }, 10 ** digits).code})`;
     return `${x} ${sign} ${offset} * ${10 ** digits}`;
   });
   return { ...epoch, code, least: epoch.least - unitsPerDay(digits), greatest: epoch.greatest + unitsPerDay(digits) };
@@ -118,7 +122,7 @@ export function zoneOffsetsVariable(writer: KernelWriter, zone: TimeZone): strin
 export function dateOf(term: CompiledTerm): CompiledTerm {
   if (term.form.kind === 'date') return term;
   const origin = dateOrigin(fractionDigitsOf(term));
-  const { code, nullable, least, greatest } = divided(term, unitsPerDay(fractionDigitsOf(term)));
+  const { code, nullable, least, greatest } = floorDivideTerm(term, unitsPerDay(fractionDigitsOf(term)));
   const bounds = { least: least + origin, greatest: greatest + origin };
   return { code: origin === 0 ? code : `(${code} + ${origin})`, form: { kind: 'date' }, nullable, ...bounds };
 }
@@ -128,7 +132,7 @@ function dayOffsetCode(writer: KernelWriter, conversion: DayConversion, day: Com
   const table = conversion.tableFor(day.least, day.greatest);
   if (table !== undefined)
     return `${writer.constant(table, 'addends', () => table)}[${day.code} & ${table.length - 1}]`;
-  return withValues(writer, [day.code], (x) => `${callCode(writer, conversion.convert, x)} - ${x}`);
+  return withTemporaries(writer, [day.code], (x) => `${callCode(writer, conversion.convert, x)} - ${x}`);
 }
 
 /** Returns the days since the epoch of a divisible term. */
@@ -137,7 +141,7 @@ export function epochDaysOf(writer: KernelWriter, term: CompiledTerm): CompiledT
   const dayOf = (packed: number): number => new DateTime(packed, 0).dayNumber - EPOCH_DAY_NUMBER;
   // Invalid dates and those with zero parts are out of order by up to a month.
   const bounds = { least: dayOf(date.least) - DAYS, greatest: dayOf(date.greatest) + DAYS };
-  const code = withValues(
+  const code = withTemporaries(
     writer,
     [date.code],
     (x) => `${x} + ${dayOffsetCode(writer, TO_EPOCH, { ...date, code: x })}`,
@@ -149,7 +153,7 @@ export function epochDaysOf(writer: KernelWriter, term: CompiledTerm): CompiledT
 export function packedTimeToEpoch(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
   const digits = fractionDigitsOf(term);
   const days = epochDaysOf(writer, term);
-  const code = withValues(writer, [term.code], (x) => {
+  const code = withTemporaries(writer, [term.code], (x) => {
     const addend = dayOffsetCode(writer, TO_EPOCH, dateOf({ ...term, code: x }));
     return `${x} + (${addend} + ${dateOrigin(digits)}) * ${unitsPerDay(digits)}`;
   });
@@ -165,10 +169,10 @@ export function packedTimeToEpoch(writer: KernelWriter, term: CompiledTerm): Com
 export function epochToPackedTime(writer: KernelWriter, epoch: CompiledTerm, digits: number): CompiledTerm {
   const [day, origin] = [unitsPerDay(digits), dateOrigin(digits)];
   return {
-    code: withValues(
+    code: withTemporaries(
       writer,
       [epoch.code],
-      (x) => `${x} + (${dayOffsetCode(writer, TO_PACKED, divided({ ...epoch, code: x }, day))} - ${origin}) * ${day}`,
+      (x) => `${x} + (${dayOffsetCode(writer, TO_PACKED, floorDivideTerm({ ...epoch, code: x }, day))} - ${origin}) * ${day}`,
     ),
     form: { kind: 'datetime', digits },
     nullable: true,
@@ -178,7 +182,7 @@ export function epochToPackedTime(writer: KernelWriter, epoch: CompiledTerm, dig
 }
 
 /** Converts a DATE or DATETIME to a DATETIME with at least as many fraction digits. */
-export function withDigits(given: CompiledTerm | undefined, digits: number): CompiledTerm | undefined {
+export function withFractionDigits(given: CompiledTerm | undefined, digits: number): CompiledTerm | undefined {
   if (given?.form.kind === 'datetime' && given.form.digits === digits) return given;
   const term = withExactDivisionBounds(given);
   if (term === undefined || term.form.kind === 'instant' || fractionDigitsOf(term) > digits) return undefined;

@@ -1,19 +1,19 @@
 /** Compiles the functions that depend on time zones: UNIX_TIMESTAMP, FROM_UNIXTIME and CONVERT_TZ. */
 
-import { type CallExpression, MAX_UNIX_SECONDS, zoneNamed } from '../../../../engine/index.ts';
+import { type CallExpression, MAX_UNIX_SECONDS, resolveTimeZoneName } from '../../../../engine/index.ts';
 import { withInterpreterFallback } from '../terms/boxed.ts';
 import { exactDecimal, padToScale } from '../terms/numbers.ts';
-import { type CompiledTerm, exactTerm, INT, rangeOf, type TermContext, withValues } from '../terms/term-code.ts';
+import { type CompiledTerm, exactTerm, INT, rangeOf, type TermContext, withTemporaries } from '../terms/term-code.ts';
 import {
-  divided,
+  floorDivideTerm,
   epochToPackedTime,
   fractionDigitsOf,
   inLocalTime,
   packedTimeToEpoch,
-  withDigits,
   withExactDivisionBounds,
+  withFractionDigits,
   zoneOffsetsVariable,
-  zoneShifted,
+  applyZoneOffset,
 } from './time-code.ts';
 
 export function zoneConversionCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
@@ -26,7 +26,7 @@ export function zoneConversionCall(context: TermContext, call: CallExpression): 
 function timeArgument(context: TermContext, { args: [value], type }: CallExpression): CompiledTerm | undefined {
   const { effects } = context;
   const given = value && context.operand(value);
-  const term = withExactDivisionBounds(given?.form.kind === 'instant' ? given : withDigits(given, type.scale));
+  const term = withExactDivisionBounds(given?.form.kind === 'instant' ? given : withFractionDigits(given, type.scale));
   return term && fractionDigitsOf(term) === type.scale && context.effects === effects ? term : undefined;
 }
 
@@ -39,7 +39,7 @@ function inUnixRange(
   otherwise: string,
 ): CompiledTerm {
   const [first, end] = [firstSecond * 10 ** digits, (MAX_UNIX_SECONDS + 1) * 10 ** digits];
-  const code = withValues(writer, [epoch.code], (x) => `${x} >= ${first} && ${x} < ${end} ? ${x} : ${otherwise}`);
+  const code = withTemporaries(writer, [epoch.code], (x) => `${x} >= ${first} && ${x} < ${end} ? ${x} : ${otherwise}`);
   const [least, greatest] = rangeOf(epoch).map((bound) => Math.min(Math.max(bound, 0), end)) as [number, number];
   return { ...epoch, code, least, greatest };
 }
@@ -52,10 +52,10 @@ function unixTimestamp(context: TermContext, call: CallExpression): CompiledTerm
   const secondsOf = (code: string): CompiledTerm => {
     const epoch = packedTimeToEpoch(writer, { ...value, code });
     const utc =
-      value.form.kind === 'instant' ? epoch : zoneShifted(writer, epoch, scale, evaluation.timeZone, 'to UTC');
+      value.form.kind === 'instant' ? epoch : applyZoneOffset(writer, epoch, scale, evaluation.timeZone, 'to UTC');
     return inUnixRange(context, utc, scale, 0, '0');
   };
-  const code = withValues(writer, [value.code], (x) => `${x} === ${x} ? ${secondsOf(x).code} : NaN`);
+  const code = withTemporaries(writer, [value.code], (x) => `${x} === ${x} ? ${secondsOf(x).code} : NaN`);
   const form = scale === 0 ? INT : ({ kind: 'decimal', scale } as const);
   return exactTerm(code, form, value.nullable, [0, secondsOf(value.code).greatest]);
 }
@@ -67,7 +67,7 @@ function fromUnixTime(context: TermContext, { args, type: { scale } }: CallExpre
   if (epoch === undefined) return undefined;
   const utc = inUnixRange(context, epoch, scale, 0, 'NaN');
   return withExactDivisionBounds(
-    epochToPackedTime(writer, zoneShifted(writer, utc, scale, evaluation.timeZone, 'to local'), scale),
+    epochToPackedTime(writer, applyZoneOffset(writer, utc, scale, evaluation.timeZone, 'to local'), scale),
   );
 }
 
@@ -75,17 +75,17 @@ function convertZone(context: TermContext, call: CallExpression): CompiledTerm |
   const { writer, evaluation } = context;
   const [from, to] = context.shared(call, 'zones', () =>
     call.args.slice(1).map((arg) => {
-      const name = context.quietValue(arg);
-      return typeof name === 'string' ? zoneNamed(evaluation, name) : undefined;
+      const name = context.constantValueIfWarningFree(arg);
+      return typeof name === 'string' ? resolveTimeZoneName(evaluation, name) : undefined;
     }),
   );
   const value = timeArgument(context, call);
   if (value === undefined || from === undefined || to === undefined) return undefined;
   const { scale } = call.type;
   const utcOf = (term: CompiledTerm): CompiledTerm =>
-    zoneShifted(writer, packedTimeToEpoch(writer, inLocalTime(writer, term)), scale, from, 'to UTC');
+    applyZoneOffset(writer, packedTimeToEpoch(writer, inLocalTime(writer, term)), scale, from, 'to UTC');
   const localOf = (utc: CompiledTerm): CompiledTerm =>
-    epochToPackedTime(writer, zoneShifted(writer, utc, scale, to, 'to local'), scale);
+    epochToPackedTime(writer, applyZoneOffset(writer, utc, scale, to, 'to local'), scale);
   // The bounds include the times outside the range of Unix time, which are returned as they are.
   const shape = withExactDivisionBounds(localOf(utcOf(value)));
   if (shape === undefined) return undefined;
@@ -93,7 +93,7 @@ function convertZone(context: TermContext, call: CallExpression): CompiledTerm |
     const { code } = localOf(inUnixRange(context, utcOf(term), scale, 1, 'NaN'));
     if (term.form.kind !== 'instant' || term.form.zone.isFixed || from.isFixed) return code;
     // The second occurrence of a local time keeps its instant, which its encoding as a DATETIME would lose.
-    const seconds = divided(packedTimeToEpoch(writer, term), 10 ** scale);
+    const seconds = floorDivideTerm(packedTimeToEpoch(writer, term), 10 ** scale);
     return `${zoneOffsetsVariable(writer, term.form.zone)}.isRepeated(${seconds.code}) ? NaN : ${code}`;
   });
 }

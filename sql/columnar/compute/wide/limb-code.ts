@@ -4,11 +4,11 @@
  */
 
 import { limbCountOf } from '../../storage/limbs.ts';
-import type { NumberForm } from '../../storage/number-form.ts';
+import type { NumberEncoding } from '../../storage/number-form.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { idShape } from '../number-rows.ts';
-import { type CompiledTerm, isNull, isVariableName, rangeOf, temporary } from '../terms/term-code.ts';
+import { type CompiledTerm, isNull, isVariableName, rangeOf, declareTempVariable } from '../terms/term-code.ts';
 import { type WideNumberLayout, type WideNumberList, WidePool } from './wide-pool.ts';
 
 export const LIMB_BASE = 2 ** 32;
@@ -28,7 +28,7 @@ export interface WideNumberTerm {
   /** Least significant first. Their code can be repeated, and means nothing if the value is NULL. */
   readonly limbs: readonly Limb[];
   readonly isNull: string;
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
 }
 
 const ZERO: Limb = { code: '0', least: 0, greatest: 0 };
@@ -38,7 +38,7 @@ export function limbMagnitude({ least, greatest }: Limb): number {
 }
 
 /** Returns code that evaluates the setup of `wide` and then `code`. */
-export function after({ setup }: WideNumberTerm, code: string): string {
+export function withSetupCode({ setup }: WideNumberTerm, code: string): string {
   return `(${[...setup, code].join(', ')})`;
 }
 
@@ -48,15 +48,15 @@ export function emitSetupStatements(writer: KernelWriter, wide: WideNumberTerm):
   return { ...wide, setup: [] };
 }
 
-export function eitherNull(one: string, other: string): string {
+export function eitherIsNullCode(one: string, other: string): string {
   if (one === 'false' || other === 'false') return one === 'false' ? other : one;
   return `(${one} || ${other})`;
 }
 
 /** Returns undefined unless the term is an integer or an id in a list of wide numbers. */
-export function wideOfTerm(writer: KernelWriter, term: CompiledTerm): WideNumberTerm | undefined {
+export function termToWideNumber(writer: KernelWriter, term: CompiledTerm): WideNumberTerm | undefined {
   const { form } = term;
-  const code = isVariableName(term.code) ? term.code : temporary(writer);
+  const code = isVariableName(term.code) ? term.code : declareTempVariable(writer);
   const common = { setup: code === term.code ? [] : [`${code} = ${term.code}`], isNull: isNull({ ...term, code }) };
   if (form.kind === 'real' || form.kind === 'instant') return undefined;
   if (form.kind !== 'id') {
@@ -77,9 +77,9 @@ export function limbsOfWords(words: readonly string[], top: { topLeast: number; 
 }
 
 /** `name` returns the code for the value of a limb, so that the loop's text need not contain it. */
-export function wideOfInteger(
+export function integerToWideNumber(
   integer: bigint,
-  form: NumberForm,
+  form: NumberEncoding,
   name: (limb: number, k: number) => string,
 ): WideNumberTerm {
   const count = Number.isSafeInteger(Number(integer)) ? 1 : limbCountOf(integer);
@@ -102,7 +102,7 @@ class AssignmentList {
   }
 
   assign(code: string, bounds: readonly number[]): Limb {
-    const name = temporary(this.#writer);
+    const name = declareTempVariable(this.#writer);
     this.setup.push(`${name} = ${code}`);
     return { code: name, least: Math.min(...bounds), greatest: Math.max(...bounds) };
   }
@@ -176,7 +176,7 @@ export function sumOf(writer: KernelWriter, one: WideNumberTerm, other: WideNumb
   const steps = new AssignmentList(writer, one, other);
   const [a, b] = [steps.within(one.limbs, MAX_LIMB), steps.within(other.limbs, MAX_LIMB)];
   const limbs = Array.from({ length: Math.max(a.length, b.length) }, (_, k) => steps.add(a[k] ?? ZERO, b[k] ?? ZERO));
-  return { setup: steps.setup, limbs, isNull: eitherNull(one.isNull, other.isNull), form: one.form };
+  return { setup: steps.setup, limbs, isNull: eitherIsNullCode(one.isNull, other.isNull), form: one.form };
 }
 
 /** Multiplies the integers, by the schoolbook method with 16-bit digits if neither is small. */
@@ -184,13 +184,13 @@ export function productOf(
   writer: KernelWriter,
   one: WideNumberTerm,
   other: WideNumberTerm,
-  form: NumberForm,
+  form: NumberEncoding,
 ): WideNumberTerm {
   const steps = new AssignmentList(writer, one, other);
   const result = (limbs: readonly Limb[]): WideNumberTerm => ({
     setup: steps.setup,
     limbs,
-    isNull: eitherNull(one.isNull, other.isNull),
+    isNull: eitherIsNullCode(one.isNull, other.isNull),
     form,
   });
   for (const [large, small] of [
@@ -227,7 +227,7 @@ export function productOf(
 export function atScale(writer: KernelWriter, wide: WideNumberTerm, scale: number): WideNumberTerm | undefined {
   if (wide.form.kind !== 'decimal' || wide.form.scale > scale) return undefined;
   if (wide.form.scale === scale) return wide;
-  const factor = wideOfInteger(10n ** BigInt(scale - wide.form.scale), wide.form, (limb) => `${limb}`);
+  const factor = integerToWideNumber(10n ** BigInt(scale - wide.form.scale), wide.form, (limb) => `${limb}`);
   return productOf(writer, wide, factor, { kind: 'decimal', scale });
 }
 
@@ -256,10 +256,10 @@ export function appendToListTerm(writer: KernelWriter, wide: WideNumberTerm, lis
   const { limbs } = wide;
   list.topLeast = limbs.at(-1)!.least;
   list.topGreatest = limbs.at(-1)!.greatest;
-  const [name, id] = [writer.constant(list, 'limbs', () => list), temporary(writer)];
+  const [name, id] = [writer.constant(list, 'limbs', () => list), declareTempVariable(writer)];
   const stores = limbs.map(({ code }, k) => `${name}.limbs[${id} * ${limbs.length} + ${k}] = ${code}`);
   return {
-    code: after(wide, `${wide.isNull} ? ${NO_ID} : (${id} = ${name}.add(), ${stores.join(', ')}, ${id})`),
+    code: withSetupCode(wide, `${wide.isNull} ? ${NO_ID} : (${id} = ${name}.add(), ${stores.join(', ')}, ${id})`),
     ...idShape(list, wide.isNull !== 'false', Number.POSITIVE_INFINITY),
   };
 }

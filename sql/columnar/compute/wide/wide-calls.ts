@@ -7,7 +7,7 @@ import {
   type FieldType,
   MAX_DECIMAL_SCALE,
 } from '../../../../engine/index.ts';
-import type { NumberForm } from '../../storage/number-form.ts';
+import type { NumberEncoding } from '../../storage/number-form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { decimalDivision, guardZeroDivisor } from '../terms/numbers.ts';
 import {
@@ -17,10 +17,9 @@ import {
   outOfRange,
   scaleOf,
   type TermContext,
-  temporary,
+  declareTempVariable,
 } from '../terms/term-code.ts';
 import {
-  after,
   atScale,
   boundsOfWide,
   doubleApproximationCode,
@@ -32,6 +31,7 @@ import {
   productOf,
   sumOf,
   type WideNumberTerm,
+  withSetupCode,
 } from './limb-code.ts';
 import { LongDivision } from './long-division.ts';
 
@@ -90,7 +90,7 @@ function compileArithmetic(context: TermContext, { name, args, type }: CallExpre
   if (name === 'unary -') return left && negated(left);
   if (left === undefined || right === undefined) return undefined;
   if (name === '*') {
-    const form: NumberForm =
+    const form: NumberEncoding =
       type.class === 'int' ? left.form : { kind: 'decimal', scale: scaleOf(left) + scaleOf(right) };
     return productOf(writer, left, right, form);
   }
@@ -111,7 +111,7 @@ function fitToResultType(
   // The bounds are rounded, so they must be well inside the range.
   if (low >= 0.99 * least * LIMB_BASE && high < 0.99 * end * LIMB_BASE) return wide;
   const { setup, limbs, isNull } = normalizeLimbs(writer, wide, 2);
-  const top = temporary(writer);
+  const top = declareTempVariable(writer);
   const check = `${isNull} || (${top} >= ${least} && ${top} < ${end}) || ${outOfRange(writer)}`;
   return {
     ...wide,
@@ -124,7 +124,7 @@ function compileAbs(context: TermContext, arg: Expression): WideNumberTerm | und
   const { writer } = context;
   const wide = context.tryWide(arg);
   if (wide === undefined) return undefined;
-  const sign = temporary(writer);
+  const sign = declareTempVariable(writer);
   const limbs = [{ code: sign, least: -1, greatest: 1 }];
   const factor = {
     setup: [`${sign} = ${doubleApproximationCode(wide)} < 0 ? -1 : 1`],
@@ -144,7 +144,7 @@ function compileDivision(context: TermContext, call: CallExpression): WideNumber
   const { writer } = context;
   const division = context.shared(call, 'division', () => new LongDivision(shift, magnitudeOf(operands[0])));
   const name = writer.constant(division, 'division', () => division);
-  const outcome = temporary(writer);
+  const outcome = declareTempVariable(writer);
   const code = guardZeroDivisor(
     context,
     operands,
@@ -180,7 +180,8 @@ function compileWideConditional(context: TermContext, call: CallExpression): Wid
   const { writer } = context;
   const { name, type } = call;
   const { conditions, results } = branchesOf(call);
-  const form: NumberForm = type.class === 'int' ? { kind: 'int' } : { kind: 'decimal', scale: computedScaleOf(type) };
+  const form: NumberEncoding =
+    type.class === 'int' ? { kind: 'int' } : { kind: 'decimal', scale: computedScaleOf(type) };
   const none: WideNumberTerm = { setup: [], limbs: [ZERO_LIMB], isNull: 'true', form };
   const branches = results.map((result) => {
     if (result.type.class !== type.class) return result.type.class === 'null' ? none : undefined;
@@ -192,20 +193,20 @@ function compileWideConditional(context: TermContext, call: CallExpression): Wid
   const limbs = Array.from({ length: Math.max(...branches.map((branch) => branch.limbs.length)) }, (_, k) => {
     const all = branches.map((branch) => branch.limbs[k] ?? ZERO_LIMB);
     return {
-      code: temporary(writer),
+      code: declareTempVariable(writer),
       least: Math.min(...all.map(({ least }) => least)),
       greatest: Math.max(...all.map(({ greatest }) => greatest)),
     };
   });
   // The code of a branch is true if its value is NULL.
   const codes = branches.map((branch) =>
-    after(
+    withSetupCode(
       branch,
       [...limbs.map(({ code }, k) => `${code} = ${(branch.limbs[k] ?? ZERO_LIMB).code}`), branch.isNull].join(', '),
     ),
   );
   const otherwise =
-    codes[conditions.length] ?? after(none, [...limbs.map(({ code }) => `${code} = 0`), 'true'].join(', '));
+    codes[conditions.length] ?? withSetupCode(none, [...limbs.map(({ code }) => `${code} = 0`), 'true'].join(', '));
   const code =
     conditions.length === 0
       ? codes.join(' && ')
@@ -213,6 +214,6 @@ function compileWideConditional(context: TermContext, call: CallExpression): Wid
           (rest, condition, at) => `(${context.condition(condition, true)} ? ${codes[at]} : ${rest})`,
           otherwise,
         );
-  const isNull = temporary(writer);
+  const isNull = declareTempVariable(writer);
   return { setup: [`${isNull} = ${code}`], limbs, isNull, form };
 }

@@ -3,7 +3,13 @@
 import type { ColumnInfo, Datum, MemoryTracker } from '../../../../engine/index.ts';
 import type { ColumnChunk } from '../../storage/column.ts';
 import { limbCountOf, readLimbs, writeLimbs } from '../../storage/limbs.ts';
-import { fromInteger, hasUnsignedLimbs, type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
+import {
+  fromInteger,
+  hasUnsignedLimbs,
+  type NumberEncoding,
+  numberEncodingOf,
+  toInteger,
+} from '../../storage/number-form.ts';
 import type { BlockView } from '../../storage/table-view.ts';
 import { CACHED_BLOCK_COUNT, type ColumnReader, ID_BITS, IDS_PER_BLOCK, RecentBlockCache } from '../column-reader.ts';
 import { NO_ID, type ValuePool } from '../form.ts';
@@ -11,7 +17,7 @@ import type { KernelWriter } from '../kernel.ts';
 
 /** The limbs are in two's complement, least significant first. */
 export interface WideNumberLayout {
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
   readonly limbCount: number;
   /** True if the last limb has no sign. */
   readonly isUnsigned: boolean;
@@ -19,7 +25,7 @@ export interface WideNumberLayout {
 
 export abstract class WidePool implements ValuePool, WideNumberLayout {
   readonly size = Number.POSITIVE_INFINITY;
-  readonly form: NumberForm;
+  readonly form: NumberEncoding;
   readonly limbCount: number;
   readonly isUnsigned: boolean;
   /** The bounds of the last limb. */
@@ -65,7 +71,7 @@ export abstract class WidePool implements ValuePool, WideNumberLayout {
   }
 
   /** Records that the loop has the limbs of the id in the variable `id` at hand, and need not look them up. */
-  setLoaded(writer: KernelWriter, id: string, limbs: readonly string[]): void {
+  recordLoadedLimbs(writer: KernelWriter, id: string, limbs: readonly string[]): void {
     this.#loadedLimbVariables.set(writer, (this.#loadedLimbVariables.get(writer) ?? new Map()).set(id, limbs));
   }
 
@@ -154,7 +160,7 @@ class WideNumberColumn extends WidePool {
 
 /** Returns undefined unless every block that has the column stores it as numbers or as limbs. */
 export function wideNumberReader(column: ColumnInfo, blocks: readonly BlockView[]): ColumnReader | undefined {
-  const form = numberFormOf(column.type);
+  const form = numberEncodingOf(column.type);
   const all = blocks.map((block) => block.summary(column.id));
   const parts = all.filter((part) => part?.kind === 'numbers' || part?.kind === 'wide');
   if (form === undefined || parts.length < all.filter((part) => part !== undefined).length) return undefined;
@@ -186,7 +192,7 @@ export function wideNumberReader(column: ColumnInfo, blocks: readonly BlockView[
       if (loading === 'missing') return value === null ? `${NO_ID}` : 'base + i';
       const row = '(base + i) | 0';
       const id = writer.bind(loading.endsWith('null') ? `${arrays.nulls()}[i] === 1 ? ${NO_ID} : ${row}` : row);
-      values.setLoaded(writer, id, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
+      values.recordLoadedLimbs(writer, id, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
       return id;
     },
   };
@@ -199,7 +205,7 @@ function limbsInBlock(writer: KernelWriter, array: string, stored: number, count
   }
   const limbs = Array.from({ length: stored }, (_, k) => {
     const name = `${array}_${k}`;
-    writer.headOnce(name, `const ${name} = ${array}.subarray(${k} * ${array}.length / ${stored});`);
+    writer.addPrologueLineOnce(name, `const ${name} = ${array}.subarray(${k} * ${array}.length / ${stored});`);
     return `${name}[i]`;
   });
   return Array.from({ length: count }, (_, k) => limbs[k] ?? `(${limbs.at(-1)} >> 31)`);

@@ -2,8 +2,8 @@
 
 import { canonicalInt, Decimal } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { type CompiledTerm, callCode, exactTerm, withValues } from '../terms/term-code.ts';
-import { after, boundsOfWide, doubleApproximationCode, type WideNumberTerm } from './limb-code.ts';
+import { type CompiledTerm, callCode, exactTerm, withTemporaries } from '../terms/term-code.ts';
+import { boundsOfWide, doubleApproximationCode, type WideNumberTerm, withSetupCode } from './limb-code.ts';
 
 /** This is far more than the relative error of a wide number as a double. */
 const RELATIVE_ERROR_TOLERANCE = 2 ** -44;
@@ -27,7 +27,7 @@ export function roundedWide(
   const dropped = wide.form.scale - scale;
   const round = writer.constant(ROUNDING_FUNCTIONS, method, () => ROUNDING_FUNCTIONS[method]);
   const exact = callCode(writer, roundLimbs, round, `${dropped}`, ...wide.limbs.map(({ code }) => code));
-  const code = withValues(writer, [`${doubleApproximationCode(wide)} / 1e${dropped}`], (x) => {
+  const code = withTemporaries(writer, [`${doubleApproximationCode(wide)} / 1e${dropped}`], (x) => {
     const [below, above] = [1 - RELATIVE_ERROR_TOLERANCE, 1 + RELATIVE_ERROR_TOLERANCE].map(
       (factor) => `Math.${method}(${x} * ${factor})`,
     );
@@ -36,10 +36,12 @@ export function roundedWide(
   const most = Math.ceil(
     (Math.max(...boundsOfWide(wide).map(Math.abs)) / 10 ** dropped) * (1 + RELATIVE_ERROR_TOLERANCE),
   );
-  return exactTerm(after(wide, `${wide.isNull} ? NaN : ${code}`), { kind: 'decimal', scale }, wide.isNull !== 'false', [
-    -most,
-    most,
-  ]);
+  return exactTerm(
+    withSetupCode(wide, `${wide.isNull} ? NaN : ${code}`),
+    { kind: 'decimal', scale },
+    wide.isNull !== 'false',
+    [-most, most],
+  );
 }
 
 function roundLimbs(round: (value: Decimal) => Decimal, dropped: number, ...limbs: number[]): number {

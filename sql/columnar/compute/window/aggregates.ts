@@ -6,7 +6,7 @@ import type { ComputedColumn } from '../pipeline/buffers.ts';
 import type { PerRowRanges } from './frames.ts';
 
 /** A sum of doubles cannot slide, because that changes its rounding. Up to this many values are added again. */
-const MAX_REPEATED_ROWS = 64;
+const MAX_RECOMPUTED_FRAME_ROWS = 64;
 
 /** Counts the values of each frame that are not NULL, or its rows if there is no column. */
 export function countsPerFrame(column: ComputedColumn | undefined, { starts, ends }: PerRowRanges): Int32Array {
@@ -59,7 +59,7 @@ export function realSums(values: NumberColumn, { starts, ends }: PerRowRanges, c
   for (let row = 0; row < sums.length; row++) {
     const start = starts[row]!;
     if (start !== from || ends[row]! < to) {
-      if (to - start > MAX_REPEATED_ROWS) throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
+      if (to - start > MAX_RECOMPUTED_FRAME_ROWS) throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
       from = start;
       to = start;
       sum = 0;

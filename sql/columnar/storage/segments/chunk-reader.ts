@@ -42,7 +42,7 @@ function newWorkspace(size: number): WasmWorkspace<WasmDecodeKernels> {
   return instantiate(size);
 }
 
-function rotated(word: number, bits: number): number {
+function rotateLeft(word: number, bits: number): number {
   return (word << bits) | (word >>> (32 - bits));
 }
 
@@ -87,11 +87,11 @@ export class ChunkReader {
       const sums = this.integersAt(state, 4);
       sums.set([PRIME_1 + PRIME_2, PRIME_2, 0, -PRIME_1]);
       this.kernels.hashStripes(0, striped, state);
-      hash = rotated(sums[0]!, 1) + rotated(sums[1]!, 7) + rotated(sums[2]!, 12) + rotated(sums[3]!, 18);
+      hash = rotateLeft(sums[0]!, 1) + rotateLeft(sums[1]!, 7) + rotateLeft(sums[2]!, 12) + rotateLeft(sums[3]!, 18);
     }
     hash += length;
     for (const word of this.integersAt(striped, (length - striped) / 4)) {
-      hash = Math.imul(rotated(hash + Math.imul(word, PRIME_3), 17), PRIME_4);
+      hash = Math.imul(rotateLeft(hash + Math.imul(word, PRIME_3), 17), PRIME_4);
     }
     hash = Math.imul(hash ^ (hash >>> 15), PRIME_2);
     hash = Math.imul(hash ^ (hash >>> 13), PRIME_3);

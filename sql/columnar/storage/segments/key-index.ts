@@ -153,14 +153,14 @@ function mayContain(bloom: Int32Array, hash: number): boolean {
 
 export class KeyIndex {
   readonly #file: SegmentFile;
-  readonly #stored: StoredKeys;
+  readonly #storedKeys: StoredKeys;
   readonly #access: SegmentAccess;
   readonly #directory = new CacheSlot<PageDirectory>();
   readonly #pages: CacheSlot<Page>[] = [];
 
   constructor(file: SegmentFile, stored: StoredKeys, access: SegmentAccess) {
     this.#file = file;
-    this.#stored = stored;
+    this.#storedKeys = stored;
     this.#access = access;
   }
 
@@ -205,7 +205,7 @@ export class KeyIndex {
     const { cache } = this.#access;
     const cached = cache.get(this.#directory);
     if (cached !== undefined) return cached;
-    const reader = readChunk(this.#file, this.#stored.directory, this.#access);
+    const reader = readChunk(this.#file, this.#storedKeys.directory, this.#access);
     const lastKeys = decodeKeys(reader);
     const extents = decodeArray(reader) as Int32Array;
     const bloom = decodeArray(reader) as Int32Array;

@@ -57,7 +57,7 @@ export class DecodedChunkCache {
   readonly budget: CacheBudget;
   readonly #indexInBudget: number;
   /** Closes the ring of cached slots, between the most and the least recently used one. */
-  readonly #ring = new CacheSlot<unknown>();
+  readonly #lruSentinel = new CacheSlot<unknown>();
   #accessCounter = 0;
   #bytes = 0;
 
@@ -81,10 +81,10 @@ export class DecodedChunkCache {
   }
 
   #append(slot: CacheSlot<unknown>): void {
-    slot.older = this.#ring.older;
-    slot.newer = this.#ring;
+    slot.older = this.#lruSentinel.older;
+    slot.newer = this.#lruSentinel;
     slot.older.newer = slot;
-    this.#ring.older = slot;
+    this.#lruSentinel.older = slot;
   }
 
   /** Offers a value after a miss, and returns it. */
@@ -96,7 +96,7 @@ export class DecodedChunkCache {
     const room = this.trim();
     if (bytes > room) return value;
     while (this.#bytes + bytes > room) {
-      const victim = this.#ring.newer;
+      const victim = this.#lruSentinel.newer;
       if (victim.lastUse > previousUse) return value;
       this.drop(victim);
     }
@@ -115,7 +115,7 @@ export class DecodedChunkCache {
   }
 
   /** Reports the memory that this thread holds outside the cache, and evicts to make room for it. */
-  setResident(bytes: number): void {
+  setNonCacheBytes(bytes: number): void {
     Atomics.store(this.budget.kilobytes, 2 * this.#indexInBudget + 1, Math.ceil(bytes / KILOBYTE));
     this.trim();
   }
@@ -126,7 +126,7 @@ export class DecodedChunkCache {
    */
   trim(): number {
     const room = this.#capacityBytes();
-    while (this.#bytes > room) this.drop(this.#ring.newer);
+    while (this.#bytes > room) this.drop(this.#lruSentinel.newer);
     return room;
   }
 

@@ -4,14 +4,14 @@
  */
 
 import type { Disk } from '../../../../base/index.ts';
-import { ColumnsUnavailable } from '../../../offload/failure.ts';
+import { ColumnarUnavailableError } from '../../../offload/failure.ts';
 import { ChunkReader } from './chunk-reader.ts';
 import type { DecodedChunkCache } from './part-cache.ts';
 import type { ValueCodec } from './part-codec.ts';
 import { WordWriter } from './word-writer.ts';
 
 /** A file of a replica cannot be read. The query has to use the row store, and the replica has to be rebuilt. */
-export class SegmentDamaged extends ColumnsUnavailable {
+export class SegmentDamaged extends ColumnarUnavailableError {
   override readonly name = 'SegmentDamaged';
 }
 

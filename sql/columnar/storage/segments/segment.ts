@@ -179,7 +179,7 @@ export class Segment implements BlockContents {
   }
 
   /** Returns a column without changing the cache, for a merge. */
-  readOnce(column: ColumnId): ColumnChunk | undefined {
+  readWithoutCaching(column: ColumnId): ColumnChunk | undefined {
     const slot = this.#columns.get(column);
     return slot && (slot.value ?? this.#decode(slot.stored));
   }

@@ -43,19 +43,19 @@ export class Centroids {
     this.#workspace.floats.set(centroids, width);
   }
 
-  #measure(point: Float32Array): void {
+  #computeDistances(point: Float32Array): void {
     this.#workspace.floats.set(point);
     this.#workspace.kernels.distances(this.#vectorBytes, this.#vectorBytes, this.#from, this.#from);
   }
 
   /** Returns the squared distances in a new array. */
   distancesTo(point: Float32Array): Float32Array {
-    this.#measure(point);
+    this.#computeDistances(point);
     return this.#workspace.floats.slice(this.#from / FLOAT_BYTES, this.#end / FLOAT_BYTES);
   }
 
   nearestTo(point: Float32Array): number {
-    this.#measure(point);
+    this.#computeDistances(point);
     return this.#workspace.kernels.positionOfLeast(this.#from, this.#end);
   }
 }
@@ -101,7 +101,7 @@ export class ClusterScan {
    * Returns the positions of the rows that may be within `radius`, allowing for `deviations` standard deviations of the
    * estimate from their sign bits. It must be called once, before the other methods.
    */
-  nearPositions(radius: number, deviations: number): number[] {
+  candidatesWithinRadius(radius: number, deviations: number): number[] {
     const { kernels, words } = this.#workspace;
     const stride = this.#stride;
     const sums = this.#sums;
@@ -118,20 +118,20 @@ export class ClusterScan {
       4 * step,
       -2 * step * total,
       2 * deviations * this.#distance,
-      this.#limit(radius),
+      this.#thresholdForRadius(radius),
     );
     const positions: number[] = [];
     for (let at = selected >> 2; at < end >> 2 && words[at]! < this.#rowCount; at++) positions.push(words[at]!);
     return positions;
   }
 
-  #limit(radius: number): number {
+  #thresholdForRadius(radius: number): number {
     return Math.fround(radius * radius - this.#distance * this.#distance);
   }
 
-  /** Repeats the test of `nearPositions` for one row and a smaller radius. */
+  /** Repeats the test of `candidatesWithinRadius` for one row and a smaller radius. */
   isNear(position: number, radius: number): boolean {
-    return this.#workspace.floats[((this.#rows + this.#stride) >> 2) + position]! <= this.#limit(radius);
+    return this.#workspace.floats[((this.#rows + this.#stride) >> 2) + position]! <= this.#thresholdForRadius(radius);
   }
 
   /** Returns the number of a row in its segment. */

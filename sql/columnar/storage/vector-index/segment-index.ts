@@ -38,7 +38,7 @@ export class SegmentIndex {
   directory(): ClusterDirectory {
     const number = this.#slots.length - 1;
     return (
-      this.#cached(number) ??
+      this.#cachedChunk(number) ??
       this.#read(number, this.stored.directory, (reader) => readArrays(reader, DIRECTORY_LAYOUT))
     );
   }
@@ -51,18 +51,18 @@ export class SegmentIndex {
   /** Returns the stored words of a cluster's SIGN_BIT_CHUNK_LAYOUT. */
   signs(directory: ClusterDirectory, cluster: number): Int32Array {
     const number = 2 * cluster;
-    return this.#cached(number) ?? this.#read(number, extentAt(directory.extents, number), readWords);
+    return this.#cachedChunk(number) ?? this.#read(number, extentAt(directory.extents, number), readWords);
   }
 
   codes(directory: ClusterDirectory, cluster: number): CodeChunk {
     const number = 2 * cluster + 1;
     return (
-      this.#cached(number) ??
+      this.#cachedChunk(number) ??
       this.#read(number, extentAt(directory.extents, number), (reader) => readArrays(reader, QUANTIZED_CHUNK_LAYOUT))
     );
   }
 
-  #cached<Chunk>(number: number): Chunk | undefined {
+  #cachedChunk<Chunk>(number: number): Chunk | undefined {
     return this.#access.cache.get(this.#slots[number] as CacheSlot<Chunk>);
   }
 

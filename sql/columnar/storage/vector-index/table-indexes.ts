@@ -121,7 +121,7 @@ export class TableIndexes {
   *#build(segment: Segment, { column, indexed }: DeclaredIndex, reserve: (bytes: number) => void): Steps<void> {
     const keys = segment.keys();
     reserve(buildBytesOf(indexed, keys));
-    const steps = buildIndex(indexed, vectorsOf(segment.readOnce(column.id), originalDefaultVector(column)), keys);
+    const steps = buildIndex(indexed, vectorsOf(segment.readWithoutCaching(column.id), originalDefaultVector(column)), keys);
     while (this.#segments.has(segment) && this.#isDeclared(indexed)) {
       const { done, value } = steps.next();
       if (done === true) {

@@ -13,7 +13,7 @@ function foreignKeyColumns({ catalog }: DdlContext, { database, before, after }:
   const own = before.foreignKeys.filter((key) => after.foreignKeys.some(({ name }) => name === key.name));
   const referenced = catalog
     .snapshot()
-    .referencing(database, before.name)
+    .referencingForeignKeys(database, before.name)
     .flatMap(({ table }) => (table.id === before.id ? own : table.foreignKeys))
     .filter((key) => key.referencedDatabase === database && key.referencedTable === before.name)
     .flatMap((key) => key.referencedColumns);

@@ -8,7 +8,7 @@ import type { SchemaChange } from '../../../statement/traits.ts';
 export type TableStatement = ddl.CreateTable | ddl.AlterTable;
 
 const NOT_ENCRYPTED = 'data is stored unencrypted';
-const IN_DATA_DIRECTORY = 'all tables are stored in the data directory';
+const DATA_DIRECTORY_MESSAGE = 'all tables are stored in the data directory';
 const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
 
 export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
@@ -36,7 +36,9 @@ function ignoredClauses(statement: SchemaChange): readonly IgnoredFeature[] {
 function hasClusteredGlobalKey(statement: TableStatement): boolean {
   return [
     ...constraintsOf(statement).flatMap((constraint) => (constraint.kind === 'index' ? [constraint.options] : [])),
-    ...columnsOf(statement).flatMap(({ options }) => options.filter((option) => option.kind === 'primary-key')),
+    ...columnDefinitionsOf(statement).flatMap(({ options }) =>
+      options.filter((option) => option.kind === 'primary-key'),
+    ),
   ].some((key) => key.clustered === true && key.global === true);
 }
 
@@ -50,19 +52,19 @@ function ignoredOption(option: ddl.TableOption): IgnoredFeature | undefined {
       if (value.toUpperCase() === 'N' || value === '') return undefined;
       return { what: `ENCRYPTION='${value}'`, instead: NOT_ENCRYPTED, refusal: sqlErrors.cannotFindKeyInKeyring() };
     case 'data_directory':
-      return { what: 'DATA DIRECTORY', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.unknownDataDirectory() };
+      return { what: 'DATA DIRECTORY', instead: DATA_DIRECTORY_MESSAGE, refusal: sqlErrors.unknownDataDirectory() };
     case 'index_directory':
-      return { what: 'INDEX DIRECTORY', instead: IN_DATA_DIRECTORY };
+      return { what: 'INDEX DIRECTORY', instead: DATA_DIRECTORY_MESSAGE };
     case 'tablespace':
       if (BUILT_IN_TABLESPACES.test(value)) return undefined;
-      return { what: 'TABLESPACE', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.tablespaceMissing(value) };
+      return { what: 'TABLESPACE', instead: DATA_DIRECTORY_MESSAGE, refusal: sqlErrors.tablespaceMissing(value) };
     default:
       return undefined;
   }
 }
 
 /** The columns that the statement defines or redefines. */
-export function columnsOf(statement: TableStatement): readonly ddl.ColumnDefinition[] {
+export function columnDefinitionsOf(statement: TableStatement): readonly ddl.ColumnDefinition[] {
   if (statement.kind === 'create-table') return statement.columns;
   return statement.actions.flatMap((action) =>
     action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'

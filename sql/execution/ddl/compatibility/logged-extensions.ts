@@ -19,7 +19,7 @@ const NUMERIC_OPTIONS: ReadonlySet<string> = new Set([
   'auto_random_base',
 ]);
 
-export function replicasText(count: number): string {
+export function tiflashReplicaClause(count: number): string {
   return ` /*T! , SET TIFLASH REPLICA ${count} */`;
 }
 
@@ -45,7 +45,7 @@ export function nonMysqlOptionClauses(table: TableInfo): string {
     autoIdCacheClause(table),
     placementText(policyOf(table)),
     ttlText(table),
-    replicas === 0 ? '' : replicasText(replicas),
+    replicas === 0 ? '' : tiflashReplicaClause(replicas),
     ...table.columns.map(({ name, type }) =>
       type.vector?.format === 'binary' ? vectorFormatText(name, 'binary') : '',
     ),
@@ -54,7 +54,7 @@ export function nonMysqlOptionClauses(table: TableInfo): string {
 }
 
 /** Returns the clauses for the options that the actions set. `table` is their result. */
-export function changedExtensions(actions: readonly ddl.AlterTableAction[], table: TableInfo): string {
+export function changedExtensionClauses(actions: readonly ddl.AlterTableAction[], table: TableInfo): string {
   const options = actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   return [
     ...options.map((option) => {
@@ -68,7 +68,7 @@ export function changedExtensions(actions: readonly ddl.AlterTableAction[], tabl
       if (action.kind === 'set-vector-format') return vectorFormatText(action.column.name, action.format);
       if (action.kind === 'partition-placement')
         return placementPolicyClause(action.policy.name, action.partition.name);
-      return action.kind === 'set-tiflash-replica' ? replicasText(action.count) : '';
+      return action.kind === 'set-tiflash-replica' ? tiflashReplicaClause(action.count) : '';
     }),
   ].join('');
 }

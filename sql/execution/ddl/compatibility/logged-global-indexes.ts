@@ -15,7 +15,7 @@ import { findNamed, type TableChange } from '../ddl-context.ts';
 import { canBeGlobal } from '../partitions/index-scope.ts';
 import { columnLine, GLOBAL_INDEX_COMMENT, GLOBAL_PRIMARY_AS_PLAIN_KEY, indexLineForBinlog } from '../show-create.ts';
 import { isVectorRequest } from '../vector-index.ts';
-import { columnsOf } from './ignored-clauses.ts';
+import { columnDefinitionsOf } from './ignored-clauses.ts';
 
 export interface IndexChanges extends TableChange {
   /** The ids of the indexes that the statement explicitly adds or drops. */
@@ -48,7 +48,7 @@ export function rewriteIndexActions(
   // A replicated statement may demote a key for an exchange, which this server's own log does by itself.
   if (![...dropped, ...added].some(isGlobalIndex) && !query.includes(GLOBAL_INDEX_COMMENT)) return [];
   for (const action of actions) if (isReplaced(action, dropped)) editor.omit(action);
-  for (const { options } of node.kind === 'alter-table' ? columnsOf(node) : []) {
+  for (const { options } of node.kind === 'alter-table' ? columnDefinitionsOf(node) : []) {
     for (const option of options) {
       if (option.kind === 'unique') editor.omit(option);
       else if (option.kind === 'primary-key') editor.replace(option, 'NOT NULL');

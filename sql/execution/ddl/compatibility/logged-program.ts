@@ -38,7 +38,7 @@ export function logEventDefinition({ job, statement }: DdlContext, event: EventI
   editor.hideFromMysql('batch');
   const invoker = node.kind === 'alter-program' ? definer : undefined;
   if (editor.isEdited || invoker !== undefined)
-    job.logAs({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
+    job.setBinlogRewrite({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
 }
 
 /** Returns the definition of a stored program with VECTOR types and BATCH clauses in the form that MySQL 8.0 accepts. */
@@ -53,7 +53,7 @@ export function programForReplicas(text: string, mode: ast.ParserMode): string {
 export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
   if (job === undefined) return;
   const text = programForReplicas(job.query, statement.evaluation.sqlMode);
-  if (text !== job.query) job.logAs({ statements: [text] });
+  if (text !== job.query) job.setBinlogRewrite({ statements: [text] });
 }
 
 /** Reports a view or stored program whose body a MySQL replica would reject. */

@@ -18,9 +18,14 @@ import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreat
 import { engineOf, isShownOption } from '../table-options.ts';
 import { needsForeignKeyChecksOff } from './foreign-key-columns.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
-import { columnsOf, constraintsOf, optionsOf, partitionsOf, type TableStatement } from './ignored-clauses.ts';
+import { columnDefinitionsOf, constraintsOf, optionsOf, partitionsOf, type TableStatement } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
-import { changedExtensions, extensionStatements, nonMysqlOptionClauses, replicasText } from './logged-extensions.ts';
+import {
+  changedExtensionClauses,
+  extensionStatements,
+  nonMysqlOptionClauses,
+  tiflashReplicaClause,
+} from './logged-extensions.ts';
 import {
   demotedKeyColumnActions,
   exchangedKeyActions,
@@ -30,7 +35,12 @@ import {
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
 import { hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
-import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
+import {
+  dependsOnClock,
+  hasUnsafeDefault,
+  mysqlMayRejectZeroDates,
+  replicaComputesOtherValues,
+} from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
 const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
@@ -75,7 +85,7 @@ function editOptions(editor: DdlTextEditor, node: TableStatement, table: TableIn
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
   nameReferencedColumns(editor, node, table);
   editVectorIndexes(editor, node, table);
-  for (const { name, options } of columnsOf(node)) {
+  for (const { name, options } of columnDefinitionsOf(node)) {
     const column = findNamed(table.columns, name.name);
     for (const option of options) {
       if (UNLOGGED_COLUMN_OPTIONS.has(option.kind)) editor.omit(option);
@@ -113,7 +123,7 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
 const CALENDAR_FUNCTIONS: ReadonlySet<string> = new Set(['to_days', 'to_seconds', 'year']);
 
 /** Replaces partition bounds that may depend on the session, such as UNIX_TIMESTAMP('…'), by their values. */
-function evaluateBounds(context: DdlContext, editor: DdlTextEditor, node: TableStatement): void {
+function inlinePartitionBounds(context: DdlContext, editor: DdlTextEditor, node: TableStatement): void {
   const literalOf = (expression: ddl.Expression): string => {
     if (expression.kind === 'row') return `(${expression.items.map(literalOf).join(', ')})`;
     const bound = bindRowExpression(expression, '', [], context.environment);
@@ -138,9 +148,9 @@ export function logColumnarReplicas(
   count: number,
 ): void {
   const statements = tables.flatMap((table) =>
-    extensionStatements({ database, name: table.name }, table, replicasText(count)),
+    extensionStatements({ database, name: table.name }, table, tiflashReplicaClause(count)),
   );
-  job?.logAs({ statements, sqlMode: '' });
+  job?.setBinlogRewrite({ statements, sqlMode: '' });
 }
 
 export function logDatabaseChange(context: DdlContext): void {
@@ -155,7 +165,7 @@ export function logDatabaseChange(context: DdlContext): void {
   if (policy !== undefined && (!policy.isInComment || kind === 'alter-database')) editor.omit(policy);
   if (!editor.isEdited) return;
   const isEmpty = kind === 'alter-database' && (options.charset ?? options.collation) === undefined;
-  job.logAs({ statements: isEmpty ? [] : [editor.toString()] });
+  job.setBinlogRewrite({ statements: isEmpty ? [] : [editor.toString()] });
 }
 
 /** `table` is the new table, or the one that IF NOT EXISTS found. */
@@ -167,20 +177,20 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   if (node.kind !== 'create-table') return;
   editOptions(editor, node, table);
   editVectorColumns(context, editor, node);
-  evaluateBounds(context, editor, node);
+  inlinePartitionBounds(context, editor, node);
   const hasRows = node.as !== undefined || context.loadRows !== undefined;
   // SHOW CREATE TABLE escapes with backslashes.
   const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
-  if (!editor.isEdited && (!hasRows || (fitsOneTransaction(table) && sqlMode === undefined))) return;
+  if (!editor.isEdited && (!hasRows || (canLogAsStartTransaction(table) && sqlMode === undefined))) return;
   if (table.view !== undefined) {
-    job.logAs({ statements: [] });
+    job.setBinlogRewrite({ statements: [] });
     return;
   }
   const local = tableInZone(table, context.statement.evaluation.timeZone);
   const shown = showCreateTable(database, local, BigInt(table.autoIncrementStart));
   const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
   const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
-  job.logAs({
+  job.setBinlogRewrite({
     statements: [
       head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length),
       ...extensionStatements({ database, name: table.name }, table, nonMysqlOptionClauses(table)),
@@ -191,7 +201,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
 }
 
 /** Whether CREATE TABLE … SELECT can be logged as CREATE TABLE … START TRANSACTION, which carries only part of a definition. */
-function fitsOneTransaction(table: TableInfo): boolean {
+function canLogAsStartTransaction(table: TableInfo): boolean {
   return (
     engineOf(table) === 'InnoDB' &&
     table.partitioning === undefined &&
@@ -219,7 +229,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   if (job === undefined) return;
   const { database, before, skipped, rows } = change;
   const name = quoteQualified(database, before.name);
-  const after = withResolvedKeys(context, change.after);
+  const after = withResolvedForeignKeys(context, change.after);
   const editor = editorOf(context, job);
   const node = editor.statement;
   const actions = node.kind === 'alter-table' ? node.actions : [];
@@ -228,16 +238,21 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     UNLOGGED_ACTIONS.has(action.kind) ||
     (action.kind === 'options' && !action.options.some(isLoggedOption));
   const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
-  const extensions = extensionStatements(change.target, after, changedExtensions(actions, after), hasBackslashEscapes);
+  const extensions = extensionStatements(
+    change.target,
+    after,
+    changedExtensionClauses(actions, after),
+    hasBackslashEscapes,
+  );
   const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
     isUnlogged(action, i) ||
     (extensions.length > 0 &&
       action.kind === 'options' &&
       action.options.every((option) => option.kind === 'comment' || !isLoggedOption(option)));
   if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
-    job.logAs({
+    job.setBinlogRewrite({
       statements: extensions,
-      sqlMode: checksOldDates(context, change, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
+      sqlMode: mysqlMayRejectZeroDates(context, change, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
     });
     return;
   }
@@ -250,7 +265,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     for (const action of actions.filter(isUnlogged)) editor.omit(action);
     editOptions(editor, logged, after);
     editVectorColumns(context, editor, logged);
-    evaluateBounds(context, editor, logged);
+    inlinePartitionBounds(context, editor, logged);
     if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
     following.push(
       ...[...editActions(editor, logged, { ...change, after }), ...demotedKeyColumnActions(change)].map(
@@ -258,12 +273,13 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
       ),
     );
   }
-  const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
+  const hasRows = rows === 'numbered' || (rows !== 'none' && replicaComputesOtherValues(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = createdVectorIndex(node, name, after) ?? rewrittenAlterSql(editor, job.query, change);
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${name}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
-  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(context, change, mayHaveZeros);
+  const mayRefuseZeros =
+    context.statement.evaluation.sqlMode.strict && mysqlMayRejectZeroDates(context, change, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc =
@@ -280,7 +296,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     !hasRows &&
     !usesClock &&
     sqlMode === undefined;
-  job.logAs(
+  job.setBinlogRewrite(
     isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode },
   );
 }
@@ -295,7 +311,7 @@ function rewrittenAlterSql(editor: DdlTextEditor, query: string, change: Altered
 }
 
 /** New foreign keys that name no columns of their parent get them only when the change is committed. */
-function withResolvedKeys({ catalog }: DdlContext, table: TableInfo): TableInfo {
+function withResolvedForeignKeys({ catalog }: DdlContext, table: TableInfo): TableInfo {
   const foreignKeys = table.foreignKeys.map((key) => {
     const parent = catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
     return parent === undefined ? key : withReferencedColumns(key, parent.id === table.id ? table : parent);
@@ -316,7 +332,9 @@ function editActions(editor: DdlTextEditor, node: ddl.AlterTable, change: Altere
     if (column !== undefined && !isAccepted) editor.replace(action, `MODIFY ${columnLine(after, column)}`);
     return [];
   });
-  const referring = columnsOf(node).filter(({ options }) => options.some(({ kind }) => kind === 'references'));
+  const referring = columnDefinitionsOf(node).filter(({ options }) =>
+    options.some(({ kind }) => kind === 'references'),
+  );
   for (const key of after.foreignKeys) {
     const isInline = key.columns.length === 1 && referring.some(({ name }) => name.name === key.columns[0]);
     if (isInline && before.foreignKeys.every(({ name }) => name !== key.name))
@@ -344,7 +362,7 @@ export function logPartitionChange(context: DdlContext, table: TableInfo, exchan
   editor.omit('algorithm');
   editor.omit('lock');
   editOptions(editor, editor.statement as ddl.AlterTable, table);
-  evaluateBounds(context, editor, editor.statement as ddl.AlterTable);
+  inlinePartitionBounds(context, editor, editor.statement as ddl.AlterTable);
   const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
   const alter = (each: WrittenTable): string => `ALTER TABLE ${quoteQualified(each.database, each.table.name)}`;
   const statements = [...rebuilt.map((each) => `${alter(each)} FORCE`), editor.toString()];
@@ -354,5 +372,5 @@ export function logPartitionChange(context: DdlContext, table: TableInfo, exchan
     statements.unshift(`${alter(other)} ${keys.demote}`);
     statements.push(`${alter(other)} ${keys.restore}`);
   }
-  if (editor.isEdited || statements.length > 1) job.logAs({ statements });
+  if (editor.isEdited || statements.length > 1) job.setBinlogRewrite({ statements });
 }

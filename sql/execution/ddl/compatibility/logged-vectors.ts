@@ -5,7 +5,7 @@ import type * as ast from '../../../../parser/index.ts';
 import { type DdlTextEditor, nodesOfKind } from '../../../../parser/index.ts';
 import { isStoredCall } from '../../../planning/binder/stored-calls.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { columnsOf, type TableStatement } from './ignored-clauses.ts';
+import { columnDefinitionsOf, type TableStatement } from './ignored-clauses.ts';
 
 /** Returns whether the type comes from the binlog of an earlier version of Shoal, in which VECTOR held any bytes. */
 export function isLegacyVectorType({ statement }: DdlContext, { name, followsBlob }: ast.DataType): boolean {
@@ -13,7 +13,8 @@ export function isLegacyVectorType({ statement }: DdlContext, { name, followsBlo
 }
 
 export function editVectorColumns(context: DdlContext, editor: DdlTextEditor, node: TableStatement): void {
-  if (columnsOf(node).some(({ type }) => isLegacyVectorType(context, type))) editor.replace('vector-type', 'LONGBLOB');
+  if (columnDefinitionsOf(node).some(({ type }) => isLegacyVectorType(context, type)))
+    editor.replace('vector-type', 'LONGBLOB');
   else editor.commentOutVectorTypes();
 }
 

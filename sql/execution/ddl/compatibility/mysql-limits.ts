@@ -69,7 +69,7 @@ function virtualColumnKeyError({ indexes, columns }: TableInfo): SqlError | unde
 function keyLengthError(table: TableInfo): SqlError | undefined {
   const engine = engineOf(table);
   const keyLimit = engine === 'MyISAM' ? MAX_MYISAM_KEY_BYTES : MAX_INNODB_KEY_BYTES;
-  const partLimit = engine === 'InnoDB' && keepsPrefixes(table) ? MAX_COMPACT_KEY_PART_BYTES : keyLimit;
+  const partLimit = engine === 'InnoDB' && storesBlobPrefixInline(table) ? MAX_COMPACT_KEY_PART_BYTES : keyLimit;
   for (const index of table.indexes) {
     if (index.kind !== 'btree') continue;
     const sizes = index.columns.map((part) => keyPartBytes(table, part));
@@ -96,7 +96,7 @@ function innoDbLimitError(table: TableInfo): SqlError | undefined {
   if (format === 'fixed' || (blockSize !== '0' && !mayCompress)) return sqlErrors.illegalHa(table.name);
   const limit = format === 'redundant' ? MAX_REDUNDANT_RECORD_BYTES : MAX_RECORD_BYTES;
   if (recordBytes(table) < limit) return undefined;
-  return sqlErrors.tooBigRecord(limit, keepsPrefixes(table) ? INLINE_PREFIX_BYTES : 0);
+  return sqlErrors.tooBigRecord(limit, storesBlobPrefixInline(table) ? INLINE_PREFIX_BYTES : 0);
 }
 
 /** InnoDB has hidden columns of these names. A table may define FTS_DOC_ID itself, as BIGINT NOT NULL. */
@@ -132,7 +132,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-function keepsPrefixes(table: TableInfo): boolean {
+function storesBlobPrefixInline(table: TableInfo): boolean {
   return /^(Compact|Redundant)$/.test(rowFormatOf(table));
 }
 
@@ -167,7 +167,9 @@ function valueBytes(column: ColumnInfo): number {
 function recordBytes(table: TableInfo): number {
   const stored = table.columns.filter((column) => !isVirtual(column));
   const isRedundant = rowFormatOf(table) === 'Redundant';
-  const inlineLimit = keepsPrefixes(table) ? INLINE_PREFIX_BYTES + OFF_PAGE_POINTER_BYTES : 2 * OFF_PAGE_POINTER_BYTES;
+  const inlineLimit = storesBlobPrefixInline(table)
+    ? INLINE_PREFIX_BYTES + OFF_PAGE_POINTER_BYTES
+    : 2 * OFF_PAGE_POINTER_BYTES;
   const hasKey = table.indexes.some(({ primary }) => primary) || implicitPrimaryKey(table) !== undefined;
   // The transaction id, the roll pointer and, without a key, the row id.
   const system = hasKey ? [6, 7] : [6, 7, 6];

@@ -7,7 +7,7 @@ import type { CatalogDatabase } from '../../../schema/catalog/catalog-snapshot.t
 import type { SourceServer } from '../../../statement/source-stream.ts';
 import { engineOf } from '../table-options.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
-import { columnsOf, constraintsOf, optionsOf, type TableStatement } from './ignored-clauses.ts';
+import { columnDefinitionsOf, constraintsOf, optionsOf, type TableStatement } from './ignored-clauses.ts';
 
 export interface SourceServerRules {
   readonly server: SourceServer;
@@ -19,7 +19,7 @@ export interface SourceServerRules {
 
 /** The first versions in which REFERENCES in a column definition creates a foreign key. */
 const INLINE_REFERENCES_MIN_VERSION = { mysql: 90_000, mariadb: 100_500, shoal: 0 };
-const GENERATED_KEYS = 80_030;
+const GENERATED_KEY_MIN_VERSION = 80_030;
 /** MySQL may replace an engine that it does not know by InnoDB. */
 const ENGINES_WITHOUT_FOREIGN_KEYS = /^(myisam|aria|memory|heap|merge|mrg_myisam|csv|archive|blackhole)$/i;
 
@@ -33,12 +33,13 @@ export function rewriteForMysqlSemantics(text: string, mode: ParserMode, rules: 
   const hasForeignKeys = !ENGINES_WITHOUT_FOREIGN_KEYS.test(engine ?? '');
   if (!hasForeignKeys) discardForeignKeys(editor, node, before);
   if (!hasForeignKeys || server.version < INLINE_REFERENCES_MIN_VERSION[server.product]) {
-    for (const option of columnsOf(node).flatMap(({ options }) => options))
+    for (const option of columnDefinitionsOf(node).flatMap(({ options }) => options))
       if (option.kind === 'references') editor.omit(option);
   }
   if (!rules.hasExplicitDefaults) addTimestampAttributes(editor, node, before);
   if (node.kind === 'alter-table' && before !== undefined && database !== undefined) {
-    if (server.product === 'mysql' && server.version >= GENERATED_KEYS) keepGeneratedKeyFirst(editor, node, before);
+    if (server.product === 'mysql' && server.version >= GENERATED_KEY_MIN_VERSION)
+      keepGeneratedKeyFirst(editor, node, before);
     const { charset, collation } = database.info;
     for (const action of node.actions) {
       if (action.kind === 'convert-charset' && (action.charset ?? action.collation) === undefined)
@@ -80,7 +81,7 @@ function indexedColumns(node: TableStatement, before: TableInfo | undefined): (s
         part.prefixLength < 0 ? before?.columns[part.columnOffset]?.name.toLowerCase() : undefined,
       ),
     ),
-    ...columnsOf(node)
+    ...columnDefinitionsOf(node)
       .filter((column) => hasOption(column, 'primary-key', 'unique', 'serial-default'))
       .map(({ name }) => [lowerName(name)]),
     ...constraintsOf(node)
@@ -101,7 +102,7 @@ function hasOption({ options }: ddl.ColumnDefinition, ...kinds: readonly ddl.Col
  */
 function addTimestampAttributes(editor: DdlTextEditor, node: TableStatement, before: TableInfo | undefined): void {
   const first = resultingColumns(node, before).find(({ isTimestamp }) => isTimestamp)?.name;
-  for (const column of columnsOf(node)) {
+  for (const column of columnDefinitionsOf(node)) {
     if (column.type.name !== 'timestamp' || hasOption(column, 'null')) continue;
     const attributes = hasOption(column, 'not-null') ? [] : ['NOT NULL'];
     if (!hasOption(column, 'default', 'generated')) {

@@ -12,7 +12,7 @@ import {
 import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
-import { columnsOfText } from '../column-dependents.ts';
+import { referencedColumnNamesInSql } from '../column-dependents.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { scanRows } from '../scan-rows.ts';
 import { sameStoredFormat } from '../stored-form.ts';
@@ -28,7 +28,7 @@ export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
 }
 
 /** Returns whether a replica would compute different values. The table's rows are then logged after the statement. */
-export function fillsRowsDifferently({ statement }: DdlContext, before: TableInfo, after: TableInfo): boolean {
+export function replicaComputesOtherValues({ statement }: DdlContext, before: TableInfo, after: TableInfo): boolean {
   // The binlog does not carry div_precision_increment.
   const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
@@ -92,7 +92,11 @@ export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
  * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
  * default in each ALTER TABLE, and every value when it copies the table.
  */
-export function checksOldDates(context: DdlContext, { before, after }: TableChange, mayHaveZeros: boolean): boolean {
+export function mysqlMayRejectZeroDates(
+  context: DdlContext,
+  { before, after }: TableChange,
+  mayHaveZeros: boolean,
+): boolean {
   const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
   const hasZeroDefault = dates.some(([, { default: given }]) => given.kind === 'value' && isZeroDate(given.value));
   return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mysqlMayCopy(context, before, after));
@@ -106,7 +110,9 @@ export async function checkGeneratedFromZeroDates(context: DdlContext, { before,
   const { statement, job } = context;
   const { strict, noZeroDate } = statement.evaluation.sqlMode;
   if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
-  const read = new Set(after.columns.flatMap(({ generated }) => (generated ? [...columnsOfText(generated.text)] : [])));
+  const read = new Set(
+    after.columns.flatMap(({ generated }) => (generated ? [...referencedColumnNamesInSql(generated.text)] : [])),
+  );
   const dates = keptColumns(before, after).filter(
     ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
   );

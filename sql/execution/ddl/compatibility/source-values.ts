@@ -35,7 +35,7 @@ export function unreproducibleDefaultError(before: TableInfo, after: TableInfo):
 }
 
 /** Returns the error to raise if several rows get AUTO_INCREMENT values. */
-export function refusalOfNumbering(table: TableInfo): SqlError | undefined {
+export function unreproducibleAutoIncrementError(table: TableInfo): SqlError | undefined {
   const engine = engineOf(table);
   return engine === 'InnoDB'
     ? undefined
@@ -72,7 +72,8 @@ export function withSourceConversionCheck(
 }
 
 /** The collations in which PARTITION BY KEY hashes strings differently from MySQL. */
-const HASHED_DIFFERENTLY = /^(utf32|gb18030)_|^(utf8mb[34]|ucs2|utf16)_(?!bin|general|unicode_ci|0900|tolower)/;
+const DIFFERENTLY_HASHED_COLLATIONS =
+  /^(utf32|gb18030)_|^(utf8mb[34]|ucs2|utf16)_(?!bin|general|unicode_ci|0900|tolower)/;
 
 function emptiedPartitions(action: ddl.AlterTableAction): readonly ddl.Identifier[] {
   if (action.kind === 'exchange-partition') return [action.partition];
@@ -90,7 +91,7 @@ export function checkPartitionsMatchSource(context: DdlContext, table: TableInfo
   if (level?.rule.method !== 'key') return;
   const columns = level.offsets.map((offset) => table.columns[offset]);
   const column = columns.find(
-    (each) => each?.type.class === 'string' && HASHED_DIFFERENTLY.test(each.type.collation.name),
+    (each) => each?.type.class === 'string' && DIFFERENTLY_HASHED_COLLATIONS.test(each.type.collation.name),
   );
   if (column !== undefined)
     throw unreproducibleResultError(`MySQL assigns strings in ${column.type.collation.name} to other partitions`);

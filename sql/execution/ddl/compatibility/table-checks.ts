@@ -53,7 +53,7 @@ function foreignKeyParentError(
 ): SqlError | undefined {
   if (!isInnoDb(table)) {
     // Its children may have been created first, with foreign_key_checks off.
-    const children = before === undefined ? catalog.snapshot().referencing(database, table.name) : [];
+    const children = before === undefined ? catalog.snapshot().referencingForeignKeys(database, table.name) : [];
     return children.some((child) => isInnoDb(child.table)) ? sqlErrors.fkCannotOpenParent(table.name) : undefined;
   }
   for (const { referencedDatabase, referencedTable } of newForeignKeys(table, before)) {
@@ -69,7 +69,7 @@ function mysqlAlterError({ catalog }: DdlContext, { database, before, after }: T
     return sqlErrors.unsupportedActionOnGeneratedColumn('Changing the STORED status');
   if (!isInnoDb(before) || isInnoDb(after)) return undefined;
   const isChild = after.foreignKeys.length > newForeignKeys(after, before).length;
-  const isParent = catalog.snapshot().referencing(database, before.name).length > 0;
+  const isParent = catalog.snapshot().referencingForeignKeys(database, before.name).length > 0;
   return isChild || isParent ? sqlErrors.fkCannotChangeEngine() : undefined;
 }
 

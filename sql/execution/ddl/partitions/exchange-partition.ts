@@ -26,11 +26,11 @@ import { partitionFunction } from '../../../schema/partition/partition-function.
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { copyTable } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
-import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, requireWritableDatabase } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
 import { scanRows } from '../scan-rows.ts';
 import { showCreateTable } from '../show-create.ts';
-import { forgetAllocators } from '../table-statements.ts';
+import { clearIdCaches } from '../table-statements.ts';
 import { replacePartitions } from './replace-partitions.ts';
 
 type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partition' }>;
@@ -50,7 +50,7 @@ export async function exchangePartition(
   const pair = { database, table, partitioning, at, old, other };
   if (hasSameIds(table, other.table) && !table.indexes.some(isGlobalIndex)) await swapRanges(context, pair, action);
   else await exchangeByCopying(context, pair);
-  forgetAllocators(context, other.table);
+  clearIdCaches(context, other.table);
   context.catalog.statistics.forget(table.id);
   context.catalog.statistics.forget(other.table.id);
 }
@@ -79,7 +79,7 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
         nextColumnId,
         partitioning: withLeafId(partitioning, at, other.id),
       };
-      schema.putTable(databaseFor(schema, context, database).info, after);
+      schema.putTable(requireWritableDatabase(schema, context, database).info, after);
       publishExchangedTable(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
     });
   });
@@ -145,7 +145,7 @@ function publishExchangedTable(
   counters: readonly IdCounter[],
 ): void {
   requireUnchanged(schema, before);
-  const { info } = databaseFor(schema, context, database);
+  const { info } = requireWritableDatabase(schema, context, database);
   schema.putTable(info, { ...withoutInstantChanges(after), identity: stableTableId(before) });
   schema.transaction.delete(tableKey(before.databaseId, before.id));
   for (const { key, used } of counters) {
@@ -186,7 +186,10 @@ function checkTablesExchangeable(
 ): void {
   if (other.partitioning !== undefined) throw sqlErrors.partitionExchangePartTable(other.name);
   if (isTemporaryTable(other)) throw sqlErrors.partitionExchangeTempTable(other.name);
-  if (other.foreignKeys.length > 0 || context.environment.catalog.referencing(database, other.name).length > 0) {
+  if (
+    other.foreignKeys.length > 0 ||
+    context.environment.catalog.referencingForeignKeys(database, other.name).length > 0
+  ) {
     throw sqlErrors.partitionExchangeForeignKey(other.name);
   }
   const differs = ['row_format', 'key_block_size', 'max_rows', 'min_rows'].find(

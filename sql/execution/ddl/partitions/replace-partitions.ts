@@ -12,10 +12,10 @@ import {
   type IndexInfo,
   isGlobalIndex,
   type PartitioningInfo,
+  physicalTableIds,
   recordRange,
   sqlErrors,
   stableTableId,
-  storedIds,
   type TableInfo,
   type TimeZone,
   tableRange,
@@ -33,9 +33,9 @@ import type { StoredRow } from '../../../schema/table/stored-row.ts';
 import { tableCodec } from '../../../schema/table/table-codec.ts';
 import { copyTable, type RowMapping } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
-import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
-import { type CopyPlan, onlineCopy } from '../online-copy.ts';
-import { requireUnchanged, SMALL_ROWS } from '../online-index.ts';
+import { changeSchema, type DdlContext, requireWritableDatabase } from '../ddl-context.ts';
+import { type CopyPlan, prepareOnlineCopy } from '../online-copy.ts';
+import { MIN_ROWS_FOR_ONLINE_DDL, requireUnchanged } from '../online-index.ts';
 import { OnlineJob } from '../online-job.ts';
 import { hasFewerRowsThan } from '../scan-rows.ts';
 
@@ -60,7 +60,7 @@ export async function replacePartitions(context: DdlContext, change: PartitionCh
   const { database, table, dropped, exchange } = change;
   const mayRunOnline = job !== undefined && context.features.has('global-indexes');
   if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
-    const copy = await onlineCopy(context, copyPlan(context, change));
+    const copy = await prepareOnlineCopy(context, copyPlan(context, change));
     await new OnlineJob({ ...context, job }, database, table, copy).run().catch(rethrowMappingJobLost);
   } else {
     await withoutWriters(async () => {
@@ -81,7 +81,7 @@ async function affectsFewRows(
 ): Promise<boolean> {
   const leaving = [...dropped, ...(exchange === undefined ? [] : [exchange.other.id])];
   const ids = table.indexes.some(isGlobalIndex) ? [...moved, ...leaving] : moved;
-  return ids.length === 0 || hasFewerRowsThan(context, table, SMALL_ROWS, ids);
+  return ids.length === 0 || hasFewerRowsThan(context, table, MIN_ROWS_FOR_ONLINE_DDL, ids);
 }
 
 function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
@@ -94,16 +94,16 @@ function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
       ...(table.indexes.some(isGlobalIndex) && { id: nextId() as TableId, identity: stableTableId(table) }),
       partitioning: change.partitioning(nextId),
     }),
-    mapping: (after, { timeZone }) => intoNewPartitions(table, after, timeZone),
+    mapping: (after, { timeZone }) => repartitionRowMapping(table, after, timeZone),
     beforeSwap: async (after) => exchange?.copyRows(after),
     replace: (schema, _current, after) => publishPartitionChange(context, schema, change, after),
   };
 }
 
 /** EXCHANGE PARTITION … WITHOUT VALIDATION can leave a row that belongs in a partition which is in use. It raises 1737. */
-function intoNewPartitions(before: TableInfo, after: TableInfo, zone: TimeZone): RowMapping {
-  const old = new Set(storedIds(before));
-  const isInUse = storedIds(after).map((id) => old.has(id));
+function repartitionRowMapping(before: TableInfo, after: TableInfo, zone: TimeZone): RowMapping {
+  const old = new Set(physicalTableIds(before));
+  const isInUse = physicalTableIds(after).map((id) => old.has(id));
   const place = partitionFunction(after);
   return (row) => {
     if (isInUse[place.leafOf(row, zone)] === true) throw sqlErrors.rowDoesNotMatchPartition();
@@ -118,7 +118,7 @@ function publishPartitionChange(
   after: TableInfo,
 ): void {
   schema.putTable(
-    databaseFor(schema, context, database).info,
+    requireWritableDatabase(schema, context, database).info,
     exchange === undefined ? after : withoutInstantChanges(after),
   );
   if (after.id !== table.id) schema.transaction.delete(tableKey(table.databaseId, table.id));
@@ -133,7 +133,7 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
     const after = { ...table, partitioning };
     if (table.indexes.some(isGlobalIndex)) await moveGlobalIndexEntries(schema.transaction, change, after);
     publishPartitionChange(context, schema, change, after);
-    for (const id of [...moved, ...dropped]) schema.discard(tableRange(id));
+    for (const id of [...moved, ...dropped]) schema.discardRange(tableRange(id));
   };
   if (moved.length === 0 && exchange === undefined)
     return changeSchema(context, (schema) =>
@@ -151,7 +151,7 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
   const target = { ...table, partitioning, indexes };
   let mayBeSwapped = false;
   try {
-    const map = intoNewPartitions(table, target, context.statement.evaluation.timeZone);
+    const map = repartitionRowMapping(table, target, context.statement.evaluation.timeZone);
     await copyTable(context, { from: table, to: target, map, rows: moved.map(recordRange) });
     await exchange?.copyRows(target);
     await changeSchema(context, async (schema) => {
@@ -177,7 +177,7 @@ async function moveGlobalIndexEntries(
   const decode = ({ key, value }: KvPair): StoredRow => entries.decode(codec.handleOf(key), value);
   for await (const page of pagesIn([...moved, ...dropped]))
     for (const pair of page) entries.remove(transaction, decode(pair));
-  const old = new Set(storedIds(table));
-  for await (const page of pagesIn(storedIds(after).filter((id) => !old.has(id))))
+  const old = new Set(physicalTableIds(table));
+  for await (const page of pagesIn(physicalTableIds(after).filter((id) => !old.has(id))))
     await entries.add(transaction, page.map(decode));
 }

@@ -12,17 +12,17 @@ import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, databaseFor, qualify, requirePrivilege } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, qualify, requirePrivilege, requireWritableDatabase } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
-import { forgetAllocators, idAllocatorKeys } from '../table-statements.ts';
+import { clearIdCaches, idAllocatorKeys } from '../table-statements.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
 import {
-  onTable,
   PROGRAM_PRIVILEGES,
   type RecoveredTable,
   SchemaObjectRecovery,
   withEventDisabled,
+  withTriggerTable,
 } from './recovery.ts';
 
 /** Runs the schema change, and then restores what is kept outside the schema. Returns the number of stored tables. */
@@ -39,7 +39,7 @@ async function runRecovery(
   });
   for (const { errno, message } of warnings) context.statement.warn({ level: 'Warning', errno, message });
   for (const { table, before, entry } of tables) {
-    forgetAllocators(context, table);
+    clearIdCaches(context, table);
     await context.statistics?.recover(table, { ...entry, identity: stableTableId(before) });
   }
   return tables.length;
@@ -53,10 +53,10 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
   const to = qualify(context, flashbackTarget(node));
   checkTableName(to.name);
   await runRecovery(context, async (schema, recovery) => {
-    const [entry] = await recovery.findRecycled((each) => each.database === from.database && each.table === from.name);
+    const [entry] = await recovery.findInRecycleBin((each) => each.database === from.database && each.table === from.name);
     if (entry === undefined)
       throw sqlErrors.notInRecycleBin('dropped/truncated table', `${from.database}.${from.name}`);
-    const { info } = databaseFor(schema, context, to.database);
+    const { info } = requireWritableDatabase(schema, context, to.database);
     const past = await context.catalog.snapshotAt(entry.ts);
     const before = defined(past.tableById(entry.id), 'a recycled table exists at the time of its entry');
     const occupant = schema.table(to.database, to.name);
@@ -64,10 +64,10 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       await undoTruncate(context, recovery, { database: info, occupant, before, entry });
       return;
     }
-    const renamed = withParentsFollowed(renamedTable(before, to.name), to.database, past, schema);
-    const named = recovery.withFreeConstraintNames(to.database, renamed);
+    const renamed = withCurrentParentNames(renamedTable(before, to.name), to.database, past, schema);
+    const named = recovery.withUniqueConstraintNames(to.database, renamed);
     const table = await recovery.putTable(info, {
-      table: { ...recovery.recreated(named), identity: recovery.identityFor(before) },
+      table: { ...recovery.asRecreatedTable(named), identity: recovery.identityFor(before) },
       before,
       entry,
     });
@@ -83,7 +83,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
         continue;
       }
       requirePrivilege(context, 'TRIGGER', to.database, to.name);
-      await recovery.putProgram(info, onTable(trigger, table));
+      await recovery.putProgram(info, withTriggerTable(trigger, table));
     }
     await recovery.log({ tables: [table] });
   });
@@ -116,14 +116,14 @@ async function undoTruncate(context: DdlContext, recovery: SchemaObjectRecovery,
   schema.dropTable(database, occupant);
   schema.discardTable(occupant);
   for (const key of idAllocatorKeys(occupant)) transaction.delete(key);
-  const definition = recovery.withoutExpiry({ ...before, options: occupant.options });
+  const definition = recovery.disableTtlWithWarning({ ...before, options: occupant.options });
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
   recovery.checkForeignKeys();
   await recovery.log({ refilled: [table] });
 }
 
 /** Updates the foreign keys that refer to the table itself, or to a parent that has been renamed since. */
-function withParentsFollowed(table: TableInfo, database: string, past: CatalogSnapshot, now: SchemaEdit): TableInfo {
+function withCurrentParentNames(table: TableInfo, database: string, past: CatalogSnapshot, now: SchemaEdit): TableInfo {
   const foreignKeys = table.foreignKeys.map((key) => {
     const parent = past.table(key.referencedDatabase, key.referencedTable);
     if (parent?.id === table.id) return { ...key, referencedDatabase: database, referencedTable: table.name };
@@ -145,7 +145,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
   checkDatabaseName(to);
   return runRecovery(context, async (schema, recovery) => {
     if (schema.snapshot.hasDatabase(to)) throw sqlErrors.flashbackOntoDatabase(to);
-    const entries = await recovery.findRecycled(({ database }) => database === from);
+    const entries = await recovery.findInRecycleBin(({ database }) => database === from);
     const own = entries.find(({ table }) => table === undefined);
     if (own === undefined) throw sqlErrors.notInRecycleBin('dropped database', from);
     const past = await context.catalog.snapshotAt(own.ts);
@@ -164,7 +164,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       } else if (entry === undefined) {
         recovery.warn(`The table '${old.name}' is left out, because FLASHBACK TABLE has already recovered it`);
       } else {
-        const table = { ...recovery.recreated(moved), identity: recovery.identityFor(old) };
+        const table = { ...recovery.asRecreatedTable(moved), identity: recovery.identityFor(old) };
         tables.push(await recovery.putTable(info, { table, before: old, entry }));
       }
     }
@@ -174,7 +174,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       const table = program.trigger && byIdentity.get(program.trigger.table);
       if (program.trigger !== undefined && table === undefined) continue;
       for (const database of [from, to]) requirePrivilege(context, PROGRAM_PRIVILEGES[program.kind], database);
-      const placed = table === undefined ? program : onTable(program, table);
+      const placed = table === undefined ? program : withTriggerTable(program, table);
       await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed));
     }
     await recovery.log({ databases: [info], tables });

@@ -37,7 +37,7 @@ import { triggerTable } from '../program-statements.ts';
 import { showCreateProgram } from '../program-text.ts';
 import { showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
 import { currentViewColumns } from '../view-columns.ts';
-import { tablesOf } from '../view-references.ts';
+import { tablesReadByView } from '../view-references.ts';
 
 /** The objects as they are in the edited schema. */
 export interface RecoveredObjects {
@@ -158,7 +158,7 @@ function inDependencyOrder(catalog: CatalogSnapshot, tables: readonly TableInfo[
   const unvisited = new Map(tables.filter(({ view }) => view !== undefined).map((view) => [view.id, view]));
   const ordered: TableInfo[] = [];
   const nextRead = (view: TableInfo): TableInfo | undefined =>
-    tablesOf(view, databaseOf(catalog, view))
+    tablesReadByView(view, databaseOf(catalog, view))
       .map(({ database, name }) => catalog.table(database, name))
       .find((read) => read !== undefined && unvisited.has(read.id));
   for (const root of unvisited.values()) {

@@ -71,7 +71,7 @@ export class SchemaObjectRecovery {
     this.warnings.push(sqlErrors.recoveredDifferently(message));
   }
 
-  async findRecycled(isWanted: (entry: RecycledObject) => boolean): Promise<readonly RecycledObject[]> {
+  async findInRecycleBin(isWanted: (entry: RecycledObject) => boolean): Promise<readonly RecycledObject[]> {
     return listRecycled(this.schema.transaction, await oldestRecoverable(this.#context.catalog.storage), isWanted);
   }
 
@@ -99,7 +99,7 @@ export class SchemaObjectRecovery {
   }
 
   /** Constraint names are unique within a database, so those that another table has get generated names. */
-  withFreeConstraintNames(database: string, table: TableInfo): TableInfo {
+  withUniqueConstraintNames(database: string, table: TableInfo): TableInfo {
     const others = [...(this.schema.databases().get(database)?.tables.values() ?? [])];
     const free = <T extends { readonly name: string }>(
       own: readonly T[],
@@ -149,12 +149,12 @@ export class SchemaObjectRecovery {
    * Returns the definition of a table that a replica creates again. The indexes of its foreign keys are explicit there,
    * so they are here too.
    */
-  recreated(table: TableInfo): TableInfo {
-    return { ...this.withoutExpiry(table), indexes: table.indexes.map(({ implied: _, ...index }) => index) };
+  asRecreatedTable(table: TableInfo): TableInfo {
+    return { ...this.disableTtlWithWarning(table), indexes: table.indexes.map(({ implied: _, ...index }) => index) };
   }
 
   /** As in TiDB, a recovered table does not begin to delete its expired rows by itself. */
-  withoutExpiry(table: TableInfo): TableInfo {
+  disableTtlWithWarning(table: TableInfo): TableInfo {
     const disabled = withTtlDisabled(table);
     if (disabled !== table) this.warn(`The table '${table.name}' is recovered with TTL_ENABLE = 'OFF'`);
     return disabled;
@@ -208,7 +208,7 @@ export class SchemaObjectRecovery {
     const schema = this.schema;
     const recovered = new Set<TableId | undefined>(this.#addedTables.map(({ table }) => table.id));
     for (const { database, table } of this.#addedTables) {
-      if (schema.snapshot.referencing(database, table.name).length > 0)
+      if (schema.snapshot.referencingForeignKeys(database, table.name).length > 0)
         checkDanglingReferences(schema, database, table);
       const outward = table.foreignKeys.filter(
         (key) => !recovered.has(schema.table(key.referencedDatabase, key.referencedTable)?.id),
@@ -229,14 +229,14 @@ export class SchemaObjectRecovery {
 
   /** Writes the binlog records. It is the last step of the change. */
   async log(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
-    this.#context.job?.logAs({ statements: [] });
+    this.#context.job?.setBinlogRewrite({ statements: [] });
     this.warnings.push(
       ...(await logRecoveredObjects(this.schema, this.#context, { ...objects, programs: this.#programs })),
     );
   }
 }
 
-export function onTable(program: ProgramInfo, table: TableInfo): ProgramInfo {
+export function withTriggerTable(program: ProgramInfo, table: TableInfo): ProgramInfo {
   return { ...program, trigger: program.trigger && { ...program.trigger, table: stableTableId(table) } };
 }
 

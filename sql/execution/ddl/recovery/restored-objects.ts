@@ -7,7 +7,7 @@
 import { defined, reportIfBug } from '../../../../base/index.ts';
 import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
-import { BackedUpSchema, type SelectedObjects, select } from '../../../schema/catalog/backed-up-schema.ts';
+import { BackedUpSchema, type SelectedObjects, selectObjectsByName } from '../../../schema/catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
@@ -23,12 +23,18 @@ import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, databaseFor, reportAsWarning, requirePrivilege } from '../ddl-context.ts';
+import {
+  changeSchema,
+  type DdlContext,
+  reportAsWarning,
+  requirePrivilege,
+  requireWritableDatabase,
+} from '../ddl-context.ts';
 import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
-import { onTable, PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled } from './recovery.ts';
+import { PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled, withTriggerTable } from './recovery.ts';
 
 /** A database or table in the backup, and the name under which it is restored. */
 export interface RestoredItem {
@@ -37,13 +43,13 @@ export interface RestoredItem {
 }
 
 /** An item with its definitions. `copies` has each of `selection.tables` with its new ids. */
-interface PlacedItem extends RestoredItem {
+interface ResolvedRestoreItem extends RestoredItem {
   readonly selection: SelectedObjects;
   readonly copies: readonly TableInfo[];
 }
 
 /** Rolls back the schema change that only tries the restore out. */
-class TrialSucceeded extends Error {}
+class DryRunRollback extends Error {}
 
 function nameText({ database, table }: ObjectName): string {
   return (table === undefined ? [database] : [database, table]).map(quoteIdentifier).join('.');
@@ -91,7 +97,8 @@ export class ObjectRestore {
       if (table !== undefined) checkTableName(table);
       if (!snapshot.hasDatabase(database)) continue;
       if (table === undefined) throw sqlErrors.restoreOntoDatabase(database);
-      if (databaseFor({ snapshot }, this.#context, database).tables.has(table)) throw sqlErrors.restoreOntoTable(table);
+      if (requireWritableDatabase({ snapshot }, this.#context, database).tables.has(table))
+        throw sqlErrors.restoreOntoTable(table);
     }
   }
 
@@ -99,12 +106,12 @@ export class ObjectRestore {
     const { catalog } = this.#context;
     const backup = new BackedUpSchema(contents.definitions);
     const found = this.#items.map((item) => {
-      const selection = select(backup.databases, item.from);
+      const selection = selectObjectsByName(backup.databases, item.from);
       if (selection !== undefined) return { ...item, selection };
       const remedy = 'check the name, or choose another time with BACKUP_TS or RESTORED_TS';
       throw sqlErrors.restoreFailed(`${nameText(item.from)} is not in ${contents.description}: ${remedy}`);
     });
-    const place = (nextId: () => number): readonly PlacedItem[] =>
+    const place = (nextId: () => number): readonly ResolvedRestoreItem[] =>
       found.map((item) => ({
         ...item,
         copies: item.selection.tables.map((table) => withNewPhysicalIds(table, nextId(), nextId)),
@@ -117,15 +124,15 @@ export class ObjectRestore {
           backup,
           place(() => schema.allocateId()),
         );
-        throw new TrialSucceeded();
+        throw new DryRunRollback();
       })
       .catch((error: unknown) => {
-        if (!(error instanceof TrialSucceeded)) throw error;
+        if (!(error instanceof DryRunRollback)) throw error;
       });
     // The copies belong to an id without a table. The lock on it shows that their process is alive.
     const owner = await catalog.change((schema) => schema.reserveId());
     const { timeoutMs, checkInterrupted } = serverLockWaitOf(this.#context.statement);
-    await catalog.withTables([owner], { timeoutMs, checkInterrupted }, async () => {
+    await catalog.withExclusiveTableLocks([owner], { timeoutMs, checkInterrupted }, async () => {
       try {
         const { items, ids } = await catalog.change((schema) => {
           const ids: number[] = [];
@@ -143,7 +150,7 @@ export class ObjectRestore {
     });
   }
 
-  async #copyRows(contents: BackupContents, items: readonly PlacedItem[]): Promise<ReadonlyMap<number, number>> {
+  async #copyRows(contents: BackupContents, items: readonly ResolvedRestoreItem[]): Promise<ReadonlyMap<number, number>> {
     const copies = items.flatMap(({ selection, copies }) =>
       selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
     );
@@ -161,7 +168,7 @@ export class ObjectRestore {
 
   async #publishRestoredObjects(
     backup: BackedUpSchema,
-    items: readonly PlacedItem[],
+    items: readonly ResolvedRestoreItem[],
     ids: readonly number[],
   ): Promise<void> {
     const { catalog, statement } = this.#context;
@@ -182,7 +189,7 @@ export class ObjectRestore {
   async #addAllToSchema(
     schema: SchemaEdit,
     backup: BackedUpSchema,
-    items: readonly PlacedItem[],
+    items: readonly ResolvedRestoreItem[],
   ): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
     await checkTablesSupported(
@@ -203,7 +210,7 @@ export class ObjectRestore {
       const byIdentity = new Map<number, TableInfo>();
       for (const [at, before] of selection.tables.entries()) {
         const table = this.#putTable(recovery, item, database, {
-          ...recovery.recreated(copies[at] as TableInfo),
+          ...recovery.asRecreatedTable(copies[at] as TableInfo),
           identity: undefined,
         });
         await writeIdCounters(schema, backup, before, table);
@@ -212,7 +219,7 @@ export class ObjectRestore {
       }
       for (const program of selection.programs) {
         const table = program.trigger && byIdentity.get(program.trigger.table);
-        this.#putProgram(recovery, item, table === undefined ? program : onTable(program, table));
+        this.#putProgram(recovery, item, table === undefined ? program : withTriggerTable(program, table));
       }
     }
     recovery.checkForeignKeys();
@@ -220,7 +227,7 @@ export class ObjectRestore {
     return recovery;
   }
 
-  #putTable(recovery: SchemaObjectRecovery, { to }: PlacedItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
+  #putTable(recovery: SchemaObjectRecovery, { to }: ResolvedRestoreItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
     if (copy.view !== undefined) {
       requirePrivilege(this.#context, 'CREATE VIEW', to.database, to.table);
       this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);
@@ -236,7 +243,7 @@ export class ObjectRestore {
       return { ...key, referencedDatabase: parent.to.database, referencedTable: table };
     });
     const renamed = renamedTable({ ...copy, foreignKeys }, to.table);
-    return recovery.addTable(database, recovery.withFreeConstraintNames(database.name, renamed));
+    return recovery.addTable(database, recovery.withUniqueConstraintNames(database.name, renamed));
   }
 
   /** It renames in two steps, because one database's new name may be another's old name. */
@@ -247,7 +254,7 @@ export class ObjectRestore {
     return renames.reduce((each, { to }, at) => withDatabaseRenamed(each, interim(at), to.database), hidden);
   }
 
-  #putProgram(recovery: SchemaObjectRecovery, { from, to }: PlacedItem, program: ProgramInfo): void {
+  #putProgram(recovery: SchemaObjectRecovery, { from, to }: ResolvedRestoreItem, program: ProgramInfo): void {
     const { schema } = recovery;
     const { kind, name, body } = program;
     if (

@@ -70,7 +70,7 @@ function scaleAndShiftRange({ low, high }: ValueRange, factor: number, addend = 
 }
 
 /** Converts a range of periods to the range of their parts. `startOf` returns the first part of a period. */
-function wholePeriods(periods: ValueRange, startOf: (period: number) => number): ValueRange {
+function expandPeriodRange(periods: ValueRange, startOf: (period: number) => number): ValueRange {
   return mapBounds(periods, startOf, (high) => startOf(high + 1) - 1);
 }
 
@@ -86,7 +86,7 @@ const invertArithmetic: RangeInverter = (results, { name, type, constants }) => 
   if (name === '-') return scaleAndShiftRange(range, isFirst ? 1 : -1, constant);
   if (constant === 0 || (name !== '*' && !isFirst)) return undefined;
   if (name === 'div' && Number.isInteger(constant) && constant > 0)
-    return wholePeriods(
+    return expandPeriodRange(
       { ...range, low: range.low > 0 ? range.low : range.low - 1 },
       (quotient) => quotient * constant,
     );
@@ -121,7 +121,7 @@ const invertDate: RangeInverter = (results) =>
   );
 
 const invertYear: RangeInverter = (results) =>
-  wholePeriods(results, (number) => dateTimeToOrdinal(DateTime.of(number, 0, 0)));
+  expandPeriodRange(results, (number) => dateTimeToOrdinal(DateTime.of(number, 0, 0)));
 
 /** Splits a number such as 202412 into its year and its last two digits, which are limited to `most`. */
 function splitYearAndPeriod(number: number, most: number): readonly [number, number] {
@@ -133,13 +133,13 @@ function withFourDigitYears(results: ValueRange): ValueRange {
 }
 
 const invertYearMonth: RangeInverter = (results) =>
-  wholePeriods(withFourDigitYears(results), (number) =>
+  expandPeriodRange(withFourDigitYears(results), (number) =>
     dateTimeToOrdinal(DateTime.of(...splitYearAndPeriod(number, 13), 0)),
   );
 
 /** In every mode, the first week starts less than a week from January 1. */
 const invertYearWeek: RangeInverter = (results, { variable }) => {
-  const seconds = wholePeriods(withFourDigitYears(results), (number) => {
+  const seconds = expandPeriodRange(withFourDigitYears(results), (number) => {
     const [own, week] = splitYearAndPeriod(number, 53);
     return epochSecondsOf(DateTime.of(own, 1, 1)) + Math.max(week - 1, 0) * 7 * SECONDS_PER_DAY;
   });
@@ -174,7 +174,7 @@ const invertDateDiff: RangeInverter = (results, { constants: [later, earlier], v
   if (!(other instanceof DateTime)) return undefined;
   const days = scaleAndShiftRange(results, later === undefined ? 1 : -1, other.dayNumber - EPOCH_DAY_NUMBER);
   return fromEpochSeconds(
-    wholePeriods(days, (day) => day * SECONDS_PER_DAY),
+    expandPeriodRange(days, (day) => day * SECONDS_PER_DAY),
     variable.type,
   );
 };
@@ -217,7 +217,7 @@ const TEMPORAL_INVERSES: Readonly<Record<string, RangeInverter>> = {
   'cast as': invertTemporalCast,
   to_days: (results, { variable }) =>
     fromEpochSeconds(
-      wholePeriods(results, (day) => (day - EPOCH_DAY_NUMBER) * SECONDS_PER_DAY),
+      expandPeriodRange(results, (day) => (day - EPOCH_DAY_NUMBER) * SECONDS_PER_DAY),
       variable.type,
     ),
   to_seconds: (results, { variable }) =>

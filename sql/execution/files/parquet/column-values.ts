@@ -5,7 +5,7 @@
 
 import type { SchemaElement } from 'hyparquet';
 import { sqlErrors } from '../../../../engine/index.ts';
-import { type ConversionContext, type FieldConverter, fieldConverter, NANOSECONDS_CUT } from './read-values.ts';
+import { type ConversionContext, type FieldConverter, fieldConverter, NANOS_TRUNCATED_WARNING } from './read-values.ts';
 
 const UUID_BYTES = 16;
 
@@ -45,7 +45,7 @@ export function columnConverter(
 }
 
 function timeText(nanos: bigint, { report }: ConversionContext): string {
-  if (nanos % 1000n !== 0n) report(NANOSECONDS_CUT);
+  if (nanos % 1000n !== 0n) report(NANOS_TRUNCATED_WARNING);
   const length = nanos < 0n ? -nanos : nanos;
   const seconds = length / 1_000_000_000n;
   const clock = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n].map((part) => String(part).padStart(2, '0'));

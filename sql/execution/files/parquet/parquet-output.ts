@@ -6,7 +6,7 @@ import type { ResultColumn } from '../../../statement/result.ts';
 import type { FileOutput } from '../file-output.ts';
 import { type ParquetColumn, parquetColumn } from './write-values.ts';
 
-export type ParquetWriting = typeof import('hyparquet-writer');
+export type ParquetWriterModule = typeof import('hyparquet-writer');
 
 /** A row group is encoded synchronously and blocks the event loop. These limits keep that to about 50 ms. */
 const ROW_GROUP_MAX_ROWS = 16_384;
@@ -17,8 +17,8 @@ const ASSUMED_LIST_ELEMENT_BYTES = ROW_GROUP_MAX_BYTES / ROW_GROUP_MAX_VALUES;
 
 export class ParquetOutput implements FileOutput {
   readonly #columns: readonly ParquetColumn[];
-  readonly #byteWriter: InstanceType<ParquetWriting['ByteWriter']>;
-  readonly #writer: InstanceType<ParquetWriting['ParquetWriter']>;
+  readonly #byteWriter: InstanceType<ParquetWriterModule['ByteWriter']>;
+  readonly #writer: InstanceType<ParquetWriterModule['ParquetWriter']>;
   readonly #maxRowsPerGroup: number;
   readonly #warn: (warning: SqlError) => void;
   /** The positions of the columns in which a date was invalid. */
@@ -29,7 +29,7 @@ export class ParquetOutput implements FileOutput {
 
   /** Throws 1060 for duplicate column names, because Parquet readers identify columns by name. */
   constructor(
-    writing: ParquetWriting,
+    writing: ParquetWriterModule,
     columns: readonly Pick<ResultColumn, 'name' | 'type'>[],
     zone: TimeZone,
     createdBy: string,
@@ -53,7 +53,7 @@ export class ParquetOutput implements FileOutput {
     this.#writer = new writing.ParquetWriter({ writer: this.#byteWriter, schema, createdBy });
   }
 
-  *piecesOf({ length, columns }: Batch): Generator<Uint8Array> {
+  *encodeBatch({ length, columns }: Batch): Generator<Uint8Array> {
     for (let row = 0; row < length; row++) {
       for (const [at, { toParquet }] of this.#columns.entries()) {
         const value: Datum = columns[at]!.values[row]!;

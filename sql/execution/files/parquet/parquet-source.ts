@@ -74,7 +74,7 @@ export class ParquetSource implements RowSource {
   }
 
   /** Returns the names of the fields to import. An index of pandas comes last, and is left out if an existing table has no column for it. */
-  namesFor(existing: readonly { readonly name: string }[] | undefined): readonly string[] {
+  importedFieldNames(existing: readonly { readonly name: string }[] | undefined): readonly string[] {
     const end = this.#columns.findIndex(
       ({ name, isIndex }) => isIndex && existing !== undefined && !hasColumn(existing, name),
     );
@@ -97,7 +97,7 @@ export class ParquetSource implements RowSource {
   }
 
   /** Sets the types of the columns that receive the fields. Call it once, before `eachRow`. Throws 1235 for unsupported field types. */
-  convertFor(targets: readonly (FieldType | undefined)[], zone: TimeZone): Promise<void> {
+  setTargetTypes(targets: readonly (FieldType | undefined)[], zone: TimeZone): Promise<void> {
     return withSqlErrors(this.#name, async () => {
       const units = targets.some((type) => type?.name === 'time') ? await durationUnits(this.#metadata) : undefined;
       for (const changes of this.#lossyConversionsByColumn.slice(targets.length))

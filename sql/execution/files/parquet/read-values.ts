@@ -15,7 +15,7 @@ import {
   fieldTypes,
   sqlErrors,
   type TimeZone,
-  textFunction,
+  valueFormatterOf,
 } from '../../../../engine/index.ts';
 
 /** Converts a non-null value. Returns null if MySQL has no equivalent. */
@@ -30,7 +30,7 @@ export interface ConversionContext {
   report(change: string): void;
 }
 
-export const NANOSECONDS_CUT = 'nanoseconds were cut to microseconds';
+export const NANOS_TRUNCATED_WARNING = 'nanoseconds were cut to microseconds';
 
 type TimeUnit = 'MILLIS' | 'MICROS' | 'NANOS';
 
@@ -41,7 +41,7 @@ const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
 function toMicros(value: unknown, unit: TimeUnit, { report }: ConversionContext): bigint {
   const count = BigInt(value as number | bigint);
   if (unit !== 'NANOS') return unit === 'MILLIS' ? count * 1000n : count;
-  if (count % 1000n !== 0n) report(NANOSECONDS_CUT);
+  if (count % 1000n !== 0n) report(NANOS_TRUNCATED_WARNING);
   return floorDivide(count, 1000n);
 }
 
@@ -72,7 +72,7 @@ export function fieldConverter(element: SchemaElement, conversion: ConversionCon
   // The legacy timestamp type of Spark and Impala.
   if (type === 'INT96') return timestampConverter('NANOS', conversion);
   if (converted === 'TIME_MILLIS' || converted === 'TIME_MICROS' || logical?.type === 'TIME') {
-    const text = textFunction(fieldTypes.time(6));
+    const text = valueFormatterOf(fieldTypes.time(6));
     return (value) => text(Number(toMicros(value, unit, conversion)));
   }
   if (logical?.type === 'UUID') return (value) => (value as Buffer).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
@@ -128,7 +128,7 @@ function timestampConverter(unit: TimeUnit, conversion: ConversionContext): Fiel
 function dateTimeText(micros: bigint, type: FieldType): string {
   const day = floorDivide(micros, MICROS_PER_DAY);
   const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY_NUMBER, Number(micros - day * MICROS_PER_DAY));
-  return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
+  return date === undefined ? `day ${day} since 1970-01-01` : valueFormatterOf(type)(date);
 }
 
 /** Returns the unscaled value of a decimal. Bytes are big-endian two's complement. */

@@ -12,8 +12,8 @@ import {
   instantOf,
   isBitString,
   type TimeZone,
-  textFunction,
   unpackVector,
+  valueFormatterOf,
 } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 
@@ -65,12 +65,12 @@ function typeMappingOf(type: FieldType, zone: TimeZone): TypeMapping {
     case 'datetime':
       return type.name === 'date' ? dateMapping() : timestampMapping(type.name === 'timestamp' ? zone : undefined);
     default:
-      return [{ type: 'BYTE_ARRAY', converted_type: 'UTF8', logical_type: { type: 'STRING' } }, textFunction(type)];
+      return [{ type: 'BYTE_ARRAY', converted_type: 'UTF8', logical_type: { type: 'STRING' } }, valueFormatterOf(type)];
   }
 }
 
 function bitConverter(type: FieldType): ParquetColumn['toParquet'] {
-  const text = textFunction(type);
+  const text = valueFormatterOf(type);
   return (value) => Buffer.from(text(value), 'latin1');
 }
 

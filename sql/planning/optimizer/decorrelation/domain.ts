@@ -9,14 +9,14 @@ import {
   columnOf,
   columnRenamer,
   columnUidsOfAll,
-  coveredBy,
   type ExpressionMap,
+  readsOnlyColumns,
   sameExpression,
   uidsOf,
 } from '../../plan/expressions.ts';
 import { isUnique } from '../../plan/functional-dependency.ts';
 import type { Apply, CteDefinition, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
-import { aggregation, cteReference, keep, nullableColumns, project, select } from '../../plan/plan-builders.ts';
+import { aggregation, cteReference, keepColumns, nullableColumns, project, select } from '../../plan/plan-builders.ts';
 import {
   applyModeExpressions,
   ctesOf,
@@ -110,7 +110,7 @@ export class OuterValueDomain {
     const { left } = this.#applyNode;
     if (this.#bufferCte === undefined) {
       if (!canBeBuffered(left)) return undefined;
-      const plan = withNewUids(keep(left, left.columns), () => this.#context.nextUid());
+      const plan = withNewUids(keepColumns(left, left.columns), () => this.#context.nextUid());
       this.#bufferCte = { name: 'outer_rows', plan, estimated: plan, references: 1, isKept: true };
       this.outerRows = cteReference(this.#bufferCte, left.columns);
     }
@@ -122,7 +122,7 @@ export class OuterValueDomain {
 /** Skips the operators that only add columns which `expressions` do not read, such as earlier subqueries. */
 function smallestSource(plan: LogicalPlan, expressions: readonly Expression[]): LogicalPlan {
   const hasAll = (columns: readonly PlanColumn[]): boolean =>
-    expressions.every((expression) => coveredBy(expression, uidsOf(columns)));
+    expressions.every((expression) => readsOnlyColumns(expression, uidsOf(columns)));
   if (plan.kind === 'projection') {
     const passed = plan.columns.filter((column, i) =>
       sameExpression(columnOf(column), plan.expressions[i] as Expression),

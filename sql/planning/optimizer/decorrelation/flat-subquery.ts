@@ -2,7 +2,7 @@
 
 import { type Expression, resolveAggregate } from '../../../../engine/index.ts';
 import { COMPARISON_OPERATORS, columnOf, readsAnyColumn, SWAPPED_OPERATORS, uidsOf } from '../../plan/expressions.ts';
-import { isSameOrder } from '../../plan/functional-dependency.ts';
+import { haveSameOrdering } from '../../plan/functional-dependency.ts';
 import type { AggregateCall, Limit, LogicalPlan, PlanColumn, WindowCall } from '../../plan/logical-plan.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 
@@ -50,7 +50,7 @@ export function correlationOf(
   if (inner === undefined || outer === undefined) return undefined;
   if (readsAnyColumn(inner, outerUids) || readsAnyColumn(outer, own) || !readsAnyColumn(outer, outerUids))
     return undefined;
-  if (!isSameOrder(inner, outer) || inner.type.class === 'json') return undefined;
+  if (!haveSameOrdering(inner, outer) || inner.type.class === 'json') return undefined;
   const operator = side === 0 ? name : (SWAPPED_OPERATORS[name] ?? name);
   return { inner, outer, operator, withInner: (value) => ({ ...condition, args: args.with(side, value) }) };
 }

@@ -9,7 +9,7 @@ import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   columnOf,
   columnRenamer,
-  connected,
+  combineConditions,
   integerConstant,
   isVolatile,
   readsAnyColumn,
@@ -17,7 +17,7 @@ import {
   substituteColumns,
   uidsOf,
 } from '../../plan/expressions.ts';
-import { hasOneRowPerKey, isSameOrder } from '../../plan/functional-dependency.ts';
+import { hasOneRowPerKey, haveSameOrdering } from '../../plan/functional-dependency.ts';
 import {
   type AggregateCall,
   type Aggregation,
@@ -34,7 +34,15 @@ import {
   type WindowPlan,
 } from '../../plan/logical-plan.ts';
 import { propagatesNullFrom } from '../../plan/null-rejection.ts';
-import { aggregation, fixedSelect, join, keep, select, windowOf, withColumns } from '../../plan/plan-builders.ts';
+import {
+  aggregation,
+  join,
+  keepColumns,
+  pinnedSelect,
+  select,
+  windowOf,
+  withColumns,
+} from '../../plan/plan-builders.ts';
 import {
   ctesOf,
   expressionsOf,
@@ -191,7 +199,7 @@ export class Flattener {
     const joined = join(input.having === undefined ? 'inner' : 'left', domain.plan, input.plan, on.map(substitute));
     const computed = new Map<PlanColumn, Expression>();
     for (const [uid, value] of input.values) computed.set({ uid, type: value.type, name: 'value' }, substitute(value));
-    const plan = withColumns(fixedSelect(joined, late.map(substitute)), computed, true);
+    const plan = withColumns(pinnedSelect(joined, late.map(substitute)), computed, true);
     return { ...flatSubquery(plan, conditions), isSingleRow: input.isSingleRow, keys: domain.plan.columns, substitute };
   }
 
@@ -304,7 +312,7 @@ export class Flattener {
     );
     const grouped = this.aggregate(input, [count, ...picked.values()]);
     const rows = columnOf(resultColumn(count));
-    const hasOneRow = connected('or', [
+    const hasOneRow = combineConditions('or', [
       context.call('=', [rows, integerConstant(1)]),
       context.call('has one row', [rows]),
     ]);
@@ -318,7 +326,7 @@ export class Flattener {
     for (const child of plan.children) {
       bound = this.bind(this.flatten(child));
       if (bound === undefined) return undefined;
-      children.push(keep(bound.plan, [...child.columns, ...bound.keys]));
+      children.push(keepColumns(bound.plan, [...child.columns, ...bound.keys]));
     }
     if (bound === undefined) return undefined;
     const keys = bound.keys.map(columnOf);
@@ -360,7 +368,7 @@ export class Flattener {
         .filter(isEqualityCorrelation);
     const ofRight = keysOf(right);
     return keysOf(left).flatMap(({ inner, outer, operator }): Expression[] => {
-      const other = ofRight.find((key) => sameExpression(key.outer, outer) && isSameOrder(key.inner, inner));
+      const other = ofRight.find((key) => sameExpression(key.outer, outer) && haveSameOrdering(key.inner, inner));
       const type = { ...fieldTypes.boolean(), nullable: true };
       return other === undefined ? [] : [{ kind: 'call', name: operator, args: [inner, other.inner], type }];
     });

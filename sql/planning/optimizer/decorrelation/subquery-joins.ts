@@ -4,8 +4,8 @@ import { type Expression, fieldTypes } from '../../../../engine/index.ts';
 import {
   columnOf,
   columnRenamer,
+  combineConditions,
   conjuncts,
-  connected,
   integerConstant,
   isNotNull,
   isNull,
@@ -161,7 +161,9 @@ class JoinBuilder {
       [columnRenamer(right.columns.map(columnOf), copy.columns)(unknown)],
       use,
     );
-    return isTrue && isUnknown && nullUnless([connected('or', [isTrue, context.call('not', [isUnknown])])], isTrue);
+    return (
+      isTrue && isUnknown && nullUnless([combineConditions('or', [isTrue, context.call('not', [isUnknown])])], isTrue)
+    );
   }
 
   /** Returns an expression that is 1 if the subquery has a row that satisfies the conditions, and otherwise 0. */
@@ -177,7 +179,7 @@ class JoinBuilder {
     const single = isSingleRow ? flat : (this.#aggregateByJoinKey(flat) ?? this.#matchingOuterValues(flat));
     if (single === undefined) return undefined;
     const hasRow = this.#addJoin('left', single);
-    return hasRow.length === 0 ? integerConstant(1) : this.#context.call('is true', [connected('and', hasRow)]);
+    return hasRow.length === 0 ? integerConstant(1) : this.#context.call('is true', [combineConditions('and', hasRow)]);
   }
 
   /** Reduces the rows of each key to their count, or to the extremes that decide the one inequality among the conditions. */
@@ -196,7 +198,7 @@ class JoinBuilder {
       (result) => inequality?.withInner(result) ?? context.call('>', [result, integerConstant(0)]),
     );
     const grouped = this.#flattener.aggregate(keyed, calls);
-    return grouped && { ...grouped, having: [connected('or', tests)] };
+    return grouped && { ...grouped, having: [combineConditions('or', tests)] };
   }
 
   /** Returns the rows of the domain for which the subquery has a row. */

@@ -8,10 +8,10 @@ import { type AggregateDescriptor, type Expression, splitAggregate } from '../..
 import {
   columnOf,
   columnUidsOfAll,
-  coveredBy,
   isExecutionConstant,
   isVolatile,
   readsAnyColumn,
+  readsOnlyColumns,
   substituteColumns,
   uidsOf,
 } from '../../plan/expressions.ts';
@@ -69,7 +69,7 @@ interface PushdownTarget {
 }
 
 function readsOnlyColumnsOf(own: ReadonlySet<number>, { descriptor }: AggregateCall): boolean {
-  return descriptor.args.every((arg) => coveredBy(arg, own));
+  return descriptor.args.every((arg) => readsOnlyColumns(arg, own));
 }
 
 /** Returns whether the aggregate skips the rows that an outer join has filled with NULL, or is not computed below it. */

@@ -6,7 +6,7 @@
 
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, columnUids, rewrite, sameExpression } from '../../plan/expressions.ts';
-import { isSameOrder } from '../../plan/functional-dependency.ts';
+import { haveSameOrdering } from '../../plan/functional-dependency.ts';
 import {
   type Aggregation,
   type Apply,
@@ -71,7 +71,7 @@ function moveExpressionsBelowJoin(
   const moved: (readonly [Expression, Expression])[] = [];
   const move = (expression: Expression): Expression | undefined => {
     if (!isExpensive(expression)) return undefined;
-    const known = moved.find(([other]) => sameExpression(other, expression) && isSameOrder(other, expression));
+    const known = moved.find(([other]) => sameExpression(other, expression) && haveSameOrdering(other, expression));
     if (known !== undefined) return known[1];
     const read = columnUids(expression);
     const input = fannedOutJoinInput(child, read, propagatesNullFrom(expression, read));

@@ -10,7 +10,7 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnUidsOfAll } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
-import { join, keep, select } from '../../plan/plan-builders.ts';
+import { join, keepColumns, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
@@ -34,7 +34,7 @@ export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (opened !== undefined) return reorderJoins(opened);
   const group = new JoinGroup(plan);
   const joined = select(usesOnlyColumnar(plan) ? group.columnar() : group.ordered(), group.left);
-  return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
+  return group.hasMoreColumns ? keepColumns(joined, plan.columns) : joined;
 }
 
 /** The best plan found for one set of inputs. */
@@ -101,7 +101,7 @@ class JoinGroup {
       if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
       const uids = columnUidsOfAll(keys);
       const columns = subquery.columns.filter(({ uid }) => uids.has(uid));
-      const distinct: LogicalPlan = { kind: 'distinct', child: keep(subquery, columns), columns };
+      const distinct: LogicalPlan = { kind: 'distinct', child: keepColumns(subquery, columns), columns };
       const lookup = findLookup(join('inner', distinct, table, conditions));
       if (lookup === undefined || readCost(table) < readCost(distinct) * MIN_SCAN_TO_SUBQUERY_RATIO) continue;
       // Without an index into the subquery, the semi join reads all of it too.

@@ -3,7 +3,7 @@
  * on them.
  */
 
-import { coveredBy, isVolatile, uidsOf } from '../../plan/expressions.ts';
+import { isVolatile, readsOnlyColumns, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, Limit, LogicalPlan } from '../../plan/logical-plan.ts';
 import { sort } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
@@ -28,7 +28,7 @@ function limitBeforeSubqueries(limit: Limit): LogicalPlan | undefined {
   while (isValueSubquery(rows)) rows = rows.left;
   const known = uidsOf(rows.columns);
   const items = orderBelowProjection(projection, order);
-  if (items === undefined || !items.every(({ expression }) => coveredBy(expression, known))) return undefined;
+  if (items === undefined || !items.every(({ expression }) => readsOnlyColumns(expression, known))) return undefined;
   const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
   const over = (plan: LogicalPlan): LogicalPlan => (isValueSubquery(plan) ? { ...plan, left: over(plan.left) } : few);
   // The rows are sorted again, because a subquery that becomes a join may not preserve their order.

@@ -8,7 +8,7 @@
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile, readsAnyColumn, substituteColumns, uidsOf } from '../../plan/expressions.ts';
 import type { Join, LogicalPlan, Projection } from '../../plan/logical-plan.ts';
-import { join, keep, project, select } from '../../plan/plan-builders.ts';
+import { join, keepColumns, project, select } from '../../plan/plan-builders.ts';
 import { computedColumns, expressionsOf, hasSideEffects } from '../../plan/plan-walk.ts';
 import { estimateRows } from '../cardinality.ts';
 
@@ -27,7 +27,7 @@ export function withFlattenedInputs(group: Join): LogicalPlan | undefined {
   const opener = new JoinFlattener(group);
   const opened = opener.open(group, []);
   if (opener.moved.length === 0) return undefined;
-  return keep(
+  return keepColumns(
     opener.moved.reduce((rows, add) => add(rows), opened),
     group.columns,
   );

@@ -3,7 +3,7 @@
 import { columnOf, hasSameUids } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import type { OptimizerRule } from '../../plan/optimizer-rules.ts';
-import { keep, project } from '../../plan/plan-builders.ts';
+import { keepColumns, project } from '../../plan/plan-builders.ts';
 import { ctesOf, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { verifyRewrite } from '../plan-verifier.ts';
@@ -88,7 +88,7 @@ export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, 
 
 export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
   const optimized = applyRules(MAIN_RULES, plan, context, trace);
-  return hasSameUids(plan.columns, optimized.columns) ? optimized : keep(optimized, plan.columns);
+  return hasSameUids(plan.columns, optimized.columns) ? optimized : keepColumns(optimized, plan.columns);
 }
 
 /** A common table expression that is read once is just a derived table. The others are prepared for estimates. */

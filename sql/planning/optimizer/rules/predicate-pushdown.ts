@@ -8,8 +8,8 @@ import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   argumentsOf,
   columnOf,
+  combineConditions,
   conjuncts,
-  connected,
   isExecutionConstant,
   isNotNull,
   isVolatile,
@@ -30,7 +30,7 @@ import type {
   WindowPlan,
 } from '../../plan/logical-plan.ts';
 import { rejectsNull } from '../../plan/null-rejection.ts';
-import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
+import { join, pinnedSelect, select } from '../../plan/plan-builders.ts';
 import { addedColumns, computedColumns, firstSource, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { contradictionOf, transitiveComparisons } from './equal-values.ts';
@@ -59,7 +59,7 @@ function pushConditions(plan: LogicalPlan, conditions: readonly Expression[]): L
   const constant = conditions.filter((condition) => mayRejectAll(condition, plan));
   if (constant.length === 0) return pushIntoNode(plan, conditions);
   const others = conditions.filter((condition) => !constant.includes(condition));
-  return fixedSelect(pushIntoNode(plan, others), constant);
+  return pinnedSelect(pushIntoNode(plan, others), constant);
 }
 
 function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
@@ -72,7 +72,7 @@ function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): Log
       const all = withoutDuplicateOrs([...plan.conditions, ...movable]);
       const source = { ...plan, conditions: all };
       const contradiction = movable.length === 0 ? undefined : contradictionOf(source);
-      return select(contradiction === undefined ? source : fixedSelect(source, [contradiction]), fixed);
+      return select(contradiction === undefined ? source : pinnedSelect(source, [contradiction]), fixed);
     }
     case 'projection':
       return pushThroughProjection(plan, conditions);
@@ -84,11 +84,11 @@ function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): Log
       return pushThroughAggregation(plan, conditions);
     case 'window':
       // Conditions on the PARTITION BY expressions keep or drop whole partitions.
-      return pushMovable(plan, conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
+      return pushMovableConditions(plan, conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
     case 'sort':
       return mapChildren(plan, (child) => pushConditions(child, conditions));
     case 'distinct':
-      return pushMovable(plan, conditions, treatsEqualRowsAlike(plan));
+      return pushMovableConditions(plan, conditions, treatsEqualRowsAlike(plan));
     case 'set-operation':
       return pushIntoBranches(plan, conditions);
     default:
@@ -107,8 +107,8 @@ export function factorCommonConjuncts(condition: Expression): readonly Expressio
   if (common.length === 0 || isVolatile(condition)) return [condition];
   const rests = branches.map((branch) => branch.filter((part) => !has(common, part)));
   if (rests.some((rest) => rest.length === 0)) return common;
-  const alternatives = rests.map((rest) => connected('and', rest));
-  return [...common, connected('or', alternatives)];
+  const alternatives = rests.map((rest) => combineConditions('and', rest));
+  return [...common, combineConditions('or', alternatives)];
 }
 
 function isSameCondition(left: Expression, right: Expression): boolean {
@@ -200,7 +200,7 @@ function withoutNullKeys(condition: Expression, between: readonly Expression[]):
   const keys = branches.flatMap(rejectedKeys);
   if (keys.length === 0) return [condition];
   const kept = branches.filter((branch) => rejectedKeys(branch).length === 0);
-  return kept.length === 0 ? [condition, ...keys.map(isNotNull)] : [connected('or', kept)];
+  return kept.length === 0 ? [condition, ...keys.map(isNotNull)] : [combineConditions('or', kept)];
 }
 
 function pushIntoLeftJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
@@ -279,7 +279,11 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
 }
 
 /** Pushes the movable conditions below a node that passes its input columns through. */
-function pushMovable(plan: Distinct | WindowPlan, conditions: Conditions, isMovable: ConditionTest): LogicalPlan {
+function pushMovableConditions(
+  plan: Distinct | WindowPlan,
+  conditions: Conditions,
+  isMovable: ConditionTest,
+): LogicalPlan {
   const [movable, fixed] = partitionItems(conditions, isMovable);
   const child = pushConditions(plan.child, movable);
   return select(plan.kind === 'window' ? { ...plan, child } : mapChildren(plan, () => child), fixed);

@@ -5,7 +5,14 @@
 
 import { groupBy } from '../../../../base/index.ts';
 import type { Expression } from '../../../../engine/index.ts';
-import { columnOf, connected, coveredBy, isVolatile, substituteColumns, uidsOf } from '../../plan/expressions.ts';
+import {
+  columnOf,
+  combineConditions,
+  isVolatile,
+  readsOnlyColumns,
+  substituteColumns,
+  uidsOf,
+} from '../../plan/expressions.ts';
 import { type CteReference, childrenOf, type LogicalPlan } from '../../plan/logical-plan.ts';
 import { hasSideEffects } from '../../plan/plan-walk.ts';
 
@@ -22,7 +29,7 @@ export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
     const count = new Set(references.map(({ reference }) => reference.columns[0]?.uid)).size;
     if (query === undefined || isKept === true || count !== definition.references || hasSideEffects(query)) continue;
     const filters = references.flatMap((reference) => filterOf(reference, query) ?? []);
-    if (filters.length === references.length) definition.neededRows = connected('or', filters);
+    if (filters.length === references.length) definition.neededRows = combineConditions('or', filters);
   }
   return plan;
 }
@@ -36,8 +43,8 @@ function filteredReferences(plan: LogicalPlan, conditions: readonly Expression[]
 /** Returns the conditions of a reference in terms of the columns of the query, or undefined if it has none. */
 function filterOf({ reference, conditions }: FilteredReference, query: LogicalPlan): Expression | undefined {
   const own = uidsOf(reference.columns);
-  const usable = conditions.filter((condition) => coveredBy(condition, own) && !isVolatile(condition));
+  const usable = conditions.filter((condition) => readsOnlyColumns(condition, own) && !isVolatile(condition));
   if (usable.length === 0) return undefined;
   const byUid = new Map(query.columns.map((column, i) => [reference.columns[i]?.uid ?? -1, columnOf(column)]));
-  return substituteColumns(connected('and', usable), byUid);
+  return substituteColumns(combineConditions('and', usable), byUid);
 }

@@ -6,7 +6,7 @@
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile, readsAnyColumn, uidsOf } from '../../plan/expressions.ts';
 import { type Apply, childrenOf, type LogicalPlan, type Projection, type SortItem } from '../../plan/logical-plan.ts';
-import { fixedSelect, join, nullableColumns, project, select, sort } from '../../plan/plan-builders.ts';
+import { join, nullableColumns, pinnedSelect, project, select, sort } from '../../plan/plan-builders.ts';
 import {
   ctesOf,
   expressionsOf,
@@ -111,7 +111,7 @@ class Unnester {
     const isFiltered = unnested.joins.some(({ type }) => type === 'semi' || type === 'anti');
     const result = uidsOf(plan.columns.slice(-1));
     return select(
-      withResults(plan, rows, unnested),
+      projectSubqueryResults(plan, rows, unnested),
       filters.filter((condition) => !isFiltered || !readsAnyColumn(condition, result)),
     );
   }
@@ -171,12 +171,12 @@ function requiredOrder(plan: Apply): readonly SortItem[] | undefined {
 }
 
 /** Returns the joined rows with the columns of the Apply. What may fail stays above the joins. */
-function withResults(
+function projectSubqueryResults(
   { left, columns }: Apply,
   joined: LogicalPlan,
   { filters, results }: UnnestedSubquery,
 ): Projection {
-  const rows = filters.every(isSafeToSpeculate) ? select(joined, filters) : fixedSelect(joined, filters);
+  const rows = filters.every(isSafeToSpeculate) ? select(joined, filters) : pinnedSelect(joined, filters);
   const output = [...left.columns, ...nullableColumns(columns.slice(left.columns.length))];
   return {
     ...project(rows, output, [...left.columns.map(columnOf), ...results]),

@@ -35,11 +35,15 @@ export function checkLoginAllowed(account: AccountCredentials | undefined, attem
   account?.tried?.(attempt.accepted);
   if (account === undefined || !attempt.accepted) throw denied();
   if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
-  if (account.requireTls && !(attempt.tls && isCertified(account, attempt.certificate))) throw denied();
+  if (account.requireTls && !(attempt.tls && meetsCertificateRequirements(account, attempt.certificate)))
+    throw denied();
   if (account.isExpired === true && attempt.handlesExpiredPassword !== true) throw sqlErrors.mustChangePasswordLogin();
 }
 
-function isCertified({ certificate: required }: AccountCredentials, shown: ClientCertificate | undefined): boolean {
+function meetsCertificateRequirements(
+  { certificate: required }: AccountCredentials,
+  shown: ClientCertificate | undefined,
+): boolean {
   if (required === undefined || shown === undefined) return required === undefined;
   return (['subject', 'issuer', 'cipher'] as const).every((name) => (required[name] ?? shown[name]) === shown[name]);
 }

@@ -26,8 +26,8 @@ export function isPasswordOf(plugin: AccountCredentials['plugin'], stored: Uint8
   return Buffer.from(stored).toString('latin1').toUpperCase() === hashNativePassword(password);
 }
 
-/** The result of a successful password check. It lets `isStillAdmitted` avoid the expensive hash function. */
-export interface AdmittedCredentials extends Omit<PlainCredentials, 'password'> {
+/** The result of a successful password check. It lets `areCredentialsStillValid` avoid the expensive hash function. */
+export interface VerifiedCredentials extends Omit<PlainCredentials, 'password'> {
   readonly account: AccountCredentials;
   /** The stored hash that the password matched. */
   readonly hash: Uint8Array;
@@ -37,7 +37,7 @@ export interface AdmittedCredentials extends Omit<PlainCredentials, 'password'> 
 export async function checkPlainPassword(
   sessions: AccountSource,
   { user, password, host, tls = false }: PlainCredentials,
-): Promise<AdmittedCredentials> {
+): Promise<VerifiedCredentials> {
   checkTransport(sessions, tls);
   const account = await sessions.findAccount(user, host);
   const hash = account && storedPasswords(account).find((stored) => isPasswordOf(account.plugin, stored, password));
@@ -52,9 +52,9 @@ export async function checkPlainPassword(
 }
 
 /** Whether the same password would still get the client in, as the same account with the same global privileges. */
-export async function isStillAdmitted(
+export async function areCredentialsStillValid(
   sessions: AccountSource,
-  { user, host, tls = false, account: before, hash }: AdmittedCredentials,
+  { user, host, tls = false, account: before, hash }: VerifiedCredentials,
 ): Promise<boolean> {
   const account = await sessions.findAccount(user, host);
   if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;

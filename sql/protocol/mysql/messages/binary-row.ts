@@ -27,13 +27,13 @@ function integerWriter(type: FieldType): ValueWriter {
 }
 
 function writeFloat(out: PacketBuffer, value: NonNullable<Datum>): void {
-  out.ensure(4);
+  out.ensureCapacity(4);
   out.buffer.writeFloatLE(value as number, out.position);
   out.position += 4;
 }
 
 function writeDouble(out: PacketBuffer, value: NonNullable<Datum>): void {
-  out.ensure(8);
+  out.ensureCapacity(8);
   out.buffer.writeDoubleLE(value as number, out.position);
   out.position += 8;
 }

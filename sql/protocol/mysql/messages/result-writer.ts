@@ -27,7 +27,7 @@ export interface ResponseOutput {
   statusFlags(): number;
   resultCharset(): ResultCharset | undefined;
   /** Whether to send column metadata to a client for which it is optional (resultset_metadata). */
-  describesColumns(): boolean;
+  sendsResultMetadata(): boolean;
   /** Session state to report with the next OK packet; undefined when nothing changed. */
   takeStateChanges(): readonly SessionStateChange[] | undefined;
   /**
@@ -80,7 +80,7 @@ export class PacketResultWriter implements ResultWriter {
 
   /** For clients with optional metadata, writes the byte that says whether definitions follow. */
   metadataFlag(): void {
-    if (this.#isMetadataOptional()) this.#output.out.u8(this.#output.describesColumns() ? 1 : 0);
+    if (this.#isMetadataOptional()) this.#output.out.u8(this.#output.sendsResultMetadata() ? 1 : 0);
   }
 
   #isMetadataOptional(): boolean {
@@ -90,7 +90,7 @@ export class PacketResultWriter implements ResultWriter {
   /** Writes the definitions and their EOF without a column count, as in the response to COM_STMT_PREPARE. */
   definitions(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
     const encoded = encodedColumns(columns, this.#output.resultCharset());
-    if (!this.#isMetadataOptional() || this.#output.describesColumns()) this.#output.out.packets(encoded.bytes);
+    if (!this.#isMetadataOptional() || this.#output.sendsResultMetadata()) this.#output.out.packets(encoded.bytes);
     if ((this.#output.capabilities & Capability.DEPRECATE_EOF) === 0) this.eof(0, extraStatus);
     return encoded;
   }
@@ -128,10 +128,10 @@ export class PacketResultWriter implements ResultWriter {
   }
 
   end(warnings: number, moreResults: boolean): void {
-    this.endWith(warnings, moreResults ? Status.MORE_RESULTS_EXISTS : 0);
+    this.endWithStatus(warnings, moreResults ? Status.MORE_RESULTS_EXISTS : 0);
   }
 
-  endWith(warnings: number, extraStatus: number): void {
+  endWithStatus(warnings: number, extraStatus: number): void {
     if ((this.#output.capabilities & Capability.DEPRECATE_EOF) === 0) {
       this.eof(warnings, extraStatus);
       return;

@@ -10,8 +10,8 @@ import {
   isBitString,
   isTextVector,
   replaceUnmappedCodes,
-  textFunction,
   timeText,
+  valueFormatterOf,
   vectorText,
 } from '../../../../engine/index.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
@@ -49,7 +49,7 @@ function writeInteger(out: PacketBuffer, value: NonNullable<Datum>): void {
     out.lenencAscii(String(value));
     return;
   }
-  out.ensure(12);
+  out.ensureCapacity(12);
   const { buffer, position } = out;
   let digits = 1;
   for (let bound = 10; digits < 10 && value >= bound; bound *= 10) digits++;
@@ -86,7 +86,7 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
     case 'enum':
     case 'set':
     case 'json':
-      return formattedStringWriter(encoder, textFunction(type));
+      return formattedStringWriter(encoder, valueFormatterOf(type));
     case 'null':
       return (out) => out.u8(0xfb);
     default:

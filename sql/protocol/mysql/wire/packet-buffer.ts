@@ -2,7 +2,7 @@
  * Builds the packets of one response in one growing buffer, so that a response is one write to the socket.
  *
  * `begin` reserves a packet's 4-byte header, and the other methods append to its payload. `end` fills in the header
- * with the next sequence id, and splits a payload of 2^24 − 1 bytes or more into frames. Row encoders may call `ensure`
+ * with the next sequence id, and splits a payload of 2^24 − 1 bytes or more into frames. Row encoders may call `ensureCapacity`
  * and then write to `buffer` at `position` directly. Any call that grows the buffer may change both fields.
  */
 
@@ -42,7 +42,7 @@ export class PacketBuffer {
   #packetStart = 0;
 
   begin(): void {
-    this.ensure(4);
+    this.ensureCapacity(4);
     this.#packetStart = this.position;
     this.position += 4;
   }
@@ -73,7 +73,7 @@ export class PacketBuffer {
   /** Splits a long payload in place, starting at its end, to insert the headers of the additional frames. */
   #endMultiFramePacket(length: number): void {
     const extraFrames = Math.floor(length / MAX_FRAME_PAYLOAD);
-    this.ensure(extraFrames * 4);
+    this.ensureCapacity(extraFrames * 4);
     const payload = this.#packetStart + 4;
     for (let frame = extraFrames; frame > 0; frame--) {
       const from = payload + frame * MAX_FRAME_PAYLOAD;
@@ -88,12 +88,12 @@ export class PacketBuffer {
   }
 
   /** Ensures capacity for `bytes` more bytes. */
-  ensure(bytes: number): void {
+  ensureCapacity(bytes: number): void {
     if (this.position + bytes > this.buffer.length) this.#grow(bytes);
   }
 
   /** Starts with a large buffer, for a response that is known to be large. */
-  ensureStream(): void {
+  ensureStreamBuffer(): void {
     if (this.buffer.length === 0) this.buffer = streamBufferPool.pop() ?? Buffer.allocUnsafeSlow(STREAM_BUFFER_BYTES);
   }
 
@@ -110,13 +110,13 @@ export class PacketBuffer {
   }
 
   /** The bytes built so far; valid until `release` or `detach`. */
-  built(): Buffer {
+  contents(): Buffer {
     return this.buffer.subarray(0, this.position);
   }
 
   /** Returns a copy of the bytes built so far, and releases the buffer. */
   takeCopy(): Buffer {
-    const bytes = Buffer.from(this.built());
+    const bytes = Buffer.from(this.contents());
     this.release();
     return bytes;
   }
@@ -142,12 +142,12 @@ export class PacketBuffer {
   }
 
   u8(value: number): void {
-    this.ensure(1);
+    this.ensureCapacity(1);
     this.buffer[this.position++] = value;
   }
 
   u16(value: number): void {
-    this.ensure(2);
+    this.ensureCapacity(2);
     const { buffer, position } = this;
     buffer[position] = value & 0xff;
     buffer[position + 1] = (value >> 8) & 0xff;
@@ -160,7 +160,7 @@ export class PacketBuffer {
   }
 
   u32(value: number): void {
-    this.ensure(4);
+    this.ensureCapacity(4);
     const { buffer, position } = this;
     buffer[position] = value & 0xff;
     buffer[position + 1] = (value >> 8) & 0xff;
@@ -176,7 +176,7 @@ export class PacketBuffer {
       this.u32(Math.floor(value / 4294967296) | 0);
       return;
     }
-    this.ensure(8);
+    this.ensureCapacity(8);
     this.buffer.writeBigUInt64LE(BigInt.asUintN(64, value), this.position);
     this.position += 8;
   }
@@ -200,7 +200,7 @@ export class PacketBuffer {
   }
 
   bytes(bytes: Uint8Array): void {
-    this.ensure(bytes.length);
+    this.ensureCapacity(bytes.length);
     this.buffer.set(bytes, this.position);
     this.position += bytes.length;
   }
@@ -218,7 +218,7 @@ export class PacketBuffer {
   }
 
   zeros(count: number): void {
-    this.ensure(count);
+    this.ensureCapacity(count);
     const { buffer, position } = this;
     for (let i = 0; i < count; i++) buffer[position + i] = 0;
     this.position = position + count;
@@ -231,14 +231,14 @@ export class PacketBuffer {
 
   /** Text as UTF-8 without a length. */
   text(text: string): void {
-    this.ensure(maxUtf8Bytes(text));
+    this.ensureCapacity(maxUtf8Bytes(text));
     this.position += this.buffer.write(text, this.position, 'utf8');
   }
 
   /** Text of ASCII characters only, with its length. */
   lenencAscii(text: string): void {
     const length = text.length;
-    this.ensure(length + 9);
+    this.ensureCapacity(length + 9);
     if (length < 0xfb && length > 0) {
       const buffer = this.buffer;
       let at = this.position;
@@ -259,7 +259,7 @@ export class PacketBuffer {
       this.#writeShortLenencString(text, length);
       return;
     }
-    this.ensure(maxUtf8Bytes(text) + 9);
+    this.ensureCapacity(maxUtf8Bytes(text) + 9);
     // Most text has one byte per character, so write it at the likely offset and move it only if the length prefix
     // differs.
     const start = this.position + lenencBytesOf(length);
@@ -272,7 +272,7 @@ export class PacketBuffer {
 
   /** For fewer than 24 characters, a loop over ASCII is faster than a call into the runtime. */
   #writeShortLenencString(text: string, length: number): void {
-    this.ensure(length * 3 + 1);
+    this.ensureCapacity(length * 3 + 1);
     const { buffer, position } = this;
     for (let i = 0; i < length; i++) {
       const code = text.charCodeAt(i);

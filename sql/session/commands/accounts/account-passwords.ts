@@ -63,7 +63,11 @@ export function randomPassword(session: Session): string {
 /**
  * Returns the authentication string to store, or undefined if `given` does not change it. Throws errors 1524 and 1827.
  */
-export function authenticationBy(session: Session, account: Account, given: UserSpecification): string | undefined {
+export function authenticationStringFor(
+  session: Session,
+  account: Account,
+  given: UserSpecification,
+): string | undefined {
   const plugin = pluginOf(account, given);
   if (given.authenticationString !== undefined) {
     const authentication = Buffer.from(given.authenticationString).toString('latin1');
@@ -78,7 +82,7 @@ export function authenticationBy(session: Session, account: Account, given: User
 
 /** Returns a new account with its first password. Throws errors 1524, 1819 and 1827. */
 export function withFirstPassword(session: Session, account: Account, given: UserSpecification): Account {
-  const authentication = authenticationBy(session, account, given) ?? '';
+  const authentication = authenticationStringFor(session, account, given) ?? '';
   if (given.authenticationString === undefined && !satisfiesPasswordPolicy(session, given.password ?? ''))
     throw sqlErrors.notValidPassword();
   const plugin = pluginOf(account, given);
@@ -87,7 +91,7 @@ export function withFirstPassword(session: Session, account: Account, given: Use
 
 /** Applies the IDENTIFIED, RETAIN and DISCARD clauses to the account. Throws if they violate its password policy. */
 export async function withNextPassword(session: Session, account: Account, given: UserSpecification): Promise<Account> {
-  const authentication = authenticationBy(session, account, given);
+  const authentication = authenticationStringFor(session, account, given);
   if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
   const plugin = pluginOf(account, given);
   const isSamePlugin = plugin === account.plugin;
@@ -112,7 +116,7 @@ export async function withNextPassword(session: Session, account: Account, given
 /**
  * Adds the current password to the account's history. Call it after both the password and the policy have been updated.
  */
-export function withPasswordRemembered(session: Session, account: Account): Account {
+export function withPasswordInHistory(session: Session, account: Account): Account {
   const { authentication, formerPasswords = [], passwordChangedMs: sinceMs = 0 } = account;
   if (authentication === '') return account;
   const kept = nonReusablePasswords(session, account, [{ authentication, sinceMs }, ...formerPasswords]);
@@ -177,5 +181,5 @@ export function hashForSkippedAccount(session: Session, account: Account, given:
   const specified = isPassword
     ? { ...given, authenticationString: undefined, password: Buffer.from(text, 'latin1').toString() }
     : given;
-  return authenticationBy(session, account, specified) ?? '';
+  return authenticationStringFor(session, account, specified) ?? '';
 }

@@ -55,7 +55,7 @@ import {
   hashForSkippedAccount,
   withFirstPassword,
   withNextPassword,
-  withPasswordRemembered,
+  withPasswordInHistory,
 } from './account-passwords.ts';
 import { checkDefinerUse } from './definer-accounts.ts';
 import { generatedPasswordRows, withRandomPasswords } from './random-passwords.ts';
@@ -225,7 +225,7 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
     if (existing.includes(given.account)) continue;
     const { user, host } = resolveAccount(session, given.account);
     const identified = withFirstPassword(session, newAccount(user, host), given);
-    const account = withPasswordRemembered(session, withOptions(identified, statement.options, changeTimeMs(session)));
+    const account = withPasswordInHistory(session, withOptions(identified, statement.options, changeTimeMs(session)));
     const defaultRoles = requireExistingRoles(session, statement.defaultRoles, changes, sqlErrors.noSuchAuthid);
     const roles = defaultRoles.map((role) => ({ role, adminOption: false }));
     changes.set(accountName(user, host), { ...account, roles, defaultRoles });
@@ -239,7 +239,7 @@ async function alterUsers(session: Session, statement: AlterUser, changes: Chang
     const account = pendingAccount(session, changes, key);
     if (account === undefined) continue;
     const next = withOptions(await withNextPassword(session, account, given), statement.options, changeTimeMs(session));
-    const changed = next.authentication === account.authentication ? next : withPasswordRemembered(session, next);
+    const changed = next.authentication === account.authentication ? next : withPasswordInHistory(session, next);
     const { defaultRoles } = statement;
     const roles = defaultRoles === undefined ? changed.defaultRoles : selectedRoles(session, changed, defaultRoles);
     changes.set(key, { ...changed, defaultRoles: roles });
@@ -290,7 +290,7 @@ async function setPassword(session: Session, statement: SetPassword, changes: Ch
   const key = keyOfAccount(session, given.account);
   const account = pendingAccount(session, changes, key);
   if (account === undefined) throw sqlErrors.passwordNoMatch();
-  changes.set(key, withPasswordRemembered(session, await withNextPassword(session, account, given)));
+  changes.set(key, withPasswordInHistory(session, await withNextPassword(session, account, given)));
 }
 
 // ---- roles ----------------------------------------------------------------------------------------------------------

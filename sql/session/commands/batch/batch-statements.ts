@@ -1,7 +1,7 @@
 /** Composes the statements that BATCH runs: the dividing query, and the user's statement restricted to one range. */
 
 import { defined } from '../../../../base/index.ts';
-import { type TypedValue, textFunction } from '../../../../engine/index.ts';
+import { type TypedValue, valueFormatterOf } from '../../../../engine/index.ts';
 import {
   type BatchStatement,
   plainQuery,
@@ -83,7 +83,7 @@ export function withLiterals(template: Template, mode: { readonly noBackslashEsc
     if (value instanceof Uint8Array) return `X'${Buffer.from(value).toString('hex')}'`;
     // A FLOAT is compared as a DOUBLE, so it needs all the digits of one.
     if (type.class === 'int' || type.class === 'real') return String(value);
-    const text = textFunction(type)(value);
+    const text = valueFormatterOf(type)(value);
     return type.class === 'decimal' ? text : quoteStringFor(mode, text);
   };
   return template.map((piece) => (isValue(piece) ? literal(piece) : piece.toString())).join('');

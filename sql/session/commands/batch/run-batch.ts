@@ -50,7 +50,10 @@ export async function runBatch(session: Session, batch: BatchStatement, source: 
   const run = new BatchRun(session, target, ranges, rangeRestrictedStatement(batch, target, source, parameters));
   const { currentText } = process;
   try {
-    await run.divide({ statement: query, source, parameterCount: parameters.length, plan: undefined }, parameters);
+    await run.splitIntoBatches(
+      { statement: query, source, parameterCount: parameters.length, plan: undefined },
+      parameters,
+    );
     if (batch.dryRun === undefined) await run.runAll();
   } finally {
     process.progress = undefined;
@@ -101,7 +104,7 @@ class BatchRun {
     this.#statementWithCondition = restrict;
   }
 
-  async divide(query: PreparedStatement, parameters: readonly TypedValue[]): Promise<void> {
+  async splitIntoBatches(query: PreparedStatement, parameters: readonly TypedValue[]): Promise<void> {
     const { process, planRunner, statements } = this.#session;
     process.progress = 'dividing into batches';
     planRunner.ignoreTimeLimit();

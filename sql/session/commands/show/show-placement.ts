@@ -3,7 +3,7 @@
  * scheduling state.
  */
 
-import { sqlErrors, storedIds, type TableInfo } from '../../../../engine/index.ts';
+import { physicalTableIds, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type { ShowTarget } from '../../../../parser/index.ts';
 import { type HexKeyRange, PdError, type PlacementState } from '../../../../pd/index.ts';
 import { settingsText } from '../../../schema/catalog/placement-policy.ts';
@@ -144,5 +144,5 @@ async function placementStates(session: Session, objects: readonly ObjectPlaceme
 }
 
 function rangesOf(table: TableInfo): readonly HexKeyRange[] {
-  return storedIds(table).map(hexRangeOf);
+  return physicalTableIds(table).map(hexRangeOf);
 }

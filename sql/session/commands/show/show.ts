@@ -70,14 +70,14 @@ export function runShow(session: Session, statement: ShowStatement, source: Buff
   const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
   if (what.kind === 'columns' || what.kind === 'index') return tableMetadataResult(session, what.table, text);
   return (answer) =>
-    chain(readsBinlog(session, statement, source), () => session.statements.runCachedText(text, answer));
+    chain(awaitBinlogIfGtidsShown(session, statement, source), () => session.statements.runCachedText(text, answer));
 }
 
 /**
  * Waits for the binlog to catch up, but only if the SHOW VARIABLES statement appears to ask for the executed or purged
  * GTIDs.
  */
-function readsBinlog(
+function awaitBinlogIfGtidsShown(
   { server, state }: Session,
   { what, start, end }: ShowStatement,
   source: Buffer,

@@ -1,13 +1,13 @@
 /** Keeps the last deadlock whose victim was a connection of this server. */
 
 import {
+  awaitWithTimeout,
   type Env,
   type Key,
   type Logger,
   recoverWith,
   type Ts,
   type ValueOrPromise,
-  within,
 } from '../../../../base/index.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
 import type { ProcessList } from '../process-list.ts';
@@ -60,7 +60,7 @@ export class DeadlockLog {
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
     const others = reports.length < cycle.length && this.#mayRequestDeadlockDetails() ? elsewhere(cycle) : undefined;
     if (others === undefined) return this.#recordDeadlock(deadlock);
-    const answered = within(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
+    const answered = awaitWithTimeout(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
     return answered.then((more) => this.#recordDeadlock({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 

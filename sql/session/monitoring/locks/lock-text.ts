@@ -12,7 +12,7 @@ import {
   recordPrefix,
   type TableInfo,
   tableIdOfKey,
-  textFunction,
+  valueFormatterOf,
 } from '../../../../engine/index.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import type { ReportedLock } from './transaction-reports.ts';
@@ -121,7 +121,7 @@ class LockKeyFormatter {
         if (value === null) texts.push('NULL');
         // Such a key holds only the collation weights of the string.
         else if (needsRestoredData(type)) texts.push(hexText(encoded.slice(at + 1, end)));
-        else texts.push(type.class === 'string' ? `'${value}'` : textFunction(type)(value));
+        else texts.push(type.class === 'string' ? `'${value}'` : valueFormatterOf(type)(value));
         at = end;
       }
     } catch (error) {

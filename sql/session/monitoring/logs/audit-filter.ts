@@ -53,7 +53,7 @@ export class AuditFilter {
   }
 
   /** Returns whether a command is audited. SET GLOBAL is treated as the separate command `set_global`. */
-  hasCommand(name: string, isGlobal: boolean): boolean {
+  auditsCommand(name: string, isGlobal: boolean): boolean {
     const command = name === 'set_option' && isGlobal ? 'set_global' : name;
     const known = this.#isAuditedByCommand.get(command);
     if (known !== undefined) return known;

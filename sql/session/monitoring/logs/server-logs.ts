@@ -176,7 +176,7 @@ export class ServerLogs {
     if (isSlow) this.#status.slowQueries++;
     const isAudited =
       this.#auditFilter.hasStatements &&
-      this.#auditFilter.hasCommand(statement.command, statement.isGlobal) &&
+      this.#auditFilter.auditsCommand(statement.command, statement.isGlobal) &&
       this.#auditFilter.hasAccount(session.account);
     const isLogged = this.#isSlowLogOn && this.#qualifiesForSlowLog(isSlow, limits, statement);
     if (!isAudited && !isLogged) return;

@@ -29,7 +29,7 @@ export interface StatementOrigin {
 export function filterStatementText(selection: Selection, text: Buffer, origin: StatementOrigin): Buffer | undefined {
   const editor = new SqlListEditor(text, origin.sqlMode);
   const cutter = new StatementTrimmer(selection, editor, origin);
-  if (!(cutter.cutObjects() ?? cutter.cutAccounts() ?? true)) return undefined;
+  if (!(cutter.trimObjects() ?? cutter.trimAccounts() ?? true)) return undefined;
   return editor.isEdited ? editor.toBuffer() : text;
 }
 
@@ -56,7 +56,7 @@ class StatementTrimmer {
     this.#origin = origin;
   }
 
-  cutObjects(): boolean | undefined {
+  trimObjects(): boolean | undefined {
     const { statement } = this.#editor;
     switch (statement.kind) {
       case 'create-database':
@@ -67,10 +67,10 @@ class StatementTrimmer {
       case 'create-table':
         return (
           this.#isSelected(statement.table) &&
-          this.#hasAll(statement.table, foreignKeyParents(statement.table, statement.constraints))
+          this.#areAllSelected(statement.table, foreignKeyParents(statement.table, statement.constraints))
         );
       case 'create-table-like':
-        return this.#isSelected(statement.table) && this.#hasAll(statement.table, [statement.like]);
+        return this.#isSelected(statement.table) && this.#areAllSelected(statement.table, [statement.like]);
       case 'alter-table':
         return this.#mayAlter(statement.table, statement.actions);
       case 'truncate-table':
@@ -83,7 +83,7 @@ class StatementTrimmer {
       case 'flush':
         return statement.tables.length === 0 || this.#keepSelectedItems(statement.tables);
       case 'rename-table':
-        return this.#editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
+        return this.#editor.keep(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
       case 'create-view':
         return this.#isSelected(statement.view);
       case 'drop-view':
@@ -100,7 +100,10 @@ class StatementTrimmer {
       }
       case 'alter-program': {
         const { name, changes } = statement;
-        return this.#hasAll(name, 'renameTo' in changes && changes.renameTo !== undefined ? [changes.renameTo] : []);
+        return this.#areAllSelected(
+          name,
+          'renameTo' in changes && changes.renameTo !== undefined ? [changes.renameTo] : [],
+        );
       }
       case 'drop-program':
         return this.#isSelected(statement.name);
@@ -109,7 +112,7 @@ class StatementTrimmer {
     }
   }
 
-  cutAccounts(): boolean | undefined {
+  trimAccounts(): boolean | undefined {
     const editor = this.#editor;
     const { statement } = editor;
     switch (statement.kind) {
@@ -127,16 +130,20 @@ class StatementTrimmer {
       case 'revoke-proxy':
         return this.#keepSelectedItems(statement.accounts);
       case 'rename-user':
-        return editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
+        return editor.keep(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
       case 'create-role':
       case 'drop-role':
         return this.#keepSelectedItems(statement.roles);
       case 'set-password':
         return this.#isSelected(statement.account ?? { kind: 'current-user' });
       case 'grant':
-        return this.#hasLevel(statement.on) && editor.keep(statement.to, ({ account }) => this.#isSelected(account));
+        return (
+          this.#isLevelSelected(statement.on) && editor.keep(statement.to, ({ account }) => this.#isSelected(account))
+        );
       case 'revoke':
-        return (statement.on === undefined || this.#hasLevel(statement.on)) && this.#keepSelectedItems(statement.from);
+        return (
+          (statement.on === undefined || this.#isLevelSelected(statement.on)) && this.#keepSelectedItems(statement.from)
+        );
       case 'grant-roles':
         return this.#keepSelectedItems(statement.roles) && this.#keepSelectedItems(statement.to);
       case 'revoke-roles':
@@ -160,7 +167,7 @@ class StatementTrimmer {
   }
 
   /** Returns whether the items are selected. Throws if only some of them are. */
-  #hasAll<Item extends TableName | AccountName>(item: Item, others: readonly Item[]): boolean {
+  #areAllSelected<Item extends TableName | AccountName>(item: Item, others: readonly Item[]): boolean {
     const isSelected = this.#isSelected(item);
     const other = others.find((each) => this.#isSelected(each) !== isSelected);
     if (other === undefined) return isSelected;
@@ -168,7 +175,7 @@ class StatementTrimmer {
     throw sqlErrors.statementLeavesSelection(this.#nameOf(inside), this.#nameOf(outside));
   }
 
-  #hasLevel({ schema = this.#origin.database, name }: PrivilegeLevel): boolean {
+  #isLevelSelected({ schema = this.#origin.database, name }: PrivilegeLevel): boolean {
     return selectsPrivileges(this.#selection, schema, name);
   }
 
@@ -188,7 +195,7 @@ class StatementTrimmer {
       return action.kind === 'exchange-partition' ? action.table : [];
     });
     const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? action.constraint : []));
-    return this.#hasAll(table, moved) && this.#hasAll(table, foreignKeyParents(table, constraints));
+    return this.#areAllSelected(table, moved) && this.#areAllSelected(table, foreignKeyParents(table, constraints));
   }
 
   #mayDrop(database: string): boolean {

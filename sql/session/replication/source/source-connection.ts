@@ -1,6 +1,6 @@
 /** The client side of MySQL's protocol, as far as a replica needs it: packets, small queries and commands. */
 
-import { type Connection, type Env, type TlsClientOptions, within } from '../../../../base/index.ts';
+import { awaitWithTimeout, type Connection, type Env, type TlsClientOptions } from '../../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import { Command } from '../../../protocol/mysql/wire/constants.ts';
 import { PacketSplitter } from '../../../protocol/mysql/wire/packet-splitter.ts';
@@ -89,7 +89,7 @@ export class SourceConnection {
       return;
     }
     this.#socket = socket;
-    socket.onClose((error) => this.#fail(lost(error?.message ?? 'the source closed the connection')));
+    socket.onClose((error) => this.#fail(connectionLostError(error?.message ?? 'the source closed the connection')));
     socket.onData((bytes) => {
       this.#packets.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
       if (this.#wakeReader === undefined && this.#packets.bufferedBytes > MAX_SOCKET_BYTES) this.#setPaused(true);
@@ -108,7 +108,7 @@ export class SourceConnection {
     const woken = new Promise<true>((resolve) => {
       this.#wakeReader = () => resolve(true);
     });
-    const isWoken = await within(this.#env.timers, this.#address.timeoutMs, woken);
+    const isWoken = await awaitWithTimeout(this.#env.timers, this.#address.timeoutMs, woken);
     this.#wakeReader = undefined;
     return isWoken === true;
   }
@@ -121,7 +121,7 @@ export class SourceConnection {
 
   /** Makes a pending read fail. */
   close(): void {
-    this.#fail(lost('the replica closed the connection'));
+    this.#fail(connectionLostError('the replica closed the connection'));
   }
 
   /** Returns the next packet if it has arrived. Throws the source's error if it is an ERR packet. */
@@ -144,7 +144,8 @@ export class SourceConnection {
       if (packet !== undefined) return packet;
       if (this.#failure !== undefined) throw this.#failure;
       this.#setPaused(false);
-      if (!(await this.#waitForData())) this.#fail(lost('nothing was received within replica_net_timeout'));
+      if (!(await this.#waitForData()))
+        this.#fail(connectionLostError('nothing was received within replica_net_timeout'));
     }
   }
 
@@ -186,6 +187,6 @@ export function isEof(packet: Buffer): boolean {
   return packet[0] === PACKET.eof && packet.length <= MAX_EOF_BYTES;
 }
 
-export function lost(reason: string): SqlError {
+export function connectionLostError(reason: string): SqlError {
   return sqlErrors.sourceConnection(CLIENT_ERROR.lost, `Lost connection to MySQL server during query (${reason})`);
 }

@@ -64,7 +64,7 @@ test('a vote written in the same group commit as a checkpoint survives a crash',
   let isWritten = false;
   const newest = { term: LEADER_TERM + 1, logTerm: LEADER_TERM, index: 100, context: TRANSFER };
   say(3, 'MsgVote', newest);
-  store.store.loop.writePart({
+  store.store.loop.writeAtomically({
     items: () => {
       const { replicas, items } = store.store.checkpointer.completeCheckpoint(captured);
       assert.ok(

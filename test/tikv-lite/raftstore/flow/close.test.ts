@@ -55,7 +55,7 @@ test('an error while assembling a group commit fails the store and the waiting w
   const { store } = cluster.node(1);
   const outcome = new Promise<Error>((failed) => {
     const items = (): never => assert.fail('a broken invariant');
-    store.loop.writePart({ items, written: () => failed(new Error('it was written')), failed });
+    store.loop.writeAtomically({ items, written: () => failed(new Error('it was written')), failed });
   });
   assert.match((await cluster.world.settle(outcome)).message, /a broken invariant/);
   assert.ok(store.failure !== undefined);

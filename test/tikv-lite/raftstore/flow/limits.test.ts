@@ -108,14 +108,14 @@ test('appends from other stores are refused above a byte limit, and accepted aga
     { type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_RECEIVED_ENTRY_BYTES / 4) },
   ];
   const append = { type: 'MsgApp' as const, entries };
-  for (let i = 0; i < 4; i++) assert.equal(flow.takesEntries(append), true);
-  assert.equal(flow.takesEntries(append), false);
-  assert.equal(flow.takesEntries({ type: 'MsgApp', entries: [] }), true);
+  for (let i = 0; i < 4; i++) assert.equal(flow.tryAdmitEntries(append), true);
+  assert.equal(flow.tryAdmitEntries(append), false);
+  assert.equal(flow.tryAdmitEntries({ type: 'MsgApp', entries: [] }), true);
   flow.logWriteBegins();
-  assert.equal(flow.takesEntries(append), false);
+  assert.equal(flow.tryAdmitEntries(append), false);
   flow.logWriteEnded();
-  assert.equal(flow.takesEntries(append), true);
-  flow.nothingToWrite();
+  assert.equal(flow.tryAdmitEntries(append), true);
+  flow.onLogIdle();
   assert.equal(flow.arrivedBytes, 0);
 });
 

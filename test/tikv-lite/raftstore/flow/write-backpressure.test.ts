@@ -15,10 +15,10 @@ async function openBehind() {
   const options = { directory: '/data', segmentBytes: 1 << 18, openEngine: () => Promise.resolve(engine) };
   const store = await world.settle(openStore(world.machine('store'), options));
   const region = store.regions[0]!;
-  assert.equal(region.untilRoomForMany?.(), undefined);
+  assert.equal(region.waitForBulkCapacity?.(), undefined);
   behind.bytes = MAX_BULK_PENDING_BYTES + 1;
   const waiter = { isThrough: false };
-  void region.untilRoomForMany?.()?.then(() => {
+  void region.waitForBulkCapacity?.()?.then(() => {
     waiter.isThrough = true;
   });
   return { world, store, region, behind, waiter };
@@ -49,7 +49,7 @@ test('a large commit holds no latch while it waits under write backpressure', as
   const room = new Promise<void>((resolve) => {
     free = resolve;
   });
-  Object.assign(cluster.regions[0]!, { untilRoomForMany: () => room });
+  Object.assign(cluster.regions[0]!, { waitForBulkCapacity: () => room });
   const many = await cluster.begin('optimistic');
   for (let i = 0; i < 100; i++) many.put(keyOf(`k${i}`), bytes('many'));
   const refused = assert.rejects(Promise.resolve(many.commit()), { kind: 'write-conflict' });

@@ -23,7 +23,7 @@ test('repeated changes to the Raft term, vote and commit index of a replica are 
   pending.remember(owner);
   pending.add([{ kind: 'truncated', regionId, index: 5, term: 5 }]);
   hardState = { term: 6, vote: 1, commit: 47 };
-  assert.deepEqual(pending.takeFoundations(), [{ kind: 'truncated', regionId, index: 5, term: 5 }]);
+  assert.deepEqual(pending.takeInitialItems(), [{ kind: 'truncated', regionId, index: 5, term: 5 }]);
   assert.ok(!pending.isEmpty);
   assert.deepEqual(pending.takeHardStates(), [
     { kind: 'hard-state', regionId, hardState: { term: 6, vote: 1, commit: 47 } },

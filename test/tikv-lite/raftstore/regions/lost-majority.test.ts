@@ -7,7 +7,7 @@ import { Cluster, FIRST_REGION } from '../cluster.ts';
 const NOTHING: RecoveryOrders = { round: 1, lost: [], lead: [], shrink: [], remove: [], create: [] };
 
 function order(cluster: Cluster, storeId: number, orders: Partial<RecoveryOrders>): Promise<StoreReplicaInventory> {
-  return cluster.world.settle(cluster.node(storeId).store.recovery.carryOut({ ...NOTHING, ...orders }));
+  return cluster.world.settle(cluster.node(storeId).store.recovery.execute({ ...NOTHING, ...orders }));
 }
 
 function valueAt(cluster: Cluster, regionId: RegionId, key: string): string | undefined {
