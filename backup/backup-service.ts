@@ -72,7 +72,7 @@ export class BackupService implements Backups {
   }
 
   /** Connects the service to the SQL layer, which is created after it. No statement runs before this call. */
-  attach(sql: SqlLayer): void {
+  attachSqlLayer(sql: SqlLayer): void {
     this.#sql = sql;
     const { binlog } = this.#options;
     this.#binlogShipper = binlog && new LogShipper({ ...this.#options, binlog, sql });
@@ -232,7 +232,7 @@ export class BackupService implements Backups {
 
   /** The status of the binlog backup if this server uploads the binlog, and otherwise undefined. */
   get shipped(): LogBackupStatus | undefined {
-    return this.#binlogShipper?.own;
+    return this.#binlogShipper?.localStatus;
   }
 
   #requireShipper(): LogShipper {

@@ -91,7 +91,8 @@ export class BlockWriter {
     const base = this.#baseBackupBlocks;
     for (let from = 0; from < rows.count; ) {
       if (base !== undefined && rowCrossesBlockBoundary(rows, from, base)) await this.#flush(BLOCK_KIND.pairs);
-      const to = base?.cut === undefined ? rows.count : firstRowAtOrAfterKey(rows, from, base.cut.bytes);
+      const to =
+        base?.nextBoundary === undefined ? rows.count : firstRowAtOrAfterKey(rows, from, base.nextBoundary.bytes);
       await this.#addRows(rows, from, to);
       from = to;
     }
@@ -161,7 +162,7 @@ export class BlockWriter {
 
   #tryReuseBaseBlock(block: Buffer, digest: string): boolean {
     const key = block.toString('hex', FIRST_KEY_OFFSET, FIRST_KEY_OFFSET + block.readUInt32BE(HEADER_BYTES));
-    const same = this.#baseBackupBlocks?.same(key, digest, block.length);
+    const same = this.#baseBackupBlocks?.findIdentical(key, digest, block.length);
     const own = { file: this.#name, at: this.#writtenBytes, bytes: block.length, checksum: block.readUInt32BE(5) };
     this.#blocks.push(same ?? { key, digest, ...own });
     return same !== undefined;
@@ -200,13 +201,18 @@ function firstRowAtOrAfterKey(rows: PackedRows, from: number, cut: Buffer): numb
  */
 function rowCrossesBlockBoundary(rows: PackedRows, row: number, base: BaseBackupBlocks): boolean {
   let isPassed = false;
-  for (; base.cut !== undefined && isRowAtOrAfterKey(rows, row, base.cut.bytes); base.pass()) isPassed = true;
+  for (
+    ;
+    base.nextBoundary !== undefined && isRowAtOrAfterKey(rows, row, base.nextBoundary.bytes);
+    base.advanceBoundary()
+  )
+    isPassed = true;
   return isPassed;
 }
 
 function keyCrossesBlockBoundary(key: Key, base: BaseBackupBlocks): boolean {
   let isPassed = false;
-  for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
+  for (; base.nextBoundary !== undefined && key >= base.nextBoundary.key; base.advanceBoundary()) isPassed = true;
   return isPassed;
 }
 

@@ -79,17 +79,17 @@ export class BaseBackupBlocks {
   }
 
   /** The next block boundary: the first key of the next block of the base. */
-  get cut(): { readonly key: Key; readonly bytes: Buffer } | undefined {
+  get nextBoundary(): { readonly key: Key; readonly bytes: Buffer } | undefined {
     return this.#boundaries[this.#nextBoundaryIndex];
   }
 
   /** Advances to the following boundary. */
-  pass(): void {
+  advanceBoundary(): void {
     this.#nextBoundaryIndex++;
   }
 
   /** Returns the block of the base with the same contents, if there is one. */
-  same(key: string, digest: string, bytes: number): IndexedBlock | undefined {
+  findIdentical(key: string, digest: string, bytes: number): IndexedBlock | undefined {
     const found = this.#blocks.get(key);
     return found?.digest === digest && found.bytes === bytes ? found : undefined;
   }

@@ -24,7 +24,7 @@ export class LocalGcHold implements GcHold {
   }
 
   /** Releases the hold, because it would never expire. Old versions are kept for ten minutes in any case. */
-  leave(): void {
+  abandon(): void {
     this.#protectedTs = undefined;
   }
 
@@ -48,7 +48,7 @@ export function pdGcBarrierHold(pd: PdClient, who: string): GcHold {
       if (ts !== undefined) await pd.setGcBarrier(name, ts, 1);
       ts = undefined;
     },
-    leave: () => {
+    abandon: () => {
       ts = undefined;
     },
   };

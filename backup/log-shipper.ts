@@ -90,7 +90,13 @@ class LogUpload {
 
   private constructor(
     options: LogShipperOptions,
-    { order, target, start, place, reachedMs }: Pick<LogUpload, 'order' | 'target' | 'start' | 'place' | 'reachedMs'>,
+    {
+      order,
+      target,
+      start,
+      uploadedPosition: place,
+      reachedMs,
+    }: Pick<LogUpload, 'order' | 'target' | 'start' | 'uploadedPosition' | 'reachedMs'>,
     { all, end }: SettingsFile,
   ) {
     this.#options = options;
@@ -130,21 +136,21 @@ class LogUpload {
     const settings = await readSettings(target, start);
     const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
     if (shipped !== undefined && names.has(shipped.file))
-      return new LogUpload(options, { ...parts, place: shipped }, settings);
+      return new LogUpload(options, { ...parts, uploadedPosition: shipped }, settings);
     // Upload whole files, starting early enough to include the position of the newest whole backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
     const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
     const [first = file] = [newest?.log?.file ?? file, file].sort();
     const place = { file: first, position: MAGIC.length };
-    return new LogUpload(options, { ...parts, place }, settings);
+    return new LogUpload(options, { ...parts, uploadedPosition: place }, settings);
   }
 
-  get place(): LogPosition {
-    return this.copy.written.file === '' ? this.#position : this.copy.written;
+  get uploadedPosition(): LogPosition {
+    return this.copy.writtenPosition.file === '' ? this.#position : this.copy.writtenPosition;
   }
 
   /** Uploads the events received so far and records the progress in the target. */
-  async round(): Promise<void> {
+  async uploadPendingEvents(): Promise<void> {
     if (this.failure !== undefined) throw this.failure;
     const { storage, binlog, env, sql } = this.#options;
     const ts = await storage.currentTs();
@@ -158,7 +164,7 @@ class LogUpload {
       throw new BackupError('the binary log was reset: take a new backup with BACKUP DATABASE');
     await this.copy.flush();
     await this.#backUpSettings(physicalMsOf(ts));
-    const { place } = this;
+    const { uploadedPosition: place } = this;
     const isAtEnd = place.file > end.file || (place.file === end.file && place.position >= end.position);
     const reachedMs = isAtEnd ? physicalMsOf(ts) : this.reachedMs;
     this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
@@ -220,7 +226,7 @@ class LogUpload {
   }
 
   async close(): Promise<void> {
-    this.copy.leave();
+    this.copy.disconnect();
     await this.#uploadEnded;
     await this.copy.flush().catch(reportIfBug);
   }
@@ -253,7 +259,7 @@ export class LogShipper {
     this.#pollTask.close();
     await this.#pollTask.untilIdle();
     this.#activeUpload?.forceProgressSave();
-    await this.#activeUpload?.round().catch(reportIfBug);
+    await this.#activeUpload?.uploadPendingEvents().catch(reportIfBug);
     await this.#stopShipping();
   }
 
@@ -273,10 +279,10 @@ export class LogShipper {
   }
 
   /** The status of this gateway's upload, or undefined if it is not the uploader. */
-  get own(): LogBackupStatus | undefined {
+  get localStatus(): LogBackupStatus | undefined {
     if (this.#activeUpload === undefined)
       return this.#statusBeforeFailure && this.#withCurrentLag(this.#statusBeforeFailure);
-    const { order, place, reachedMs, behindBytes } = this.#activeUpload;
+    const { order, uploadedPosition: place, reachedMs, behindBytes } = this.#activeUpload;
     const { file, position } = place;
     return this.#withCurrentLag({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes });
   }
@@ -292,7 +298,7 @@ export class LogShipper {
     const order = await readLogBackupTask(storage);
     if (order === undefined) return undefined;
     this.#activeUpload?.forceProgressSave();
-    const known = this.own ?? (await readShipperRecord(storage))?.status;
+    const known = this.localStatus ?? (await readShipperRecord(storage))?.status;
     return this.#withCurrentLag(known?.target === order.target ? known : this.#initialStatus(order));
   }
 
@@ -315,7 +321,7 @@ export class LogShipper {
       if (!(await this.#mayShip(order))) return await this.#stopShipping();
       this.#statusBeforeFailure ??= this.#activeUpload === undefined ? this.#initialStatus(order) : undefined;
       this.#activeUpload ??= await LogUpload.begin(this.#options, order, await this.#open(order));
-      await this.#activeUpload.round();
+      await this.#activeUpload.uploadPendingEvents();
       this.#statusMessage = '';
       this.#statusBeforeFailure = undefined;
       this.#failures = 0;
@@ -328,7 +334,7 @@ export class LogShipper {
       if (++this.#failures === FAILURES_BEFORE_WARNING)
         logger.warn({ err: error }, 'binlog backup upload keeps failing; will retry');
       this.#statusMessage = message;
-      const last = this.own;
+      const last = this.localStatus;
       this.#statusBeforeFailure = last && { ...last, state: 'failing', message };
       if (this.#activeUpload?.failure !== undefined || error instanceof BackupError) await this.#stopShipping();
     }
@@ -340,7 +346,7 @@ export class LogShipper {
     const nowMs = env.clock.monotonicMs();
     if (this.#activeUpload !== undefined && nowMs - this.#leaseRenewedAtMs < LEASE_RENEW_MS) return true;
     if (this.#activeUpload === undefined && !(await this.#canReachTarget(order))) return false;
-    if (!(await acquireShipperLease(storage, this.#options.sql.catalog.leases, this.own))) return false;
+    if (!(await acquireShipperLease(storage, this.#options.sql.catalog.leases, this.localStatus))) return false;
     this.#leaseRenewedAtMs = nowMs;
     return true;
   }

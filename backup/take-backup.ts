@@ -63,7 +63,7 @@ export interface GcHold {
   /** Ends the hold after the backup has completed. */
   release(): Promise<void>;
   /** Called when the backup was interrupted and may be resumed soon. */
-  leave(): void;
+  abandon(): void;
 }
 
 export interface BackupSource {
@@ -116,13 +116,13 @@ export async function takeBackup(
       bytes: sum(({ bytes }) => bytes),
       pairs: sum(({ pairs }) => pairs),
       files,
-      ...(base !== undefined && { needs: copying.needs }),
+      ...(base !== undefined && { needs: copying.referencedBackupFolders }),
     };
     await target.put(manifestName(folderOf(plan)), encodeRecord(manifest));
     await source.garbage.release();
     return manifest;
   } catch (error) {
-    source.garbage.leave();
+    source.garbage.abandon();
     throw error;
   }
 }
@@ -252,7 +252,7 @@ class SnapshotBackup {
   }
 
   /** The folders of earlier backups that store blocks of this one. */
-  get needs(): readonly string[] {
+  get referencedBackupFolders(): readonly string[] {
     return [...this.#referencedBackupFolders].filter((folder) => folder !== folderOf(this.#plan)).sort();
   }
 

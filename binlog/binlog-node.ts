@@ -166,8 +166,8 @@ export class BinlogNode implements BinaryLog {
   }
 
   /** The reason why the change feed is not advancing, if any. */
-  get holdUp(): FeedStall | undefined {
-    return this.#currentLog?.pipeline.holdUp;
+  get feedStall(): FeedStall | undefined {
+    return this.#currentLog?.pipeline.feedStall;
   }
 
   async #open(): Promise<RunningLog> {
@@ -237,7 +237,7 @@ export class BinlogNode implements BinaryLog {
     const { start } = await readBinlogStart(storage);
     const set = start.settings === undefined ? await storage.getLatest(binlogSettingsKey) : undefined;
     const first = start.settings ?? (set === undefined ? settings : decodeBinlogSettings(set));
-    const used = (set: BinlogSettings): void => this.#sideLogs.follow(set);
+    const used = (set: BinlogSettings): void => this.#sideLogs.applySettings(set);
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, this.#options, serverUuid);
@@ -271,7 +271,7 @@ export class BinlogNode implements BinaryLog {
   /** A pipeline learns of RESET MASTER through its change feed. If that is held up, the pipeline has to be ended here. */
   async #applyBinlogReset(): Promise<void> {
     const running = this.#currentLog;
-    if (running?.pipeline.holdUp === undefined) return;
+    if (running?.pipeline.feedStall === undefined) return;
     const { start } = await readBinlogStart(this.#options.storage);
     if (start.after !== running.start.after) await running.pipeline.close();
   }

@@ -74,7 +74,7 @@ export class TransactionEmitter {
       const next = merge.next(ts);
       const transaction = isPromise(next) ? await next : next;
       if (transaction === undefined) {
-        files.reached(ts);
+        files.markResolved(ts);
         return;
       }
       const written = this.#append(transaction);
@@ -102,10 +102,10 @@ export class TransactionEmitter {
     const { entries, later, isLogged, settings, rotates, start } = translation;
     const { files } = this.#dependencies;
     transaction.close();
-    let appended = isLogged ? files.sync(transaction.commitTs) : undefined;
+    let appended = isLogged ? files.writeSyncPoint(transaction.commitTs) : undefined;
     for (const entry of entries) appended = chain(appended, () => files.append(entry));
     if (later !== undefined) appended = chain(appended, () => this.#appendAll(later));
-    if (settings !== undefined) files.use(settings);
+    if (settings !== undefined) files.applySettings(settings);
     if (start !== undefined && start.after !== this.#dependencies.start.after) this.#end(undefined);
     return rotates ? chain(appended, () => files.rotate(transaction.commitTs)) : appended;
   }

@@ -45,7 +45,7 @@ export class LogCopy implements DumpClient {
   }
 
   /** The position up to which the copy is written. The file name is empty until the first write. */
-  get written(): LogPosition {
+  get writtenPosition(): LogPosition {
     return this.#writtenPosition;
   }
 
@@ -54,7 +54,7 @@ export class LogCopy implements DumpClient {
   }
 
   /** Ends the dump. */
-  leave(): void {
+  disconnect(): void {
     this.isGone = true;
     for (const wake of this.#wakeCallbacks.splice(0)) wake();
   }
@@ -69,7 +69,7 @@ export class LogCopy implements DumpClient {
     // A dump that starts in the middle of a file repeats the format description, which must not be copied.
     if (type === EVENT.formatDescription && bytes.readUInt32LE(EVENT_POSITION_OFFSET) === 0) return undefined;
     if (this.#options.isEnd?.(bytes) === true) {
-      this.leave();
+      this.disconnect();
       return undefined;
     }
     this.#bufferBytes(bytes);

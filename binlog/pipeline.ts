@@ -51,7 +51,7 @@ export class HistoryLostError extends Error {
   constructor(files: LogFiles, start: BinlogStart, reason: string) {
     super(`the binlog cannot continue after timestamp ${files.resumeAfter}: ${reason}`);
     this.start = start;
-    this.last = { file: files.files.at(-1)?.number ?? 0, gtid: files.executed.last(start.uuid) };
+    this.last = { file: files.files.at(-1)?.number ?? 0, gtid: files.executedGtids.lastTransactionNumber(start.uuid) };
   }
 }
 
@@ -130,13 +130,13 @@ export class Pipeline {
     }
   }
 
-  get holdUp(): FeedSubscription['holdUp'] {
+  get feedStall(): FeedSubscription['holdUp'] {
     return this.#subscription.holdUp;
   }
 
   /** Resolves when every transaction committed up to `ts` is in the files. Rejects if the pipeline is closed first. */
-  async reach(ts: Ts): Promise<void> {
-    await this.#subscription.reach(ts);
+  async catchUpTo(ts: Ts): Promise<void> {
+    await this.#subscription.waitForResolvedTs(ts);
     await this.files.waitForCommitTs(ts);
   }
 

@@ -17,13 +17,13 @@ export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOpti
   const subject = pipeline.files.name === MAIN_LOG ? 'the binlog' : pipeline.files.name;
   const { timers } = env;
   const catchUp = async (): Promise<void> => {
-    const reached = pipeline.reach(await storage.currentTs()).then(() => true);
+    const reached = pipeline.catchUpTo(await storage.currentTs()).then(() => true);
     if ((await awaitWithTimeout(timers, CATCH_UP_TIMEOUT_MS, reached)) !== true)
       throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
   };
   return new ServedLog({ files: pipeline.files, timers, serverUuid, catchUp });
 }
 
-function reasonForLag({ holdUp }: Pipeline): string {
+function reasonForLag({ feedStall: holdUp }: Pipeline): string {
   return holdUp === undefined ? 'is far behind, or its disk is full' : `${BINLOG_STALLED_TEXT} ${holdUp.cause}`;
 }

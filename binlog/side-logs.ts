@@ -37,7 +37,7 @@ class SecondaryLogWriter {
     return this.#pipeline?.files.neededAfter ?? (BigInt(this.side.start.after) as Ts);
   }
 
-  async served(): Promise<ServedLog> {
+  async waitForServedLog(): Promise<ServedLog> {
     if (this.#servedLog === undefined)
       await awaitWithTimeout(
         this.#options.env.timers,
@@ -135,7 +135,7 @@ export class SecondaryBinlogs {
   }
 
   /** Opens and closes side logs to match the settings. */
-  follow({ sides = [] }: Pick<BinlogSettings, 'sides'>): void {
+  applySettings({ sides = [] }: Pick<BinlogSettings, 'sides'>): void {
     const isSame = (node: SecondaryLogWriter): boolean =>
       sides.some(({ name, start }) => name === node.side.name && start.after === node.side.start.after);
     for (const [name, node] of this.#writersByName) if (!isSame(node)) this.#drop(name, node);
@@ -148,7 +148,7 @@ export class SecondaryBinlogs {
 
   /** Returns a side log by its name or the name of one of its files, or undefined if there is no such side log. */
   of(name: string): Promise<ServedLog> | undefined {
-    return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.served();
+    return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.waitForServedLog();
   }
 
   async close(): Promise<void> {

@@ -52,7 +52,7 @@ export async function copyLogFromPeer(own: LocalBinlog, others: PeerBinlogNodes[
   const copy = copyInto(own, second);
   await others.dump({ ...from, gtids: undefined, waits: false, checksum: 'CRC32', heartbeatMs: 0 }, copy);
   await copy.flush();
-  const { file, position } = copy.written;
+  const { file, position } = copy.writtenPosition;
   const end = { file: logNumber(file) ?? 0, position };
   const set = await storage.snapshot(ts).get(binlogSettingsKey);
   await writeCheckpoint(disk, directory, {

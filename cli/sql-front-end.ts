@@ -192,7 +192,7 @@ async function openConfiguredSqlLayer(
   });
   const { offload } = layer;
   if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);
-  backups.attach(layer);
+  backups.attachSqlLayer(layer);
   sqlTopics = gatewayReportProviders(layer);
   const close = async (): Promise<void> => {
     await backups.close();
@@ -264,7 +264,7 @@ export async function openSqlFrontEnd(
         version: sql.context.version,
         connections: server.connectionCount,
         featureVersion: sql.catalog.features.version,
-        upgradeWaitsFor: sql.upgrade?.waitsFor,
+        upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
         ...options.status(),
       }),
     },

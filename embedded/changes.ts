@@ -97,7 +97,7 @@ export async function* streamChanges(
       changes: (changes) => {
         const newest = changes.reduce((most, { commitTs }) => (commitTs > most ? commitTs : most), after);
         // Ask the feed to advance the resolved ts now instead of at its next interval.
-        void Promise.resolve().then(() => subscription.reach(newest).catch(reportIfBug));
+        void Promise.resolve().then(() => subscription.waitForResolvedTs(newest).catch(reportIfBug));
         return merge.add(changes);
       },
       resolved: (ts) => {

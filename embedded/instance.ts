@@ -233,7 +233,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
             },
     }),
   );
-  const sessions = wrapSessions(sql.sessions, options.faults, (connectionId) => server.cut(connectionId));
+  const sessions = wrapSessions(sql.sessions, options.faults, (connectionId) => server.dropConnection(connectionId));
   const server: MySqlServer = new MySqlServer(env.sql, sessions, {
     host: '127.0.0.1',
     port: 0,

@@ -4,7 +4,7 @@ import { SqlError } from '../engine/index.ts';
 import { quoteAccount, quoteString } from '../parser/index.ts';
 import { filterStatementText, isInternalAccount, parseSqlMode, selectsAccount } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, hasErrno, ServerError, ignoreErrnos } from './errors.ts';
+import { ERRNO, hasErrno, ignoreErrnos, ServerError } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
 import type { MigrationProblem } from './schema.ts';
 import { effectiveSelection } from './selection.ts';
@@ -158,13 +158,17 @@ export async function grantPrivileges(
   const problems: MigrationProblem[] = [];
   for (const { name, grants, defaultRoles } of accounts) {
     const roles = defaultRoles === undefined ? [] : [`ALTER USER ${sqlAccount(name)} DEFAULT ROLE ${defaultRoles}`];
-    for (const statement of [...grants, ...roles].flatMap((grant) => restrictGrantToSelection(migration, grant) ?? [])) {
+    for (const statement of [...grants, ...roles].flatMap(
+      (grant) => restrictGrantToSelection(migration, grant) ?? [],
+    )) {
       if ((await runAndGetError(target, statement)) === undefined) continue;
       if (statement.startsWith('REVOKE')) {
         problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${statement}` });
         continue;
       }
-      for (const single of splitGrantByPrivilege(statement).flatMap((grant) => restrictGrantToSelection(migration, grant) ?? [])) {
+      for (const single of splitGrantByPrivilege(statement).flatMap(
+        (grant) => restrictGrantToSelection(migration, grant) ?? [],
+      )) {
         const reason = await runAndGetError(target, single);
         if (reason !== undefined) progress.warn(`not copied: ${single}: ${reason}`);
       }

@@ -89,7 +89,10 @@ async function checkTarget({ source, target, progress, state }: Migration): Prom
   return [...problems, ...(await checkTargetDatabasesEmpty(target, state))];
 }
 
-async function checkTargetDatabasesEmpty(target: Connection, state: Migration['state']): Promise<readonly MigrationProblem[]> {
+async function checkTargetDatabasesEmpty(
+  target: Connection,
+  state: Migration['state'],
+): Promise<readonly MigrationProblem[]> {
   const selected = state.ownDatabases.filter((name) => selectsDatabase(state.selection, name));
   const objects = await listObjects(target, selected);
   return selected.flatMap((database) => {

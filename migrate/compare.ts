@@ -11,7 +11,7 @@ import { compareAccounts } from './compare-accounts.ts';
 import { compareDefinitions } from './compare-definitions.ts';
 import type { Connection } from './connection.ts';
 import { MAX_PASSES, repeatedSchemaChangeError } from './copy.ts';
-import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
+import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
 import {

@@ -10,7 +10,14 @@ import { checkForeignKeys, throwIfProblems } from './checks.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
-import { type BinlogPosition, describePosition, isSmallTable, openSnapshot, readTables, type Snapshot } from './snapshot.ts';
+import {
+  type BinlogPosition,
+  describePosition,
+  isSmallTable,
+  openSnapshot,
+  readTables,
+  type Snapshot,
+} from './snapshot.ts';
 import { plainName } from './sql-text.ts';
 import { copyTable } from './table-copy.ts';
 import { createStoredPrograms, createTables, dropStoredPrograms, raiseAutoIncrementCounters } from './target-schema.ts';

@@ -1,7 +1,7 @@
 /** What the steps of a migration share: the connections to both servers, the state and the output. */
 
 import { Connection } from './connection.ts';
-import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
+import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import { type Login, MAX_THREADS, type MigrationHost } from './options.ts';
 import { type MigrationState, saveState } from './state.ts';
 

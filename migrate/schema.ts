@@ -4,7 +4,7 @@ import { appendTo } from '../base/index.ts';
 import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
-import { ERRNO, hasErrno, ServerError, ignoreErrnos } from './errors.ts';
+import { ERRNO, hasErrno, ignoreErrnos, ServerError } from './errors.ts';
 import { plainName, type QualifiedName, replaceInBytes, sqlName } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';

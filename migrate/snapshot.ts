@@ -13,7 +13,7 @@
 import { pause } from '../base/index.ts';
 import { type Account, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, hasErrno, MigrationError, ignoreErrnos } from './errors.ts';
+import { ERRNO, hasErrno, ignoreErrnos, MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { hasNonInnoDbTables, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
 import { sqlName } from './sql-text.ts';

@@ -6,7 +6,7 @@
 import { quoteString } from '../parser/index.ts';
 import { MIGRATION_DATABASE, type Selection } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
-import { ERRNO, MigrationError, ignoreErrnos } from './errors.ts';
+import { ERRNO, ignoreErrnos, MigrationError } from './errors.ts';
 import type { Login } from './options.ts';
 import { type QualifiedName, sqlName } from './sql-text.ts';
 

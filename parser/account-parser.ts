@@ -67,7 +67,7 @@ export abstract class AccountParser extends DdlParser {
     const from = this.index;
     if (this.accept('CURRENT_USER')) {
       if (this.accept('(')) this.expect(')');
-      this.clause(from, 'current-user');
+      this.recordClause(from, 'current-user');
       return { kind: 'current-user' };
     }
     const user = this.identifierOrText();
@@ -203,7 +203,7 @@ export abstract class AccountParser extends DdlParser {
   }
 
   #parseResourceLimits(): UserOptions['resources'] {
-    return this.repeated(() => {
+    return this.zeroOrMore(() => {
       const name = this.acceptKeyword(...RESOURCE_LIMIT_OPTIONS);
       return name && { name, value: this.integer() };
     });
@@ -235,7 +235,7 @@ export abstract class AccountParser extends DdlParser {
 
   /** Parses the rest of RENAME USER. */
   protected renameUser(start: number): UtilityStatement {
-    const renames = this.commaList(() => this.renaming(() => this.accountName()));
+    const renames = this.commaList(() => this.parseRenamePair(() => this.accountName()));
     return { kind: 'rename-user', renames, start, end: this.end };
   }
 
@@ -351,7 +351,10 @@ export abstract class AccountParser extends DdlParser {
   #parsePrivileges(): Privilege[] {
     if (this.accept('ALL')) return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
     return this.commaList(() =>
-      this.clause(this.index, { name: this.#parsePrivilegeName(), columns: this.optionalIdentifiersInParentheses() }),
+      this.recordClause(this.index, {
+        name: this.#parsePrivilegeName(),
+        columns: this.optionalIdentifiersInParentheses(),
+      }),
     );
   }
 
@@ -368,7 +371,7 @@ export abstract class AccountParser extends DdlParser {
     const level = this.accept('.')
       ? { object, schema: first, name: this.#parseNameOrStar() }
       : { object, schema: undefined, name: first };
-    this.clause(from, 'granted-object');
+    this.recordClause(from, 'granted-object');
     return level;
   }
 

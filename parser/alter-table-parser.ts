@@ -53,7 +53,7 @@ export class AlterTableParser extends DefinitionParser {
     this.algorithmAndLock(modifiers);
     if (this.index > from) return;
     const parsed = this.#parseActions();
-    if (parsed.length === 1) this.clause(from, parsed[0]);
+    if (parsed.length === 1) this.recordClause(from, parsed[0]);
     for (const action of parsed) actions.push(action);
   }
 
@@ -75,10 +75,10 @@ export class AlterTableParser extends DefinitionParser {
       const from = this.index;
       if (this.acceptOption('ALGORITHM')) {
         found.algorithm = this.#parseKeywordChoice(ALGORITHMS);
-        this.clause(from, 'algorithm');
+        this.recordClause(from, 'algorithm');
       } else if (this.acceptOption('LOCK')) {
         found.lock = this.#parseKeywordChoice(LOCKS);
-        this.clause(from, 'lock');
+        this.recordClause(from, 'lock');
       } else return found;
     }
   }
@@ -99,7 +99,7 @@ export class AlterTableParser extends DefinitionParser {
     if (this.isConstraint) return [{ kind: 'add-constraint', constraint: this.constraint() }];
     if (this.is('STATS_EXTENDED')) return [this.#parseActionAsText()];
     this.accept('COLUMN');
-    const ifNotExists = this.condition('not-exists');
+    const ifNotExists = this.acceptExistenceClause('not-exists');
     if (!this.is('('))
       return [
         { kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: this.#parseColumnPosition() },
@@ -108,11 +108,11 @@ export class AlterTableParser extends DefinitionParser {
       this.isConstraint
         ? { kind: 'add-constraint', constraint: this.constraint() }
         : { kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: undefined };
-    return this.listInParentheses(() => this.clause(this.index, element()));
+    return this.listInParentheses(() => this.recordClause(this.index, element()));
   }
 
   #parseAddPartition(): AlterTableAction {
-    const ifNotExists = this.condition('not-exists');
+    const ifNotExists = this.acceptExistenceClause('not-exists');
     this.accept('NO_WRITE_TO_BINLOG');
     if (this.accept('PARTITIONS')) {
       return { kind: 'add-partition', ifNotExists, definitions: [], count: this.integer() };
@@ -121,7 +121,7 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #parseColumnPosition(): ColumnPosition {
-    if (this.accept('FIRST')) return this.clause(this.index - 1, { kind: 'first' } as const);
+    if (this.accept('FIRST')) return this.recordClause(this.index - 1, { kind: 'first' } as const);
     return this.accept('AFTER') ? { kind: 'after', column: this.identifier() } : undefined;
   }
 
@@ -138,7 +138,7 @@ export class AlterTableParser extends DefinitionParser {
     if (word === 'CHECK' || word === 'CONSTRAINT')
       return { kind: 'drop-constraint', check: word === 'CHECK', name: this.indexName() };
     if (word === 'FOREIGN') this.expect('KEY');
-    const ifExists = this.condition('exists');
+    const ifExists = this.acceptExistenceClause('exists');
     if (word === 'FOREIGN') return { kind: 'drop-foreign-key', ifExists, name: this.identifier() };
     if (word === 'INDEX' || word === 'KEY') return { kind: 'drop-index', ifExists, name: this.indexName() };
     if (word === 'PARTITION') return { kind: 'drop-partition', ifExists, partitions: this.identifierList() };
@@ -153,7 +153,7 @@ export class AlterTableParser extends DefinitionParser {
     const verb = this.acceptOneOf('MODIFY', 'CHANGE');
     if (verb !== undefined) {
       this.accept('COLUMN');
-      const ifExists = this.condition('exists');
+      const ifExists = this.acceptExistenceClause('exists');
       const from = verb === 'CHANGE' ? this.columnName() : undefined;
       const change = { ifExists, column: this.columnDefinition(), position: this.#parseColumnPosition() };
       return from === undefined ? { kind: 'modify-column', ...change } : { kind: 'change-column', from, ...change };
@@ -171,8 +171,9 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #parseRenameAction(): AlterTableAction {
-    if (this.accept('COLUMN')) return { kind: 'rename-column', ...this.renaming(() => this.identifier()) };
-    if (this.acceptOneOf('INDEX', 'KEY')) return { kind: 'rename-index', ...this.renaming(() => this.indexName()) };
+    if (this.accept('COLUMN')) return { kind: 'rename-column', ...this.parseRenamePair(() => this.identifier()) };
+    if (this.acceptOneOf('INDEX', 'KEY'))
+      return { kind: 'rename-index', ...this.parseRenamePair(() => this.indexName()) };
     if (this.acceptOneOf('TO', 'AS') === undefined) this.accept('=');
     return { kind: 'rename-table', to: this.tableName() };
   }
@@ -248,7 +249,7 @@ export class AlterTableParser extends DefinitionParser {
     if (word === 'exchange') return this.#parseExchangePartition();
     const partitions = this.#parsePartitionNames();
     if (word === 'truncate') return { kind: 'truncate-partition', partitions };
-    this.repeated(() => this.checkOption());
+    this.zeroOrMore(() => this.checkOption());
     return { kind: 'maintain-partition', operation: word, partitions };
   }
 

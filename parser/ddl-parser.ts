@@ -49,7 +49,7 @@ export abstract class DdlParser extends AlterTableParser {
     if (this.is('TABLE') || (this.is('TEMPORARY') && this.peekIs(1, 'TABLE'))) return this.#parseCreateTable(start);
     if (this.is('GLOBAL') && this.peekIs(1, 'TEMPORARY')) {
       this.index++;
-      this.clause(this.index - 1, 'extension');
+      this.recordClause(this.index - 1, 'extension');
       return this.#parseCreateTable(start);
     }
     // CREATE SPATIAL REFERENCE SYSTEM does not create an index.
@@ -82,13 +82,13 @@ export abstract class DdlParser extends AlterTableParser {
         options.collation = this.collationName();
       } else if (this.acceptOption('ENCRYPTION')) {
         options.encryption = this.stringText().toLowerCase() === 'y';
-        this.clause(from, 'encryption');
+        this.recordClause(from, 'encryption');
       } else if (this.acceptAll('READ', 'ONLY')) {
         this.accept('=');
         options.readOnly = this.accept('DEFAULT') ? false : this.integer() !== 0;
-        this.clause(from, 'read-only');
+        this.recordClause(from, 'read-only');
       } else if (this.is('PLACEMENT')) {
-        options.placementPolicy = this.clause(from, this.placementPolicy());
+        options.placementPolicy = this.recordClause(from, this.placementPolicy());
       } else return options;
     }
   }
@@ -167,7 +167,7 @@ export abstract class DdlParser extends AlterTableParser {
   #parseCreateIndex(start: number): CreateIndex {
     const type = this.indexType();
     this.expect('INDEX');
-    const ifNotExists = this.condition('not-exists');
+    const ifNotExists = this.acceptExistenceClause('not-exists');
     const name = this.identifier();
     const using = this.indexUsing();
     this.expect('ON');
@@ -274,7 +274,7 @@ export abstract class DdlParser extends AlterTableParser {
     if (this.accept('VIEW'))
       return { kind: 'drop-view', ifExists: this.ifExists(), views: this.#parseDroppedNames(), start, end: this.end };
     if (this.accept('INDEX')) {
-      const ifExists = this.condition('exists');
+      const ifExists = this.acceptExistenceClause('exists');
       const name = this.indexName();
       this.expect('ON');
       const table = this.tableName();
@@ -295,7 +295,7 @@ export abstract class DdlParser extends AlterTableParser {
   /** Parses the rest of RENAME TABLE, after RENAME. */
   protected renameTable(start: number): RenameTable {
     this.expectOneOf('TABLE', 'TABLES');
-    const renames = this.commaList(() => this.renaming(() => this.tableName()));
+    const renames = this.commaList(() => this.parseRenamePair(() => this.tableName()));
     return { kind: 'rename-table', renames, start, end: this.end };
   }
 

@@ -99,7 +99,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Records the tokens from `from` up to the cursor as the clause `key`, and returns `key`. */
-  protected clause<Key extends ClauseKey | undefined>(from: number, key: Key): Key {
+  protected recordClause<Key extends ClauseKey | undefined>(from: number, key: Key): Key {
     if (key !== undefined && from < this.index) this.#clauses?.push({ key, from, to: this.index });
     return key;
   }
@@ -108,12 +108,12 @@ export class DefinitionParser extends DmlParser {
   protected parseAndRecordClause<T>(key: ClauseKey | undefined, parse: () => T): T {
     const from = this.index;
     const parsed = parse();
-    this.clause(from, key);
+    this.recordClause(from, key);
     return parsed;
   }
 
   protected override takeIdentifier(): Identifier {
-    return this.clause(this.index, super.takeIdentifier());
+    return this.recordClause(this.index, super.takeIdentifier());
   }
 
   protected override vectorDimension(clause?: 'vector-type' | 'vector-cast'): number | undefined {
@@ -121,14 +121,14 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */
-  protected condition(kind: 'exists' | 'not-exists'): boolean {
+  protected acceptExistenceClause(kind: 'exists' | 'not-exists'): boolean {
     return this.parseAndRecordClause('extension', () => (kind === 'exists' ? this.ifExists() : this.ifNotExists()));
   }
 
   /* ------------------------------------------------------------------ columns */
 
   protected columnDefinition(): ColumnDefinition {
-    return this.clause(this.index, this.columnDefinitionOf(this.columnName()));
+    return this.recordClause(this.index, this.columnDefinitionOf(this.columnName()));
   }
 
   /** Parses a column name. MySQL accepts db.t.c and t.c in a definition, and uses only the last part. */
@@ -142,7 +142,7 @@ export class DefinitionParser extends DmlParser {
     const implied: ColumnOption[] = isSerial
       ? [{ kind: 'not-null' }, { kind: 'auto-increment' }, { kind: 'unique' }]
       : [];
-    const options = implied.concat(this.repeated(() => this.clause(this.index, this.#parseColumnOption())));
+    const options = implied.concat(this.zeroOrMore(() => this.recordClause(this.index, this.#parseColumnOption())));
     const last = options.findLast((option) => option.kind === 'collate');
     return { name, type: last === undefined ? type : { ...type, collation: last.collation }, options };
   }
@@ -251,7 +251,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected constraint(): TableConstraint {
-    return this.clause(this.index, this.#parseConstraint());
+    return this.recordClause(this.index, this.#parseConstraint());
   }
 
   #parseConstraint(): TableConstraint {
@@ -267,12 +267,12 @@ export class DefinitionParser extends DmlParser {
 
   protected indexType(): IndexType {
     const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') ?? 'index';
-    if (type === 'vector') this.clause(this.index - 1, 'extension');
+    if (type === 'vector') this.recordClause(this.index - 1, 'extension');
     return type;
   }
 
   #parseIndex(type: IndexType | 'primary', symbol: Identifier | undefined): TableConstraint {
-    const ifNotExists = this.condition('not-exists');
+    const ifNotExists = this.acceptExistenceClause('not-exists');
     const isNamed = this.isIdentifier() && !(this.is('TYPE') && !this.peekIs(1, '('));
     const name = isNamed ? this.identifier() : undefined;
     const using = this.indexUsing();
@@ -301,7 +301,7 @@ export class DefinitionParser extends DmlParser {
     } else if (this.#acceptName('m')) {
       this.accept('=');
       options.neighbors = this.type === TOKEN.string ? Number(this.stringText()) : this.integer();
-    } else if (this.#acceptName('add_columnar_replica_on_demand')) this.clause(this.index - 1, 'extension');
+    } else if (this.#acceptName('add_columnar_replica_on_demand')) this.recordClause(this.index - 1, 'extension');
   }
 
   protected keyParts(): KeyPart[] {
@@ -350,7 +350,7 @@ export class DefinitionParser extends DmlParser {
 
   #parseForeignKey(symbol: Identifier | undefined): TableConstraint {
     this.expect('FOREIGN', 'KEY');
-    this.condition('not-exists');
+    this.acceptExistenceClause('not-exists');
     const indexName = this.is('(') ? undefined : this.identifier();
     const columns = this.identifiersInParentheses();
     const references = this.#parseReferences();
@@ -359,7 +359,7 @@ export class DefinitionParser extends DmlParser {
 
   #parseReferences(): ForeignKeyReference {
     this.expect('REFERENCES');
-    const table = this.clause(this.index, this.tableName());
+    const table = this.recordClause(this.index, this.tableName());
     const columns = this.optionalIdentifiersInParentheses();
     const match = this.accept('MATCH') ? this.expectKeyword('FULL', 'PARTIAL', 'SIMPLE') : undefined;
     let onDelete: ReferenceAction | undefined;
@@ -397,7 +397,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected tableOption(): TableOption | undefined {
-    return this.clause(this.index, this.#parseTableOption());
+    return this.recordClause(this.index, this.#parseTableOption());
   }
 
   #parseTableOption(): TableOption | undefined {
@@ -415,7 +415,7 @@ export class DefinitionParser extends DmlParser {
     const isObsolete = this.acceptOption('TYPE');
     if (isObsolete || this.acceptOption('ENGINE')) {
       const name = this.identifierOrText();
-      if (isObsolete) this.clause(before, 'obsolete-engine');
+      if (isObsolete) this.recordClause(before, 'obsolete-engine');
       return { kind: 'engine', name };
     }
     if (this.acceptOption('COMMENT')) return { kind: 'comment', text: this.concatenatedStrings() };
@@ -485,7 +485,7 @@ export class DefinitionParser extends DmlParser {
       name: this.accept('PRIMARY') ? 'PRIMARY' : this.identifier().name,
       global: this.expectOneOf('GLOBAL', 'LOCAL') === 'GLOBAL',
     }));
-    this.clause(from, 'extension');
+    this.recordClause(from, 'extension');
     return { method, count, subpartition, definitions, updatedIndexes };
   }
 
@@ -513,12 +513,12 @@ export class DefinitionParser extends DmlParser {
     this.expect('PARTITION');
     const name = this.identifier();
     const values = this.#parsePartitionValues();
-    const options = this.repeated(() => this.tableOption());
+    const options = this.zeroOrMore(() => this.tableOption());
     const subpartitions = this.is('(')
       ? this.listInParentheses(() => {
           this.expect('SUBPARTITION');
           const inner = this.type === TOKEN.string ? { name: this.stringText(), quoted: true } : this.identifier();
-          return { name: inner, options: this.repeated(() => this.tableOption()) };
+          return { name: inner, options: this.zeroOrMore(() => this.tableOption()) };
         })
       : [];
     return { name, values, options, subpartitions };
@@ -530,14 +530,14 @@ export class DefinitionParser extends DmlParser {
     if (this.accept('IN')) {
       // An item is a value, or (a, b) for LIST COLUMNS.
       const values = this.listInParentheses(() =>
-        this.accept('DEFAULT') ? 'default' : this.clause(this.index, this.expression()),
+        this.accept('DEFAULT') ? 'default' : this.recordClause(this.index, this.expression()),
       );
       return { kind: 'in', values };
     }
     this.expect('LESS', 'THAN');
     if (this.accept('MAXVALUE')) return { kind: 'less-than', values: ['maxvalue'] };
     const values = this.listInParentheses(() =>
-      this.accept('MAXVALUE') ? 'maxvalue' : this.clause(this.index, this.bitExpression()),
+      this.accept('MAXVALUE') ? 'maxvalue' : this.recordClause(this.index, this.bitExpression()),
     );
     return { kind: 'less-than', values };
   }

@@ -54,7 +54,7 @@ const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']
 export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
   const isLong = text.length > MAX_DIGEST_INPUT_BYTES;
   const source = sourceOf(isLong ? text.slice(0, MAX_DIGEST_INPUT_BYTES) : text);
-  const pieces = new Digest(tokenize(source, 0, mode)).pieces();
+  const pieces = new Digest(tokenize(source, 0, mode)).normalizedTokens();
   if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE_ROWS_SUFFIX));
   const joined = pieces.join(' ').replaceAll('@ ', '@');
   return joined.length > MAX_DIGEST_CHARACTERS ? `${joined.slice(0, MAX_DIGEST_CHARACTERS)}...` : joined;
@@ -79,7 +79,7 @@ export function planBindingText(text: Uint8Array | string, mode: ParserMode): st
     plain.ends.push(tokens.ends[at]!);
     plain.symbols.push(symbol === 'STRAIGHT_JOIN' ? 'JOIN' : symbol);
   }
-  return new Digest(plain).pieces().join(' ').toLowerCase();
+  return new Digest(plain).normalizedTokens().join(' ').toLowerCase();
 }
 
 /** The keywords after which STRAIGHT_JOIN is an option of SELECT instead of a join. */
@@ -110,7 +110,7 @@ class Digest {
     this.#tokens = tokens;
   }
 
-  pieces(): string[] {
+  normalizedTokens(): string[] {
     const { types } = this.#tokens;
     const unquoted = unquotedPasswordAt(this.#tokens);
     for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {

@@ -66,13 +66,13 @@ export abstract class ExpressionParser extends FunctionParser {
   #closingParenthesisIndexes: number[] | undefined;
 
   protected expression(): Expression {
-    this.enter();
+    this.enterNesting();
     const outerHeight = this.height;
     this.height = 0;
     const expression = this.#parseLogical(OR_PRECEDENCE);
     this.recordNodeHeight(this.height);
     if (this.height < outerHeight) this.height = outerHeight;
-    this.leave();
+    this.leaveNesting();
     return expression;
   }
 
@@ -137,9 +137,9 @@ export abstract class ExpressionParser extends FunctionParser {
     if (!this.is('NOT') || this.mode.highNotPrecedence) return this.#parseComparison();
     const { start } = this;
     this.index++;
-    this.enter();
+    this.enterNesting();
     const operand = this.#parseLogical(COMPARISON_PRECEDENCE);
-    this.leave();
+    this.leaveNesting();
     this.recordNodeHeight(this.height);
     return { kind: 'unary', operator: 'not', operand, start, end: this.end };
   }
@@ -286,11 +286,11 @@ export abstract class ExpressionParser extends FunctionParser {
   /** Returns whether the INTERVAL at the cursor is the function INTERVAL(a, b, …) rather than INTERVAL n unit. */
   protected isIntervalFunction(): boolean {
     if (!this.peekIs(1, '(')) return false;
-    const close = this.closingOf(this.index + 1);
+    const close = this.closingParenthesisOf(this.index + 1);
     if (close < 0) return false;
     for (let i = this.index + 2; i < close; i++) {
       if (this.tokens.symbols[i] === ',') return true;
-      if (this.tokens.symbols[i] === '(') i = this.closingOf(i);
+      if (this.tokens.symbols[i] === '(') i = this.closingParenthesisOf(i);
     }
     return false;
   }
@@ -312,9 +312,9 @@ export abstract class ExpressionParser extends FunctionParser {
     const { start, symbol } = this;
     if (symbol === '' || !this.#isUnaryOperator(symbol)) return this.#parseCollated();
     this.index++;
-    this.enter();
+    this.enterNesting();
     const operand = this.#parseUnary();
-    this.leave();
+    this.leaveNesting();
     if (symbol === '+') return operand;
     this.recordNodeHeight(this.height);
     const { end } = this;
@@ -467,7 +467,7 @@ export abstract class ExpressionParser extends FunctionParser {
     while (symbols[inner] === '(') inner++;
     if (!this.#beginsQuery(inner)) return false;
     for (let i = inner - 1; i > open; i--) {
-      const close = this.closingOf(i);
+      const close = this.closingParenthesisOf(i);
       if (close < 0) return false;
       if (!QUERY_CONTINUATIONS.has(symbols[close + 1]!)) return false;
     }
@@ -481,7 +481,7 @@ export abstract class ExpressionParser extends FunctionParser {
   }
 
   /** Returns the token index of the parenthesis that closes the one at `open`, or −1. */
-  protected closingOf(open: number): number {
+  protected closingParenthesisOf(open: number): number {
     this.#closingParenthesisIndexes ??= [];
     if (open >= this.#closingParenthesisIndexes.length) this.#matchParentheses(this.#closingParenthesisIndexes);
     return this.#closingParenthesisIndexes[open]!;

@@ -190,7 +190,7 @@ export abstract class FunctionParser extends TypeParser {
       if (links.length > MAX_IF_CHAIN) throw nestingTooDeep();
       this.expect(',');
       if (!this.is('IF') || !this.peekIs(1, '(')) break;
-      const end = this.closingOf(this.index + 1);
+      const end = this.closingParenthesisOf(this.index + 1);
       if (end < 0 || this.tokens.symbols[end + 1] !== ')') break;
     }
     const otherwise = this.expression();
@@ -348,7 +348,7 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   protected abstract isIntervalFunction(): boolean;
-  protected abstract closingOf(open: number): number;
+  protected abstract closingParenthesisOf(open: number): number;
 
   #parseTimestampFunction(start: number, name: 'timestampadd' | 'timestampdiff'): Expression {
     this.index += 2;

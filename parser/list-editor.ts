@@ -33,7 +33,7 @@ export interface EmptyList {
 }
 
 export class SqlListEditor {
-  /** The arrays of this tree are the lists for `keep`. */
+  /** The arrays of this tree are the lists for `retainItems`. */
   readonly statement: Statement;
   readonly #tokens: TokenList;
   readonly #lists: ListRecordingParser['lists'];
@@ -53,7 +53,11 @@ export class SqlListEditor {
   }
 
   /** Keeps only the wanted items of a list. Returns whether there are any. */
-  keep<T>(list: readonly T[], isWanted: (item: T) => boolean, empty: EmptyList = { keywords: 0, text: ' ' }): boolean {
+  retainItems<T>(
+    list: readonly T[],
+    isWanted: (item: T) => boolean,
+    empty: EmptyList = { keywords: 0, text: ' ' },
+  ): boolean {
     const wanted = list.map(isWanted);
     const first = wanted.indexOf(true);
     for (const [i, [from, to]] of (this.#lists.get(list) ?? []).entries()) {

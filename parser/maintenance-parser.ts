@@ -35,7 +35,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
 
   protected analyze(start: number): AnalyzeTable {
     const isLocal = this.#acceptNoWriteToBinlog();
-    if (this.accept('INCREMENTAL')) this.clause(this.index - 1, 'extension');
+    if (this.accept('INCREMENTAL')) this.recordClause(this.index - 1, 'extension');
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
     const partitions = this.parseAndRecordClause('extension', () =>
@@ -50,7 +50,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     else if (this.accept('INDEX'))
       indexes = this.isIdentifier() || this.is('PRIMARY') ? this.commaList(() => this.indexName()) : [];
     const options = this.accept('WITH') ? this.#parseAnalyzeOptions() : [];
-    this.clause(from, 'extension');
+    this.recordClause(from, 'extension');
     const { end } = this;
     return { kind: 'analyze-table', isLocal, tables, partitions, columns, indexes, histogram, options, start, end };
   }
@@ -91,7 +91,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     const isLocal = this.#acceptNoWriteToBinlog();
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
-    const options = this.repeated(() => (this.acceptAll('FOR', 'UPGRADE') ? 'for upgrade' : this.checkOption()));
+    const options = this.zeroOrMore(() => (this.acceptAll('FOR', 'UPGRADE') ? 'for upgrade' : this.checkOption()));
     return { kind: 'table-maintenance', isLocal, operation, tables, options, start, end: this.end };
   }
 

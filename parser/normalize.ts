@@ -122,7 +122,7 @@ export interface NormalizedStatement {
   /** Returns whether `skeleton` equals this statement's skeleton. */
   matches(skeleton: Uint8Array): boolean;
   /** Returns a copy of the skeleton that the caller may keep. */
-  skeleton(): Uint8Array;
+  copyNormalizedBytes(): Uint8Array;
 }
 
 /** A reusable normaliser, one per session. It is not re-entrant, because its results point into it. */
@@ -172,7 +172,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     return true;
   }
 
-  skeleton(): Uint8Array {
+  copyNormalizedBytes(): Uint8Array {
     return this.#normalizedBytes.slice(0, this.#normalizedLength);
   }
 

@@ -122,7 +122,7 @@ export class ExpressionPrinter {
       }
       case 'json-value': {
         const returning = node.returning === undefined ? '' : ` returning ${printCastType(node.returning)}`;
-        const responses = this.responses(node.onEmpty, node.onError);
+        const responses = this.onEmptyAndErrorClauses(node.onEmpty, node.onError);
         return `json_value(${this.print(node.document)}, ${this.print(node.path)}${returning}${responses})`;
       }
       case 'match': {
@@ -217,7 +217,7 @@ export class ExpressionPrinter {
   }
 
   /** Prints the ON EMPTY and ON ERROR clauses. */
-  responses(onEmpty: JsonOnEmptyOrError | undefined, onError: JsonOnEmptyOrError | undefined): string {
+  onEmptyAndErrorClauses(onEmpty: JsonOnEmptyOrError | undefined, onError: JsonOnEmptyOrError | undefined): string {
     const empty = onEmpty === undefined ? '' : ` ${this.#printJsonFallback(onEmpty)} on empty`;
     return onError === undefined ? empty : `${empty} ${this.#printJsonFallback(onError)} on error`;
   }

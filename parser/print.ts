@@ -232,7 +232,7 @@ function printJsonColumn(column: JsonTableColumn): string {
     case 'value':
     case 'exists': {
       const exists = column.kind === 'exists' ? ' exists' : '';
-      const responses = expressions.responses(column.onEmpty, column.onError);
+      const responses = expressions.onEmptyAndErrorClauses(column.onEmpty, column.onError);
       return `${printIdentifier(column.name)} ${printDataType(column.type)}${exists} path ${quoteString(column.path)}${responses}`;
     }
     default:

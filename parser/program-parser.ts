@@ -98,7 +98,7 @@ export abstract class ProgramParser extends BindingParser {
   }
 
   #parseSchedule(): EventSchedule {
-    const part = () => this.clause(this.index, this.expression());
+    const part = () => this.recordClause(this.index, this.expression());
     if (this.accept('AT')) return { kind: 'at', at: part() };
     this.expect('EVERY');
     const amount = part();

@@ -81,11 +81,11 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses [WITH …] body [ORDER BY] [LIMIT] [INTO] [locking]. */
   protected query(): QueryExpression {
-    this.enter();
+    this.enterNesting();
     const { start } = this;
     const clause = this.is('WITH') ? this.withClause() : undefined;
     const query = this.queryAfterWith(start, clause);
-    this.leave();
+    this.leaveNesting();
     return query;
   }
 
@@ -477,7 +477,7 @@ export class QueryParser extends ExpressionParser {
       const followsFull = this.is('JOIN') && this.peekIs(-1, 'FULL') && !this.peekIs(-2, 'AS');
       const operator = this.#parseJoinOperator();
       if (operator === undefined) break;
-      this.enter();
+      this.enterNesting();
       table = this.#parseTableFactor();
       chain.push(operator, table, this.end);
       while (chain.hasOpenJoin) {
@@ -486,14 +486,14 @@ export class QueryParser extends ExpressionParser {
           const on = this.expression();
           if (followsFull && left.kind === 'table' && this.#conditionIgnoresAlias(left, first))
             chain.reinterpretAliasAsFullJoin(left);
-          chain.condition(on, [], this.end);
+          chain.attachCondition(on, [], this.end);
         } else if (this.accept('USING')) {
           const using = this.identifiersInParentheses();
-          chain.condition(undefined, using, this.end);
+          chain.attachCondition(undefined, using, this.end);
         } else break;
       }
     }
-    for (let i = 0; i < chain.joins; i++) this.leave();
+    for (let i = 0; i < chain.joins; i++) this.leaveNesting();
     if (!chain.isComplete) throw this.unexpected();
     return chain.finish();
   }
@@ -548,9 +548,9 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses (t1, t2 JOIN t3 …). Commas inside parentheses are cross joins. */
   #parseJoinInParentheses(): TableReference {
-    this.enter();
+    this.enterNesting();
     const references = this.inParentheses(() => this.tableReferences());
-    this.leave();
+    this.leaveNesting();
     return references.reduce((left, right) => joinOf({ type: 'cross', natural: false }, left, right, right.end));
   }
 

@@ -405,7 +405,7 @@ export class StatementParser extends ProgramParser {
     this.expect('LIMIT');
     const size = this.limitValue();
     const dryRun = this.acceptAll('DRY', 'RUN') ? (this.accept('QUERY') ? 'query' : 'statements') : undefined;
-    if (dryRun === undefined) this.clause(from, 'batch');
+    if (dryRun === undefined) this.recordClause(from, 'batch');
     if (!this.isAny('INSERT', 'REPLACE', 'UPDATE', 'DELETE')) throw this.unexpected();
     const statement = this.anyStatement() as BatchStatement['statement'];
     const commentMarkers = this.commentMarkersIn(statement);

@@ -190,20 +190,20 @@ export class TokenReader {
 
   /* ------------------------------------------------------------------ nesting */
 
-  /** Enters a nested construct; every call is paired with `leave`. */
-  protected enter(): void {
+  /** Enters a nested construct; every call is paired with `leaveNesting`. */
+  protected enterNesting(): void {
     if (++this.#nestingDepth > MAX_NESTING) throw nestingTooDeep();
   }
 
-  protected leave(): void {
+  protected leaveNesting(): void {
     this.#nestingDepth--;
   }
 
   /** Parses a construct one nesting level deeper. */
   protected nested<T>(parse: () => T): T {
-    this.enter();
+    this.enterNesting();
     const parsed = parse();
-    this.leave();
+    this.leaveNesting();
     return parsed;
   }
 
@@ -308,14 +308,14 @@ export class TokenReader {
   }
 
   /** Parses items that have no separator, until `item` returns undefined. */
-  protected repeated<T>(item: () => T | undefined): T[] {
+  protected zeroOrMore<T>(item: () => T | undefined): T[] {
     const items: T[] = [];
     for (let next = item(); next !== undefined; next = item()) items.push(next);
     return items;
   }
 
   /** Parses `old TO new`. */
-  protected renaming<T>(name: () => T): { readonly from: T; readonly to: T } {
+  protected parseRenamePair<T>(name: () => T): { readonly from: T; readonly to: T } {
     const from = name();
     this.expect('TO');
     return { from, to: name() };

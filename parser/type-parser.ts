@@ -84,7 +84,7 @@ export class TypeParser extends LiteralParser {
   }
 
   #parseNumeric(name: DataTypeName, length: number | undefined, scale: number | undefined): DataType {
-    const words = this.repeated(() => this.acceptOneOf('UNSIGNED', 'ZEROFILL', 'SIGNED'));
+    const words = this.zeroOrMore(() => this.acceptOneOf('UNSIGNED', 'ZEROFILL', 'SIGNED'));
     const zerofill = words.includes('ZEROFILL');
     return { ...plainType(name, length), scale, unsigned: zerofill || words.includes('UNSIGNED'), zerofill };
   }

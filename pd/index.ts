@@ -27,7 +27,12 @@ export { CLOCK_SLEW_FRACTION, TimestampState, TSO_SAVE_WINDOW_MS } from './clust
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
 export { REGION_FAULTS, type RegionFault } from './health/region-faults.ts';
-export { ACTIVITY_LIMITS, type CrossRegionCommitSample, type StoreActivity, type StoreCpu } from './protocol/activity.ts';
+export {
+  ACTIVITY_LIMITS,
+  type CrossRegionCommitSample,
+  type StoreActivity,
+  type StoreCpu,
+} from './protocol/activity.ts';
 export { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from './protocol/load.ts';
 export {
   type GcState,

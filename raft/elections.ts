@@ -133,7 +133,7 @@ export class Elections {
         continue;
       }
       this.#config.trace?.({ kind: 'vote-requested', peer: id });
-      const draft = outbox.draft(request, id, termSought);
+      const draft = outbox.createMessage(request, id, termSought);
       draft.index = last.index;
       draft.logTerm = last.term;
       if (type === 'transfer') draft.context = CAMPAIGN_TRANSFER;
@@ -167,7 +167,7 @@ export class Elections {
    * Returns whether to ignore a vote request with a higher term. It is ignored during the leader's lease, unless it
    * comes from a leader transfer.
    */
-  ignores(request: Message): boolean {
+  shouldIgnoreVoteRequest(request: Message): boolean {
     const { checkQuorum, electionTick } = this.#config;
     const isInLease = checkQuorum && this.#node.lead !== NO_NODE_ID && this.#electionElapsedTicks < electionTick;
     if (!isInLease || isTransferContext(request.context)) return false;
@@ -189,7 +189,7 @@ export class Elections {
     const canVote =
       vote === request.from || (vote === NO_NODE_ID && lead === NO_NODE_ID) || (isPreVote && request.term > term);
     if (!canVote || !log.isUpToDate({ term: request.logTerm, index: request.index })) {
-      this.reject(request);
+      this.rejectVoteRequest(request);
       return;
     }
     this.#config.trace?.({ kind: 'vote-granted', message: request });
@@ -200,7 +200,7 @@ export class Elections {
   }
 
   /** Rejects a vote request. */
-  reject(request: Message): void {
+  rejectVoteRequest(request: Message): void {
     this.#config.trace?.({ kind: 'vote-denied', message: request });
     const response = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp';
     this.#node.outbox.sendVoteResponse(response, request.from, this.#node.term, 'rejected');
@@ -243,7 +243,7 @@ export class Elections {
 
   #sendTimeoutNow(transferee: number): void {
     const { outbox, term } = this.#node;
-    outbox.post(outbox.draft('MsgTimeoutNow', transferee, term));
+    outbox.post(outbox.createMessage('MsgTimeoutNow', transferee, term));
   }
 
   /** Aborts the transfer if a membership change has removed the transferee from the voters. */

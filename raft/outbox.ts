@@ -20,7 +20,7 @@ export class Outbox {
   }
 
   /** Returns a message from this node, which the caller fills in and posts. */
-  draft(type: MessageType, to: number, term: number): MessageDraft {
+  createMessage(type: MessageType, to: number, term: number): MessageDraft {
     return blankMessage(type, to, this.#nodeId, term);
   }
 
@@ -39,14 +39,14 @@ export class Outbox {
 
   /** Acknowledges that the log matches the leader's up to `index`. */
   acknowledge(to: number, term: number, index: number): void {
-    const draft = this.draft('MsgAppResp', to, term);
+    const draft = this.createMessage('MsgAppResp', to, term);
     draft.index = index;
     this.messagesAfterAppend.push(draft);
   }
 
   /** Rejects the append after `index`. `hint` is the index at which the logs may match, with this node's term there. */
   rejectAppend(to: number, term: number, index: number, hint: { readonly index: number; readonly term: number }): void {
-    const draft = this.draft('MsgAppResp', to, term);
+    const draft = this.createMessage('MsgAppResp', to, term);
     draft.index = index;
     draft.reject = true;
     draft.rejectHint = hint.index;
@@ -54,15 +54,20 @@ export class Outbox {
     this.messagesAfterAppend.push(draft);
   }
 
-  sendVoteResponse(type: 'MsgVoteResp' | 'MsgPreVoteResp', to: number, term: number, verdict: 'granted' | 'rejected'): void {
-    const draft = this.draft(type, to, term);
+  sendVoteResponse(
+    type: 'MsgVoteResp' | 'MsgPreVoteResp',
+    to: number,
+    term: number,
+    verdict: 'granted' | 'rejected',
+  ): void {
+    const draft = this.createMessage(type, to, term);
     draft.reject = verdict === 'rejected';
     this.messagesAfterAppend.push(draft);
   }
 
   /** Forwards a request to the leader, keeping its original sender. */
   forward(message: Message, lead: number, term: number): void {
-    const draft = this.draft(message.type, lead, term);
+    const draft = this.createMessage(message.type, lead, term);
     if (message.from !== 0) draft.from = message.from;
     draft.entries = message.entries;
     this.post(draft);

@@ -156,7 +156,7 @@ export class Raft {
 
   reportUnreachable(id: number): void {
     const progress = this.state === 'StateLeader' ? this.#progressOf(id) : undefined;
-    if (progress !== undefined) this.replication.unreachable(id, progress);
+    if (progress !== undefined) this.replication.handleUnreachable(id, progress);
   }
 
   reportSnapshot(id: number, outcome: 'finished' | 'failed'): void {
@@ -177,7 +177,7 @@ export class Raft {
   /** Handles a higher term. Returns false if the message must be ignored: a vote request during the leader's lease. */
   #enterHigherTerm(message: Message): boolean {
     const isVoteRequest = message.type === 'MsgVote' || message.type === 'MsgPreVote';
-    if (isVoteRequest && this.elections.ignores(message)) return false;
+    if (isVoteRequest && this.elections.shouldIgnoreVoteRequest(message)) return false;
     const fromFuture = message.type === 'MsgPreVote' || (message.type === 'MsgPreVoteResp' && !message.reject);
     if (fromFuture) return true;
     this.#trace?.({ kind: 'higher-term', message });
@@ -195,7 +195,7 @@ export class Raft {
     if ((this.#config.checkQuorum || this.#config.preVote) && (type === 'MsgHeartbeat' || type === 'MsgApp')) {
       this.outbox.acknowledge(message.from, this.term, 0);
     } else if (type === 'MsgPreVote') {
-      this.elections.reject(message);
+      this.elections.rejectVoteRequest(message);
     } else if (type === 'MsgStorageAppendResp') {
       // The entries may have been overwritten in a later term and then written again (ABA), so they may not be durable.
       if (message.index !== 0) {
@@ -347,7 +347,7 @@ export class Raft {
         this.outbox.forward(message, this.lead, 0);
         return 'ok';
       case 'MsgReadIndexResp':
-        this.reads.answered(message);
+        this.reads.handleReadIndexResponse(message);
         return 'ok';
       default:
         return 'ok';
@@ -365,7 +365,7 @@ export class Raft {
 
   #answerHeartbeat(message: Message): void {
     this.log.commitTo(message.commit);
-    const draft = this.outbox.draft('MsgHeartbeatResp', message.from, this.term);
+    const draft = this.outbox.createMessage('MsgHeartbeatResp', message.from, this.term);
     draft.context = message.context;
     this.outbox.post(draft);
   }
@@ -418,10 +418,11 @@ export class Raft {
     const progress = this.#progressOf(message.from);
     if (progress === undefined) return 'ok';
     if (message.type === 'MsgAppResp') {
-      if (this.replication.answered(message, progress)) this.elections.continueTransfer(message.from, progress);
+      if (this.replication.handleAppendResponse(message, progress))
+        this.elections.continueTransfer(message.from, progress);
     } else if (message.type === 'MsgHeartbeatResp') {
       this.replication.handleHeartbeatResponse(message, progress);
-      this.reads.confirmed(message);
+      this.reads.handleHeartbeatResponse(message);
     } else if (message.type === 'MsgTransferLeader') {
       this.elections.startLeaderTransfer(message.from, progress);
     }
@@ -488,7 +489,7 @@ export class Raft {
   /** Commits the entries that a quorum has. Returns whether the commit index advanced. */
   maybeCommit(): boolean {
     if (!this.log.maybeCommit({ term: this.term, index: this.tracker.committedIndex() })) return false;
-    this.reads.committed();
+    this.reads.resumeAfterFirstCommit();
     return true;
   }
 

@@ -83,7 +83,7 @@ export class Reads {
   }
 
   /** Resumes the reads that waited for the leader's first commit of its term. */
-  committed(): void {
+  resumeAfterFirstCommit(): void {
     if (this.#awaitingFirstCommit.length === 0) return;
     const reads = this.#awaitingFirstCommit;
     this.#awaitingFirstCommit = [];
@@ -91,7 +91,7 @@ export class Reads {
   }
 
   /** Handles a heartbeat response, and releases the reads that a quorum has now confirmed. */
-  confirmed({ from, context }: Message): void {
+  handleHeartbeatResponse({ from, context }: Message): void {
     if (this.#config.readOnlyOption !== 'safe' || context === undefined || context.length === 0) return;
     const confirmed = this.#pending.get(keyFromBytes(context));
     if (confirmed === undefined || !this.#node.tracker.hasQuorum(confirmed.confirmedBy.set(from, true))) return;
@@ -105,7 +105,7 @@ export class Reads {
   }
 
   /** Handles the leader's MsgReadIndexResp on a follower. */
-  answered(message: Message): void {
+  handleReadIndexResponse(message: Message): void {
     const requestContext = requestContextOf(message);
     if (requestContext !== undefined) {
       this.states.push({ index: message.index, requestContext });
@@ -120,7 +120,7 @@ export class Reads {
       const requestContext = requestContextOf(request);
       if (requestContext !== undefined) this.states.push({ index, requestContext });
     } else {
-      const draft = outbox.draft('MsgReadIndexResp', request.from, term);
+      const draft = outbox.createMessage('MsgReadIndexResp', request.from, term);
       draft.index = index;
       draft.entries = request.entries;
       outbox.post(draft);

@@ -95,7 +95,7 @@ export class Replication {
     if (typeof entries === 'string') return this.#sendSnapshot(id, progress);
     if (entries.length === 0 && !evenIfEmpty) return false;
     const commit = log.committed;
-    const draft = outbox.draft('MsgApp', id, term);
+    const draft = outbox.createMessage('MsgApp', id, term);
     draft.index = previousIndex;
     draft.logTerm = previousTerm;
     draft.entries = entries;
@@ -117,7 +117,7 @@ export class Replication {
     this.#config.trace?.({ kind: 'snapshot-sent', peer: id, index: snapshot.index, term: snapshot.term });
     progress.becomeSnapshot(snapshot.index);
     this.#config.trace?.({ kind: 'snapshot-awaited', peer: id });
-    const draft = outbox.draft('MsgSnap', id, term);
+    const draft = outbox.createMessage('MsgSnap', id, term);
     draft.snapshot = snapshot;
     outbox.post(draft);
     return true;
@@ -136,7 +136,7 @@ export class Replication {
   #sendHeartbeat(id: number, progress: Progress, context: Uint8Array | undefined): void {
     const { log, outbox, term } = this.#node;
     const commit = Math.min(progress.match, log.committed);
-    const draft = outbox.draft('MsgHeartbeat', id, term);
+    const draft = outbox.createMessage('MsgHeartbeat', id, term);
     draft.commit = commit;
     draft.context = context;
     outbox.post(draft);
@@ -144,7 +144,7 @@ export class Replication {
   }
 
   /** Handles a MsgAppResp from a follower or from the leader itself. Returns whether a follower made progress. */
-  answered(message: Message, progress: Progress): boolean {
+  handleAppendResponse(message: Message, progress: Progress): boolean {
     const { id: own, log } = this.#node;
     const { from } = message;
     progress.recentActive = true;
@@ -194,7 +194,7 @@ export class Replication {
   }
 
   /** Switches from streaming to probing after a message to `id` could not be delivered. */
-  unreachable(id: number, progress: Progress): void {
+  handleUnreachable(id: number, progress: Progress): void {
     if (progress.state === 'StateReplicate') progress.becomeProbe();
     this.#config.trace?.({ kind: 'unreachable', peer: id });
   }

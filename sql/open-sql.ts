@@ -199,7 +199,8 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     channels,
     reload: async () => {
       await catalog.reload();
-      for (const key of allTables(catalog.snapshot().databases).flatMap(idAllocatorKeys)) catalog.ids.forget(key);
+      for (const key of allTables(catalog.snapshot().databases).flatMap(idAllocatorKeys))
+        catalog.ids.dropCachedRange(key);
       if (sync === undefined) await recoverIdCounters(catalog, env.clock);
       await context.accounts.reload();
       await context.persisted.reload(context.globals);
@@ -222,7 +223,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       await slots?.close();
       await nodes?.close();
       replicas?.close();
-      await context.logSettings?.kinds.settled();
+      await context.logSettings?.kinds.waitForIdAssignment();
       offload?.close();
       accounts.close();
       await accounts.untilIdle();

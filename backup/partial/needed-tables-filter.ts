@@ -66,10 +66,10 @@ function schemaChangesOf({ statement, text, database }: LoggedStatement): readon
 
 export function neededTablesFilter(needed: NeededTables): ApplierFilter {
   return {
-    rewrite: (database) => database,
+    rewriteDatabase: (database) => database,
     admitsDatabase: () => true,
     admitsRows: (database, table) => needed.has({ database, table }),
-    select: (logged, schema) => {
+    statementsToApply: (logged, schema) => {
       const changes = schemaChangesOf(logged);
       if (changes.length === 0) return [];
       // A partial backup lacks other databases, which a statement may still use as its default or as a destination.

@@ -47,7 +47,7 @@ export async function restoreObjects(
     restore.report('loading the backup');
     const unchangedIds = tables.map((table) => ({ from: table, to: table }));
     await copyTables(backup, { storage }, unchangedIds);
-    await sql.catalog.change((edit) => schema.putInto(edit));
+    await sql.catalog.changeSchema((edit) => schema.putInto(edit));
     await sql.reload();
     restore.report('replaying the binary log');
     await applyBackedUpLog(sql, log, {

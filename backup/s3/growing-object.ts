@@ -71,7 +71,7 @@ export class AppendableObject {
     const contents = Buffer.concat([before, bytes, behind]);
     const key = `${this.#folder}/${String(start).padStart(OFFSET_DIGITS, '0')}`;
     const { objectHeaders } = this.#client.location;
-    await this.#client.ask({ method: 'PUT', key, body: contents, headers: objectHeaders });
+    await this.#client.request({ method: 'PUT', key, body: contents, headers: objectHeaders });
     const end = start + contents.length;
     const held = contents.length < MAX_MERGEABLE_SEGMENT_BYTES ? contents : undefined;
     pieces.splice(first, last - first, { key, at: start, end, skip: 0, contents: held });

@@ -119,7 +119,7 @@ export class S3Client {
   }
 
   /** Sends a request. Rejects with BackupError unless the status is a success or listed in `expected`. */
-  async ask(request: S3Request): Promise<S3Response> {
+  async request(request: S3Request): Promise<S3Response> {
     const digests = request.digests ?? digestsOf(request.body);
     for (let attempt = 1; ; attempt++) {
       const outcome = await this.#attempt(request, digests).catch((error: unknown) => {

@@ -26,7 +26,7 @@ export async function listObjects(client: S3Client, prefix: string, delimiter?: 
   const query: Record<string, string> = { 'list-type': '2', 'encoding-type': 'url', prefix };
   if (delimiter !== undefined) query['delimiter'] = delimiter;
   for (;;) {
-    const { body } = await client.ask({ method: 'GET', query, result: 'IsTruncated' });
+    const { body } = await client.request({ method: 'GET', query, result: 'IsTruncated' });
     const xml = body.toString();
     const plain = textIn(xml, 'EncodingType') === 'url' ? decodedKey : (text: string) => text;
     for (const entry of elementsIn(xml, 'Contents'))
@@ -47,7 +47,7 @@ function decodedKey(text: string): string {
 }
 
 export async function deleteObject(client: S3Client, key: string): Promise<void> {
-  await client.ask({ method: 'DELETE', key, expected: [404] });
+  await client.request({ method: 'DELETE', key, expected: [404] });
 }
 
 export interface Upload {
@@ -61,7 +61,7 @@ export async function listUploads(client: S3Client, prefix: string): Promise<rea
   const query: Record<string, string> = { uploads: '', prefix };
   for (;;) {
     // Not every store implements this, and it needs a permission of its own. Without it, uploads are not resumed.
-    const { status, body } = await client.ask({ method: 'GET', query, expected: [403, 404, 501] });
+    const { status, body } = await client.request({ method: 'GET', query, expected: [403, 404, 501] });
     if (status >= 300) return [];
     const xml = body.toString();
     for (const entry of elementsIn(xml, 'Upload'))
@@ -77,7 +77,7 @@ export async function listUploads(client: S3Client, prefix: string): Promise<rea
 
 /** Aborts a multipart upload. A missing permission is ignored. */
 export async function abortUpload(client: S3Client, { key, id }: Upload): Promise<void> {
-  await client.ask({ method: 'DELETE', key, query: { uploadId: id }, expected: [403, 404, 501] });
+  await client.request({ method: 'DELETE', key, query: { uploadId: id }, expected: [403, 404, 501] });
 }
 
 export interface UploadedPart {
@@ -90,7 +90,7 @@ export async function listParts(client: S3Client, { key, id }: Upload): Promise<
   const parts = new Map<number, UploadedPart>();
   const query: Record<string, string> = { uploadId: id };
   for (;;) {
-    const { status, body } = await client.ask({ method: 'GET', key, query, expected: [403, 404, 501] });
+    const { status, body } = await client.request({ method: 'GET', key, query, expected: [403, 404, 501] });
     if (status >= 300) return new Map();
     const xml = body.toString();
     for (const entry of elementsIn(xml, 'Part')) {

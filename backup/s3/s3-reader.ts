@@ -35,7 +35,7 @@ async function readSegment(client: S3Client, segment: ObjectSegment, from: numbe
   const { key, at, skip, contents } = segment;
   if (contents !== undefined) return contents.subarray(from - at, to - at);
   const range = `bytes=${skip + from - at}-${skip + to - at - 1}`;
-  const { body, status } = await client.ask({
+  const { body, status } = await client.request({
     method: 'GET',
     key,
     headers: { Range: range },

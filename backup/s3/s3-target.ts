@@ -44,7 +44,7 @@ export class S3Target implements BackupTarget {
   }
 
   async get(name: string): Promise<Buffer | undefined> {
-    const { status, body } = await this.#client.ask({ method: 'GET', key: this.#key(name), expected: [404] });
+    const { status, body } = await this.#client.request({ method: 'GET', key: this.#key(name), expected: [404] });
     // No backup file is empty, and some stores return an empty object for a folder.
     if (status !== 404 && body.length > 0) return body;
     const { pieces } = await listSegments(this.#client, this.#key(name));
@@ -55,12 +55,12 @@ export class S3Target implements BackupTarget {
 
   async put(name: string, contents: Uint8Array): Promise<void> {
     const headers = this.#client.location.objectHeaders;
-    await this.#client.ask({ method: 'PUT', key: this.#key(name), body: contents, headers });
+    await this.#client.request({ method: 'PUT', key: this.#key(name), body: contents, headers });
   }
 
   async open(name: string): Promise<TargetReader | undefined> {
     const key = this.#key(name);
-    const { status, headers } = await this.#client.ask({ method: 'HEAD', key, expected: [404] });
+    const { status, headers } = await this.#client.request({ method: 'HEAD', key, expected: [404] });
     const end = Number(headers.get('content-length'));
     if (status !== 404 && end > 0) return new S3Reader(this.#client, [{ key, at: 0, end, skip: 0 }]);
     const { pieces } = await listSegments(this.#client, key);

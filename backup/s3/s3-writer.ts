@@ -106,7 +106,7 @@ export class S3Writer implements TargetWriter {
     if (found?.bytes === body.length && found.etag === digests.md5.toString('hex')) this.#etags.push(found.etag);
     else {
       const query = { partNumber: String(number), uploadId: this.#upload.id };
-      const { headers } = await this.#client.ask({ method: 'PUT', key: this.#key, query, body, digests });
+      const { headers } = await this.#client.request({ method: 'PUT', key: this.#key, query, body, digests });
       this.#etags.push((headers.get('etag') ?? '').replaceAll('"', ''));
     }
     this.#spareBuffer = part.memory;
@@ -123,7 +123,7 @@ export class S3Writer implements TargetWriter {
       await abortUpload(client, last);
     }
     const headers = client.location.objectHeaders;
-    const { body } = await client.ask({ method: 'POST', key, query: { uploads: '' }, headers, result: 'UploadId' });
+    const { body } = await client.request({ method: 'POST', key, query: { uploads: '' }, headers, result: 'UploadId' });
     return { key, id: textIn(body.toString(), 'UploadId') };
   }
 
@@ -132,7 +132,7 @@ export class S3Writer implements TargetWriter {
     const [key, client] = [this.#key, this.#client];
     if (this.#upload === undefined) {
       const contents = this.#part?.finish() ?? { body: Buffer.alloc(0) };
-      await client.ask({ method: 'PUT', key, ...contents, headers: client.location.objectHeaders });
+      await client.request({ method: 'PUT', key, ...contents, headers: client.location.objectHeaders });
       return;
     }
     if (this.#part !== undefined) {
@@ -147,7 +147,7 @@ export class S3Writer implements TargetWriter {
       (etag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>"${etag}"</ETag></Part>`,
     );
     const xml = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join('')}</CompleteMultipartUpload>`;
-    await this.#client.ask({
+    await this.#client.request({
       method: 'POST',
       key,
       query: { uploadId: id },
@@ -157,7 +157,7 @@ export class S3Writer implements TargetWriter {
       // The upload is unknown if an attempt whose response was lost has completed it. The object itself is the proof in any case.
       expected: [404],
     });
-    const { status: found, headers } = await this.#client.ask({ method: 'HEAD', key, expected: [404] });
+    const { status: found, headers } = await this.#client.request({ method: 'HEAD', key, expected: [404] });
     if (found !== 200 || Number(headers.get('content-length')) !== this.#bytes)
       throw new BackupError(
         `${this.#client.location.shown} has lost parts of the multipart upload of ${key}: run the backup again`,

@@ -35,11 +35,11 @@ export class ByteWriter {
   }
 
   /** A view of the contents, not a copy. It is valid until the next write. */
-  get written(): Buffer {
+  get writtenView(): Buffer {
     return partOf(this.#bytes, 0, this.#length);
   }
 
-  /** Writes zeros, which the caller may fill in later through `written`. Returns their offset. */
+  /** Writes zeros, which the caller may fill in later through `writtenView`. Returns their offset. */
   skip(count: number): number {
     this.#reserve(count);
     const at = this.#length;

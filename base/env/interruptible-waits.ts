@@ -28,7 +28,7 @@ export class InterruptibleWaits {
    * Settles like `work`, unless `check` throws first. In that case it rejects with that error, and the result or
    * failure of `work` is ignored. Without `check`, or if `work` is not a promise, returns `work` itself.
    */
-  until<T>(work: ValueOrPromise<T>, check: (() => void) | undefined): ValueOrPromise<T> {
+  waitFor<T>(work: ValueOrPromise<T>, check: (() => void) | undefined): ValueOrPromise<T> {
     if (check === undefined || !isPromise(work)) return work;
     return new Promise((resolve, reject) => {
       const wait: Wait = { check, cancel: reject };

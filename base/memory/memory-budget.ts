@@ -47,14 +47,14 @@ export class MemoryBudget {
   }
 
   /** Reports the part from now on. */
-  measure(part: MeasuredComponent, usedBytes: () => number): void {
+  trackUsage(part: MeasuredComponent, usedBytes: () => number): void {
     this.#usageReaders.set(part, usedBytes);
   }
 
   /** Reports the memory of child processes as the part. Where it cannot be read, they count as nothing. */
   trackProcessUsage(part: MeasuredComponent, processIds: () => readonly (number | undefined)[]): void {
     const bytesOf = (id: number | undefined): number => (id === undefined ? 0 : (this.host.privateBytes?.(id) ?? 0));
-    this.measure(part, () => processIds().reduce<number>((sum, id) => sum + bytesOf(id), 0));
+    this.trackUsage(part, () => processIds().reduce<number>((sum, id) => sum + bytesOf(id), 0));
   }
 
   /** Reports the memory of running statements apart from the rest of the heap. */

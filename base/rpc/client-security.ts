@@ -66,7 +66,7 @@ export class ClientSecurity extends ChannelCredentials {
   }
 
   /** Converts the error of a call, and names the cause if the call found no connection because of TLS. */
-  explain(error: unknown): RpcError {
+  toRpcError(error: unknown): RpcError {
     const converted = rpcErrorOf(error);
     const { code, message } = converted;
     // A failed TCP connection never reaches the connector, whose last failure is then out of date.
@@ -79,7 +79,7 @@ export class ClientSecurity extends ChannelCredentials {
   }
 
   /** Returns the socket to use on a new connection: a TLS socket, or the connection itself. */
-  async secure(plain: Socket): Promise<Socket> {
+  async secureSocket(plain: Socket): Promise<Socket> {
     return this.#security === undefined ? plain : await this.#handshake(plain, this.#security);
   }
 
@@ -112,7 +112,7 @@ export class ClientSecurity extends ChannelCredentials {
     // grpc-js may start the next attempt before it fails the waiting calls, so a cause stays until the next outcome.
     const conclude = (cause: string | undefined): void => {
       this.#failure = () => cause;
-      if (cause !== undefined) security.report({ direction: 'outgoing', peer: this.#address, cause });
+      if (cause !== undefined) security.reportTlsFailure({ direction: 'outgoing', peer: this.#address, cause });
     };
     return new Promise((resolve, reject) => {
       const socket = tls.connect({

@@ -47,7 +47,7 @@ export async function openDirectStream(
   if (port === undefined) return undefined;
   const plain = connect({ host, port: Number(port) }).on('error', () => undefined);
   const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
-  const socket = await security.secure(plain).catch(reportIfBug);
+  const socket = await security.secureSocket(plain).catch(reportIfBug);
   socket?.write(frameOf(OPEN_FRAME, Buffer.from(path)));
   const answer = socket && (await readBytes(socket, HEADER_BYTES));
   timeout.cancel();

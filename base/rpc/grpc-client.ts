@@ -198,8 +198,8 @@ export class GrpcChannel {
         const stream = new GrpcStream(call as unknown as GrpcCall, { writable: call }, () => call.cancel());
         call.on('error', () => undefined);
         response.then(
-          () => stream.closed(undefined),
-          (error: unknown) => stream.closed(error),
+          () => stream.markClosed(undefined),
+          (error: unknown) => stream.markClosed(error),
         );
         return { stream, response };
       };
@@ -223,7 +223,7 @@ export class GrpcChannel {
   ): Promise<Message> {
     let callback!: requestCallback<Message>;
     const response = new Promise<Message>((resolve, reject) => {
-      callback = (error, value) => (error === null ? resolve(value!) : reject(this.#security.explain(error)));
+      callback = (error, value) => (error === null ? resolve(value!) : reject(this.#security.toRpcError(error)));
     });
     const deadline = options === undefined ? {} : { deadline: this.#clock.nowMs() + options.timeoutMs };
     start(this.#metadata(), deadline, callback);
@@ -247,16 +247,16 @@ function streamOf(
 ): GrpcStream<unknown, unknown> {
   let hasSucceeded = false;
   const stream = new GrpcStream<unknown, unknown>(call, sides, (error) =>
-    hasSucceeded ? stream.closed(error) : call.cancel?.(),
+    hasSucceeded ? stream.markClosed(error) : call.cancel?.(),
   );
-  call.on('error', (error) => stream.closed(security.explain(error)));
+  call.on('error', (error) => stream.markClosed(security.toRpcError(error)));
   call.on('status', (result: { code: number }) => {
     if (result.code !== 0) return;
     hasSucceeded = true;
     // The status overtakes the messages that a paused stream has buffered.
     const { readable } = sides;
-    if (readable === undefined || readable.readableLength === 0) stream.closed(undefined);
-    else readable.once('end', () => stream.closed(undefined));
+    if (readable === undefined || readable.readableLength === 0) stream.markClosed(undefined);
+    else readable.once('end', () => stream.markClosed(undefined));
   });
   return stream;
 }

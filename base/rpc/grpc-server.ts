@@ -106,7 +106,7 @@ export class GrpcServer {
    * Makes a service return UNAVAILABLE until it is added. Clients would take UNIMPLEMENTED for the sign of an older
    * version, and stop using the service. The methods in `meanwhile` are served all the same.
    */
-  reserve<S extends ServiceDefinition>(service: S, meanwhile?: Handlers<S>): void {
+  addPlaceholderService<S extends ServiceDefinition>(service: S, meanwhile?: Handlers<S>): void {
     const error = new RpcError('unavailable', `the service ${service.fullName} is not running on this node yet`);
     const refuse = (call: unknown): void => (call as MessageStream<unknown, unknown>).cancel(error);
     const handlers = Object.entries(service.methods).map(([name, { requestStream, responseStream }]) => [
@@ -262,10 +262,10 @@ function streamingHandler({ requestStream, responseStream }: MethodDefinition, h
       responseStream ? call.emit('error', statusOf(error)) : callback?.(statusOf(error)),
     );
     call.on('cancelled', () =>
-      stream.closed(new RpcError('cancelled', 'the client cancelled the call or disconnected')),
+      stream.markClosed(new RpcError('cancelled', 'the client cancelled the call or disconnected')),
     );
-    call.on('error', (error) => stream.closed(error));
-    call.on('finish', () => stream.closed(undefined));
+    call.on('error', (error) => stream.markClosed(error));
+    call.on('finish', () => stream.markClosed(undefined));
     handler(stream, responseStream ? call.request : (response: Message) => callback?.(null, response));
   };
 }

@@ -102,7 +102,7 @@ export class GrpcStream<In, Out> implements MessageStream<In, Out> {
   }
 
   /** Marks the stream as closed and notifies the listeners. Later calls do nothing. */
-  closed(error: unknown): void {
+  markClosed(error: unknown): void {
     if (this.#closedWith !== undefined) return;
     this.#closedWith = { error: error === undefined ? undefined : rpcErrorOf(error) };
     for (const listener of this.#closeListeners) listener(this.#closedWith.error);

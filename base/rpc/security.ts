@@ -54,12 +54,12 @@ export class RpcSecurity {
     return () => void this.#listeners.delete(listener);
   }
 
-  allows(commonName: string): boolean {
+  allowsCommonName(commonName: string): boolean {
     const { allowedNames = [] } = this.#options;
     return allowedNames.length === 0 || allowedNames.includes(commonName);
   }
 
-  report(failure: TlsFailure): void {
+  reportTlsFailure(failure: TlsFailure): void {
     this.#options.onFailure?.(failure);
   }
 }

@@ -24,7 +24,7 @@ function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string
     const code = String(socket.authorizationError);
     return `${certificate} ${verificationProblem(code) ?? `is invalid: ${code}`}`;
   }
-  return security.allows(name) ? undefined : `${certificate} is not listed in security.cert-allowed-cn`;
+  return security.allowsCommonName(name) ? undefined : `${certificate} is not listed in security.cert-allowed-cn`;
 }
 
 /**
@@ -33,7 +33,7 @@ function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string
  */
 export function admitClients(server: Http2SecureServer, security: RpcSecurity): void {
   const refuse = (socket: TLSSocket, cause: string): void =>
-    security.report({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause });
+    security.reportTlsFailure({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause });
   const listeners = server.listeners('secureConnection');
   server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
     const cause = clientRejectionReason(socket, security);

@@ -54,7 +54,7 @@ export class Checkpointer {
   }
 
   /** True if the last marked checkpoint has been saved, so that a new one may be marked. */
-  get isWanted(): boolean {
+  get canMark(): boolean {
     return this.#pendingCheckpoint === undefined;
   }
 

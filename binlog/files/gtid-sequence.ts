@@ -27,7 +27,7 @@ export class GtidSequence {
     return this.#nextGtidNumber;
   }
 
-  get foreign(): GtidSet {
+  get foreignGtids(): GtidSet {
     return this.#foreignGtids;
   }
 

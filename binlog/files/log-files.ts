@@ -178,16 +178,16 @@ export class LogFiles {
    * an empty transaction with the same GTID in all streams. Between sync points, the streams are not ordered relative
    * to each other.
    */
-  sync(commitTs: Ts): ValueOrPromise<void> {
+  writeSyncPoint(commitTs: Ts): ValueOrPromise<void> {
     const { syncUuid } = this.#options;
     if (syncUuid === undefined || secondsOf(commitTs) <= this.#syncPointSecond) return undefined;
     this.#syncPointSecond = secondsOf(commitTs);
-    const number = this.#gtids.all.last(syncUuid) + 1n;
+    const number = this.#gtids.all.lastTransactionNumber(syncUuid) + 1n;
     return this.append(syncPoint(commitTs, { source: syncUuid, number }, this.#settings.serverId));
   }
 
   /** Applies new settings from the current position on. */
-  use(settings: BinlogSettings): void {
+  applySettings(settings: BinlogSettings): void {
     if (settings === this.#settings) return;
     if (settings.adopted !== this.#settings.adopted) this.#gtids.addForeignGtids(adoptedGtidsOf(settings));
     this.#settings = settings;
@@ -204,11 +204,11 @@ export class LogFiles {
     this.#advanceTo(commitTs);
     this.#beginNextFile();
     this.#wakeWaiters();
-    return this.#tail.room();
+    return this.#tail.waitIfBacklogged();
   }
 
   /** Records that every transaction committed up to `ts` has been appended. */
-  reached(ts: Ts): void {
+  markResolved(ts: Ts): void {
     if (ts < this.#reachedCommitTs) return;
     assert(!this.#isMidTransaction, 'a transaction is still being appended');
     this.#reachedCommitTs = ts;
@@ -287,7 +287,7 @@ export class LogFiles {
       for (let piece = await first; piece.length > 0; piece = await entry.next()) {
         bytes += piece.length;
         this.#appendEvents(piece);
-        await this.#tail.room();
+        await this.#tail.waitIfBacklogged();
       }
       assert(bytes === entry.byteLength, 'a transaction must have its declared length');
     } finally {
@@ -301,12 +301,16 @@ export class LogFiles {
     const file = this.#lastFile();
     file.end = this.#tail.position;
     this.#lastCommitTs = this.#reachedCommitTs;
-    if (this.#positionIndex.isWanted(file.number, file.end)) {
-      this.#positionIndex.add(file.number, { position: file.end, ts: this.#reachedCommitTs, executed: this.executed });
+    if (this.#positionIndex.shouldIndex(file.number, file.end)) {
+      this.#positionIndex.add(file.number, {
+        position: file.end,
+        ts: this.#reachedCommitTs,
+        executed: this.executedGtids,
+      });
     }
     if (file.end >= this.#settings.maxFileBytes) this.#beginNextFile();
     this.#wakeWaiters();
-    return this.#tail.room();
+    return this.#tail.waitIfBacklogged();
   }
 
   #putGtid(entry: LogEntry): void {
@@ -355,7 +359,7 @@ export class LogFiles {
   #beginFile(number: number, seconds: number, forTags = false): void {
     const { serverId, serverVersion } = this.#settings;
     const out = this.#eventBuffer;
-    const previous = this.executed;
+    const previous = this.executedGtids;
     const allowsTags = forTags || previous.hasTags;
     this.#tail.beginFile(number);
     this.#tail.put(MAGIC);
@@ -374,12 +378,12 @@ export class LogFiles {
   }
 
   #markCheckpointNow(): void {
-    if (this.#isCommitTsComplete && this.#checkpoints.isWanted) this.#markCheckpoint(this.#reachedCommitTs);
+    if (this.#isCommitTsComplete && this.#checkpoints.canMark) this.#markCheckpoint(this.#reachedCommitTs);
   }
 
   /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
   #checkpointIfNoDependencies(ts: Ts, nextTs: Ts): void {
-    if (this.#checkpoints.isWanted && this.#dependencies.needsNoHistory(this.#sequenceNumber, secondsOf(nextTs)))
+    if (this.#checkpoints.canMark && this.#dependencies.needsNoHistory(this.#sequenceNumber, secondsOf(nextTs)))
       this.#markCheckpoint(ts);
   }
 
@@ -391,7 +395,7 @@ export class LogFiles {
       file: this.#lastFile().number,
       position: this.#tail.position,
       nextNumber: this.#gtids.next,
-      foreign: this.#gtids.foreign,
+      foreign: this.#gtids.foreignGtids,
       sequence: this.#sequenceNumber,
       syncSecond: this.#options.syncUuid === undefined ? undefined : this.#syncPointSecond,
       dependencies: this.#dependencies.state(this.#sequenceNumber, secondsOf(ts)),
@@ -451,7 +455,7 @@ export class LogFiles {
     this.#files.splice(0, gone.length);
     await this.#checkpoints.writeIndex();
     for (const { number: old } of gone) {
-      this.#positionIndex.forget(old);
+      this.#positionIndex.removeFile(old);
       await disk.remove(`${directory}/${logName(old)}`);
     }
   }
@@ -476,11 +480,11 @@ export class LogFiles {
     return this.#files;
   }
 
-  get executed(): GtidSet {
+  get executedGtids(): GtidSet {
     return this.#gtids.all;
   }
 
-  get purged(): GtidSet {
+  get purgedGtids(): GtidSet {
     return defined(this.#files[0], 'a binlog must have at least one file').previous.union(
       adoptedGtidsOf(this.#settings),
     );
@@ -489,7 +493,7 @@ export class LogFiles {
   /** Returns the position after all transactions committed up to `ts` and before all later ones. */
   async coordinatesAt(ts: Ts): Promise<BinlogCoordinates> {
     if (ts >= this.#lastCommitTs)
-      return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executed };
+      return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executedGtids };
     for (const file of this.#files.toReversed()) {
       const place = await this.#coordinatesInFile(file, ts);
       if (place !== undefined) return place;
@@ -500,12 +504,12 @@ export class LogFiles {
 
   /** Returns the last indexed position in the file before which every transaction is in `gtids`. */
   positionCoveredBy(file: number, gtids: GtidSet): number | undefined {
-    return this.#positionIndex.last(file, ({ executed }) => gtids.contains(executed))?.position;
+    return this.#positionIndex.findLast(file, ({ executed }) => gtids.contains(executed))?.position;
   }
 
   /** Returns the position after the file's last transaction committed up to `ts`, or undefined if there is none. */
   async #coordinatesInFile({ number, previous }: ListedFile, ts: Ts): Promise<BinlogCoordinates | undefined> {
-    const from = this.#positionIndex.last(number, (place) => place.ts <= ts);
+    const from = this.#positionIndex.findLast(number, (place) => place.ts <= ts);
     const executed = new GtidSetBuilder(from?.executed ?? previous);
     let position = from?.position;
     const reader = this.read(number, from?.position ?? MAGIC.length);
@@ -513,7 +517,7 @@ export class LogFiles {
       if (transaction.commitTs > ts) return false;
       executed.add(transaction);
       position = transaction.end;
-      if (this.#positionIndex.isWanted(number, position)) {
+      if (this.#positionIndex.shouldIndex(number, position)) {
         this.#positionIndex.add(number, { position, ts: transaction.commitTs, executed: executed.all });
       }
       return true;

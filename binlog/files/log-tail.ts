@@ -94,7 +94,7 @@ export class LogTail {
   }
 
   /** Returns a promise to wait for if too many bytes are unwritten (backpressure). */
-  room(): Promise<void> | undefined {
+  waitIfBacklogged(): Promise<void> | undefined {
     if (this.#unwrittenBytes >= WRITE_BATCH_BYTES) this.#startWriting();
     return this.#unwrittenBytes > MAX_UNWRITTEN_BYTES ? this.#waitUntilWritten() : undefined;
   }

@@ -78,7 +78,7 @@ async function findLastPosition(log: LogWithoutCheckpoint, file: ListedFile): Pr
 
 /** Returns the GTID state with which to continue after `executed`. */
 function gtidStateOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNumber' | 'foreign'> {
-  const nextNumber = executed.last(uuid) + 1n;
+  const nextNumber = executed.lastTransactionNumber(uuid) + 1n;
   return { nextNumber, foreign: executed.minus(GtidSet.of(uuid, 1n, nextNumber - 1n)) };
 }
 

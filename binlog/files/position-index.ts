@@ -27,15 +27,15 @@ export class PositionIndex {
   #count = 0;
 
   /** Returns whether `position` is far enough from the previous entry to be indexed. */
-  isWanted(file: number, position: number): boolean {
+  shouldIndex(file: number, position: number): boolean {
     const last = this.#files.get(file)?.at(-1);
-    const before = last === undefined || last.position <= position ? last : this.last(file, isAtOrBefore(position));
+    const before = last === undefined || last.position <= position ? last : this.findLast(file, isAtOrBefore(position));
     return position >= (before?.position ?? 0) + ENTRY_SPACING_BYTES;
   }
 
   add(file: number, place: IndexedPosition): void {
     const places = this.#files.get(file) ?? [];
-    const before = this.last(file, isAtOrBefore(place.position));
+    const before = this.findLast(file, isAtOrBefore(place.position));
     places.splice(before === undefined ? 0 : places.lastIndexOf(before) + 1, 0, place);
     this.#files.set(file, places);
     if (++this.#count > MAX_ENTRIES) this.#downsampleEntries();
@@ -45,12 +45,12 @@ export class PositionIndex {
    * Returns the file's last entry that satisfies `isBefore`, by binary search. The predicate must also hold for all
    * earlier entries.
    */
-  last(file: number, isBefore: (place: IndexedPosition) => boolean): IndexedPosition | undefined {
+  findLast(file: number, isBefore: (place: IndexedPosition) => boolean): IndexedPosition | undefined {
     const places = this.#files.get(file) ?? [];
     return places[partitionPoint(0, places.length, (at) => isBefore(places[at] as IndexedPosition)) - 1];
   }
 
-  forget(file: number): void {
+  removeFile(file: number): void {
     this.#count -= this.#files.get(file)?.length ?? 0;
     this.#files.delete(file);
   }

@@ -16,7 +16,7 @@ import { secondsOf } from './checkpoint.ts';
 export function syncPoint(commitTs: Ts, gtid: NonNullable<LogEntry['gtid']>, serverId: number): LogEntry {
   const origin = { seconds: secondsOf(commitTs), serverId };
   const out = new EventBuffer(256);
-  out.repeat(LEGACY_FRAME.first, origin);
+  out.appendEncodedEvent(LEGACY_FRAME.first, origin);
   xid(out, origin, commitTs);
   const pieces = [out.copy()];
   return {

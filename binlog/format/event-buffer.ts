@@ -70,7 +70,7 @@ export class EventBuffer {
   }
 
   /** Appends a previously encoded event with a new timestamp and server id. */
-  repeat(event: Uint8Array, { seconds, serverId }: EventOrigin): this {
+  appendEncodedEvent(event: Uint8Array, { seconds, serverId }: EventOrigin): this {
     const at = this.#length;
     this.bytes(event);
     this.#bytes.writeUInt32LE(seconds, at);
@@ -82,7 +82,7 @@ export class EventBuffer {
   // ----------------------------------------------------------------------------------------
 
   /** Adds flags to the byte at `at`. */
-  flag(at: number, bits: number): void {
+  setFlagsAt(at: number, bits: number): void {
     this.#bytes[at]! |= bits;
   }
 
@@ -102,12 +102,12 @@ export class EventBuffer {
    * Returns the underlying buffer with at least `size` free bytes after `length`. It is valid until the next write
    * through another method. Call `moveTo` after writing to it.
    */
-  room(size: number): Buffer {
+  reserveBuffer(size: number): Buffer {
     this.#reserve(size);
     return this.#bytes;
   }
 
-  /** Sets the length: forward after writing into `room`, or backward to discard bytes. */
+  /** Sets the length: forward after writing into `reserveBuffer`, or backward to discard bytes. */
   moveTo(end: number): void {
     this.#length = end;
   }
@@ -153,12 +153,12 @@ export class EventBuffer {
   }
 
   /** Writes the low `size` bytes of an integer up to 2^53, little-endian. */
-  le(value: number, size: number): this {
+  uintLe(value: number, size: number): this {
     this.#putLittleEndian(this.#allocateBytes(size), value, size);
     return this;
   }
 
-  /** Like `le`, but big-endian. */
+  /** Like `uintLe`, but big-endian. */
   uintBe(value: number, size: number): this {
     const at = this.#allocateBytes(size);
     let rest = value;
@@ -182,7 +182,7 @@ export class EventBuffer {
   }
 
   /** Writes a MySQL length-encoded integer. */
-  packed(value: number): this {
+  packedInteger(value: number): this {
     if (value < 251) return this.u8(value);
     if (value < 0x1_0000) return this.u8(0xfc).u16(value);
     if (value < 0x100_0000) return this.u8(0xfd).u24(value);
@@ -218,7 +218,7 @@ export class EventBuffer {
 
   /** Writes bytes with a length prefix of `lengthBytes`. */
   sizedBytes(value: Uint8Array, lengthBytes: number): this {
-    return this.le(value.length, lengthBytes).bytes(value);
+    return this.uintLe(value.length, lengthBytes).bytes(value);
   }
 
   /** Writes `count` zero bytes and returns their offset, for use with `setBit`. */

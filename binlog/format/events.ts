@@ -99,10 +99,10 @@ export function gtid(out: EventBuffer, { seconds, serverId }: EventOrigin, event
   }
   out.begin(EVENT.gtid, seconds, serverId).u8(event.mayHoldStatements ? 1 : 0);
   out.bytes(event.source).u64(event.number).u8(LOGICAL_CLOCK);
-  out.u64(event.lastCommitted).u64(event.sequenceNumber).le(event.committedMicros, COMMIT_TIME_BYTES);
+  out.u64(event.lastCommitted).u64(event.sequenceNumber).uintLe(event.committedMicros, COMMIT_TIME_BYTES);
   // The transaction length includes the rest of this event: the length field, the version and the checksum.
   const rest = event.followingBytes + out.eventLength + 8;
-  out.packed(lengthIncludingPrefix(rest)).u32(event.serverVersion);
+  out.packedInteger(lengthIncludingPrefix(rest)).u32(event.serverVersion);
   out.end();
 }
 

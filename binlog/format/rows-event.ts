@@ -35,10 +35,10 @@ export function beginRows(
 ): void {
   out
     .begin(KINDS[kind], seconds, serverId)
-    .le(tableNumber, 6)
+    .uintLe(tableNumber, 6)
     .u16(flags | ROWS_FLAG.useSqlForeignKey)
     .u16(EMPTY_EXTRA_DATA_LENGTH);
-  out.packed(table.columns.length);
+  out.packedInteger(table.columns.length);
   if (kind !== 'write') writeBitmap(out, images.before, table.columns.length);
   if (kind !== 'delete') writeBitmap(out, images.after, table.columns.length, images.isNamed);
 }

@@ -16,7 +16,7 @@ export function tableMap(
   metadata: RowMetadata,
 ): void {
   const { columns } = table;
-  out.begin(EVENT.tableMap, seconds, serverId).le(tableNumber, 6);
+  out.begin(EVENT.tableMap, seconds, serverId).uintLe(tableNumber, 6);
   out.u16(
     TABLE_MAP_FLAG.lengthsAreExact |
       (table.isNearForeignKey ? TABLE_MAP_FLAG.nearForeignKey : 0) |
@@ -24,9 +24,9 @@ export function tableMap(
   );
   writeName(out, table.database);
   writeName(out, table.name);
-  out.packed(columns.length);
+  out.packedInteger(columns.length);
   for (const { format } of columns) out.u8(format.type);
-  out.packed(columns.reduce((sum, { format }) => sum + format.metadata.length, 0));
+  out.packedInteger(columns.reduce((sum, { format }) => sum + format.metadata.length, 0));
   for (const { format } of columns) for (const byte of format.metadata) out.u8(byte);
   const nullable = out.zeros((columns.length + 7) >> 3);
   columns.forEach(({ type }, i) => {

@@ -74,14 +74,14 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
 function writeMetadataField(out: EventBuffer, code: number, write: (value: EventBuffer) => void): void {
   const value = new EventBuffer(64);
   write(value);
-  out.u8(code).packed(value.length).bytes(value.view);
+  out.u8(code).packedInteger(value.length).bytes(value.view);
 }
 
 /** Writes a field of length-encoded integers, unless there are none. */
 function writeIntegersField(out: EventBuffer, code: number, integers: readonly number[]): void {
   if (integers.length === 0) return;
   writeMetadataField(out, code, (value) => {
-    for (const integer of integers) value.packed(integer);
+    for (const integer of integers) value.packedInteger(integer);
   });
 }
 
@@ -117,12 +117,12 @@ function writeEnumSetValues(out: EventBuffer, code: number, columns: readonly Ev
   if (columns.length === 0) return;
   writeMetadataField(out, code, (value) => {
     for (const { type } of columns) {
-      value.packed(type.elements.length);
+      value.packedInteger(type.elements.length);
       for (const element of type.elements) writeLengthPrefixed(value, type.charset.encode(element));
     }
   });
 }
 
 function writeLengthPrefixed(out: EventBuffer, bytes: Uint8Array): void {
-  out.packed(bytes.length).bytes(bytes);
+  out.packedInteger(bytes.length).bytes(bytes);
 }

@@ -31,7 +31,7 @@ export class DumpPosition {
   }
 
   /** The number of events received, including repeated ones. It shows whether a dump makes progress. */
-  get events(): number {
+  get eventCount(): number {
     return this.#eventCount;
   }
 

@@ -44,7 +44,7 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
     },
     dump: (stream, request) => {
       const client = new RemoteDumpClient(stream);
-      const sent = ifAvailable(request.file, () => log.dump(dumpRequestOf(request), client)).then(() => client.pass());
+      const sent = ifAvailable(request.file, () => log.dump(dumpRequestOf(request), client)).then(() => client.flush());
       endStreamAfter(stream, sent);
     },
   });
@@ -132,14 +132,14 @@ class RemoteDumpClient extends FlowControl<binlogpb.Events> implements DumpClien
   #bytes = 0;
 
   send(event: Uint8Array): Promise<void> | undefined {
-    if (this.#events.length === 0) queueMicrotask(() => void this.pass());
+    if (this.#events.length === 0) queueMicrotask(() => void this.flush());
     // Copy the event, because the message may be encoded after the reader has reused its buffer.
     this.#events.push(Buffer.from(event));
     this.#bytes += event.length;
-    return this.#bytes < MESSAGE_BYTES ? undefined : this.pass();
+    return this.#bytes < MESSAGE_BYTES ? undefined : this.flush();
   }
 
-  pass(): Promise<void> | undefined {
+  flush(): Promise<void> | undefined {
     if (this.#events.length === 0) return undefined;
     const events = this.#events;
     this.#events = [];

@@ -172,18 +172,18 @@ export class RemoteLog implements BinaryLog {
     const { clock, timers } = this.#options;
     const sent = new DumpPosition(request);
     for (let next = request, giveUpAtMs = 0, attempt = 1; ; attempt++) {
-      const before = sent.events;
+      const before = sent.eventCount;
       try {
         await this.#dumpFrom(await this.#connectedNode(), next, sent, client);
         return;
       } catch (error) {
         if (client.isGone) return;
-        if (sent.events > before) giveUpAtMs = clock.nowMs() + FAILOVER_MS;
+        if (sent.eventCount > before) giveUpAtMs = clock.nowMs() + FAILOVER_MS;
         const mayTryNext = this.#node === undefined && attempt < MAX_ATTEMPTS;
         if (!canFailOver(error) || (clock.nowMs() > giveUpAtMs && !mayTryNext)) throw error;
       }
       await pause(timers, RETRY_MS);
-      if (sent.events > 0) next = sent.next(this.written.purged);
+      if (sent.eventCount > 0) next = sent.next(this.written.purged);
     }
   }
 

@@ -116,7 +116,7 @@ export class EventRows implements ReplayedRows {
     });
   }
 
-  match(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {
+  matchColumns(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {
     return this.source.bindToTargetColumns(columns).matches;
   }
 

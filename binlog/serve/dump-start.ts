@@ -34,8 +34,12 @@ export function resolveDumpStart(files: LogFiles, serverUuid: string, request: D
   return { file: file.number, position };
 }
 
-function requireGtidsAvailable({ executed, purged }: LogFiles, serverUuid: string, gtids: GtidSet): void {
-  if (gtids.last(serverUuid) > executed.last(serverUuid)) {
+function requireGtidsAvailable(
+  { executedGtids: executed, purgedGtids: purged }: LogFiles,
+  serverUuid: string,
+  gtids: GtidSet,
+): void {
+  if (gtids.lastTransactionNumber(serverUuid) > executed.lastTransactionNumber(serverUuid)) {
     throw sqlErrors.sourceFatalErrorReadingBinlog(
       "Replica has more GTIDs than the source has, using the source's SERVER_UUID. This may indicate that the the last binary log file was truncated or lost, e.g., after a power failure when sync_binlog != 1. The source may have rolled back transactions that were already replicated to the replica. Replicate any transactions that source has rolled back from replica to source, and/or commit empty transactions on source to account for transactions that have been committed on source but are not included in GTID_EXECUTED.",
     );

@@ -45,7 +45,12 @@ export class ServedLog implements BinaryLog {
   get written(): LogStatus {
     const { files } = this.#options;
     const { number, end } = files.files.at(-1) as (typeof files.files)[number];
-    return { file: logName(number, files.name), position: end, executed: files.executed, purged: files.purged };
+    return {
+      file: logName(number, files.name),
+      position: end,
+      executed: files.executedGtids,
+      purged: files.purgedGtids,
+    };
   }
 
   async status(at?: Ts): Promise<LogStatus> {
@@ -53,7 +58,7 @@ export class ServedLog implements BinaryLog {
     await catchUp();
     if (at === undefined) return this.written;
     const { file, position, executed } = await files.coordinatesAt(at);
-    return { file: logName(file, files.name), position, executed, purged: files.purged };
+    return { file: logName(file, files.name), position, executed, purged: files.purgedGtids };
   }
 
   async files(): Promise<readonly LogFile[]> {

@@ -34,7 +34,7 @@ export class SpillableEventChunks {
   }
 
   /** Appends a chunk of events that stays in memory, and returns the index with which `replace` can change it later. */
-  keep(events: Buffer): number {
+  addReplaceable(events: Buffer): number {
     this.byteLength += events.length;
     return this.#chunks.push(events) - 1;
   }

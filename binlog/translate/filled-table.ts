@@ -71,7 +71,12 @@ export async function* readSnapshotRows(
 export async function writeRows(events: TransactionEvents, table: TrackedTable, source: RowSource): Promise<void> {
   for await (const page of readSnapshotRows(table, source)) {
     for (const { key, value } of page)
-      events.change(BULK_LOAD_WRITE_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+      events.addRowChange(BULK_LOAD_WRITE_ORDER, table, {
+        beforeKey: key,
+        before: undefined,
+        afterKey: key,
+        after: value,
+      });
     await (events.whenWritten() ?? source.task.yieldIfDue());
   }
 }

@@ -102,7 +102,7 @@ export class TrackedTable {
    * Returns the cached TABLE_MAP event, for `EventBuffer.repeat`. With `knowsUniqueKeys`, a unique key substitutes for
    * a missing primary key.
    */
-  map(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
+  tableMapEvent(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
     const { primaryKey, uniqueKey = [] } = this.format;
     const isReplaced = knowsUniqueKeys && primaryKey.length === 0 && uniqueKey.length > 0;
     const maps = isReplaced ? this.#tableMapsWithUniqueKey : this.#tableMapEvents;

@@ -57,7 +57,7 @@ export class RowsEventSplitter {
   readonly #afterImageHashes = new Set<number>();
 
   /** Returns whether the change must start a new event. */
-  precedes(risks: HashScanRisks, before: Row, after: Row | undefined): boolean {
+  needsNewEvent(risks: HashScanRisks, before: Row, after: Row | undefined): boolean {
     const isAlone = risks.mustKeepPosition(before, after);
     const hashes = risks.isPartitioned && after !== undefined ? ([hashOf(before), hashOf(after)] as const) : undefined;
     const isChained =

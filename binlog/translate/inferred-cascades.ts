@@ -62,7 +62,7 @@ export class InferredCascades {
    * Called before events leave the buffer. Flags all undecided ones, which is harmless because their cascaded changes
    * are in the binlog too.
    */
-  leave(out: EventBuffer): void {
+  flagUndecided(out: EventBuffer): void {
     for (const open of this.#candidateCascades) {
       flagNoForeignKeyChecks(out, open.starts);
       open.starts = [];
@@ -70,7 +70,7 @@ export class InferredCascades {
   }
 
   /** Called at the end of a statement. Returns the remaining events, which the statement caused directly. */
-  rest(): readonly Pick<PossibleCascade, 'table' | 'kind'>[] {
+  takeDirectChanges(): readonly Pick<PossibleCascade, 'table' | 'kind'>[] {
     const rest = this.#candidateCascades;
     if (rest.length > 0) this.#candidateCascades = [];
     return rest;
@@ -78,7 +78,7 @@ export class InferredCascades {
 }
 
 function flagNoForeignKeyChecks(out: EventBuffer, starts: readonly number[]): void {
-  for (const start of starts) out.flag(start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
+  for (const start of starts) out.setFlagsAt(start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
 }
 
 /** A change of a table that may cascade through a foreign key. */

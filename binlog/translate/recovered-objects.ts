@@ -62,9 +62,14 @@ async function* rowEntries(tableId: number, builder: EntryBuilder, source: RowSo
     for (const { key, value } of page) {
       if (events === undefined) {
         events = builder.begin();
-        events.set(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
+        events.setStatementSettings(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
       }
-      events.change(BULK_LOAD_WRITE_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+      events.addRowChange(BULK_LOAD_WRITE_ORDER, table, {
+        beforeKey: key,
+        before: undefined,
+        afterKey: key,
+        after: value,
+      });
       bytes += key.length + value.length;
       if (bytes < TRANSACTION_BYTES) continue;
       yield builder.end(events);

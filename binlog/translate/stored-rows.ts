@@ -95,7 +95,7 @@ export class StoredRowTranscoder {
     const count = ways.length;
     const nulls = out.length;
     const room = row.length + count * MAX_FIXED_VALUE_BYTES;
-    let bytes = out.room(room);
+    let bytes = out.reserveBuffer(room);
     let at = nulls + ((count + 7) >> 3);
     for (let i = nulls; i < at; i++) bytes[i] = 0;
     const isLarge = (row[1]! & LARGE_ROW) !== 0;
@@ -133,7 +133,7 @@ export class StoredRowTranscoder {
       out.moveTo(at);
       if (!this.#writeValue(out, i, key, row)) out.setBit(nulls, i);
       at = out.length;
-      bytes = out.room(room);
+      bytes = out.reserveBuffer(room);
     }
     out.moveTo(at);
   }

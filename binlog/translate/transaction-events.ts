@@ -148,7 +148,7 @@ export class TransactionEvents {
   }
 
   /** Sets the settings of the statement that starts at `order`. */
-  set(order: number, settings: StatementSettings): void {
+  setStatementSettings(order: number, settings: StatementSettings): void {
     this.#settings = { statement: statementNumberOf(order), settings };
   }
 
@@ -164,12 +164,12 @@ export class TransactionEvents {
   }
 
   /** Adds the CREATE TABLE statement of a transaction that also fills the table. */
-  definition(event: QueryEvent): void {
+  addCreateTable(event: QueryEvent): void {
     this.begin(0);
     query(this.#out, this.#metadata.origin, event);
   }
 
-  change(order: number, table: TrackedTable, change: StoredChange): void {
+  addRowChange(order: number, table: TrackedTable, change: StoredChange): void {
     this.#hasRows = true;
     this.#hasTransactionalTable ||= table.hasTransactions;
     if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
@@ -192,7 +192,7 @@ export class TransactionEvents {
   #needsNewEvent({ hashScanRisks, rows }: TrackedTable, { beforeKey, before, afterKey, after }: StoredChange): boolean {
     if (hashScanRisks === undefined || before === undefined || !this.#metadata.keepsRowsApart) return false;
     this.#eventSplitter ??= new RowsEventSplitter();
-    return this.#eventSplitter.precedes(
+    return this.#eventSplitter.needsNewEvent(
       hashScanRisks,
       rows.read(beforeKey, before),
       after && rows.read(afterKey, after),
@@ -211,7 +211,7 @@ export class TransactionEvents {
   #recordCascadeCause(table: TrackedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
     const statement = this.#statement as OpenStatement;
     if (isCascaded === true) {
-      this.#out.flag((this.#event as OpenEvent).start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
+      this.#out.setFlagsAt((this.#event as OpenEvent).start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
       statement.cascaded ??= new Set();
       statement.cascaded.add(table);
     } else recordChangedTable(statement, table, kind);
@@ -224,7 +224,7 @@ export class TransactionEvents {
   #flagFirstEvent(order: number): void {
     const { number, mapped, mapsEnd, place, cascaded } = this.#statement as OpenStatement;
     if (mapped === undefined || cascaded !== undefined) return;
-    if (place === undefined) this.#out.flag(mapsEnd + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
+    if (place === undefined) this.#out.setFlagsAt(mapsEnd + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
     else this.#beginStatement(number, order);
   }
 
@@ -275,7 +275,7 @@ export class TransactionEvents {
   #confirmCascade(event: OpenEvent, change: StoredChange): void {
     if (event.undecided?.goesWith(change) !== true) return;
     event.undecided = undefined;
-    this.#out.flag(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
+    this.#out.setFlagsAt(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
   }
 
   // ---- events -------------------------------------------------------------------------------------------------------------
@@ -297,7 +297,10 @@ export class TransactionEvents {
     const statement = this.#statement as OpenStatement;
     if (statement.mapped === undefined) {
       statement.mapsAt = out.length;
-      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), this.#metadata.origin);
+      out.appendEncodedEvent(
+        table.tableMapEvent(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
+        this.#metadata.origin,
+      );
       statement.mapsEnd = out.length;
       statement.mapped = table;
     }
@@ -351,8 +354,9 @@ export class TransactionEvents {
     if (statement === undefined || event === undefined) return;
     const out = this.#out;
     this.#closeEvent();
-    out.flag(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.statementEnd);
-    for (const { table, kind } of this.#inferredCascades?.rest() ?? []) recordChangedTable(statement, table, kind);
+    out.setFlagsAt(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.statementEnd);
+    for (const { table, kind } of this.#inferredCascades?.takeDirectChanges() ?? [])
+      recordChangedTable(statement, table, kind);
     const { changed } = statement;
     const reached = tablesReachedByCascade(changed, {
       byWays: this.#metadata.isExact,
@@ -381,8 +385,11 @@ export class TransactionEvents {
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
-      out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), this.#metadata.origin);
-      if (isNearForeignKey) out.flag(at + ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG.nearForeignKey);
+      out.appendEncodedEvent(
+        table.tableMapEvent(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
+        this.#metadata.origin,
+      );
+      if (isNearForeignKey) out.setFlagsAt(at + ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG.nearForeignKey);
     }
     return out.view;
   }
@@ -396,7 +403,7 @@ export class TransactionEvents {
     this.#frame = isInZone ? frame : uncachedFrame({ ...frame.session, timeZone }, frame.branch);
     this.#loggedTimeZone = this.#frame.session.timeZone;
     this.#beginEventState = 'open';
-    this.#out.repeat(this.#frame.first, this.#metadata.origin);
+    this.#out.appendEncodedEvent(this.#frame.first, this.#metadata.origin);
     return this.#frame;
   }
 
@@ -407,7 +414,7 @@ export class TransactionEvents {
       place === undefined && (this.#out.byteAt(mapsEnd + ROWS_FLAGS_OFFSET) & ROWS_FLAG.noForeignKeyChecks) !== 0;
     const bits = (options | (isCascaded ? OPTION.noForeignKeyChecks : 0)) >>> 24;
     if (bits === 0) return;
-    if (this.#firstChunk === undefined) this.#out.flag(QUERY_OPTIONS_OFFSET + 3, bits);
+    if (this.#firstChunk === undefined) this.#out.setFlagsAt(QUERY_OPTIONS_OFFSET + 3, bits);
     else this.#firstChunk[QUERY_OPTIONS_OFFSET + 3]! |= bits;
   }
 
@@ -423,15 +430,15 @@ export class TransactionEvents {
     if (this.#firstChunk === undefined || hasMaps) {
       passed = hasMaps ? statement.mapsAt : out.length;
       const front = out.copy(0, passed);
-      if (this.#firstChunk === undefined) this.#eventChunks.keep(front);
+      if (this.#firstChunk === undefined) this.#eventChunks.addReplaceable(front);
       else this.#eventChunks.add(front);
       this.#firstChunk ??= front;
     }
     if (hasMaps) {
-      statement.place = this.#eventChunks.keep(out.copy(statement.mapsAt, statement.mapsEnd));
+      statement.place = this.#eventChunks.addReplaceable(out.copy(statement.mapsAt, statement.mapsEnd));
       passed = statement.mapsEnd;
     }
-    this.#inferredCascades?.leave(out);
+    this.#inferredCascades?.flagUndecided(out);
     this.#eventChunks.add(out.copy(passed));
     out.clear();
   }

@@ -156,11 +156,11 @@ export class Translator {
         const later = recoveryEntries(reading.steps, reading.entryBuilder(), source);
         return { entries: [], later, isLogged: true, settings, rotates, start };
       }
-      const isRead = reading.isHidden || reading.hasOwnRows;
+      const isRead = reading.isUnlogged || reading.hasOwnRows;
       const filled = isRead
         ? undefined
-        : (reading.reloggedTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.job));
-      if (filled !== undefined && reading.logBulkLoadDdl() && reading.has(filled)) {
+        : (reading.reloggedTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.publishedDdlJob));
+      if (filled !== undefined && reading.logBulkLoadDdl() && reading.includesTable(filled)) {
         const written = writeRows(reading.events, filled, source);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
       }
@@ -236,7 +236,7 @@ class TranslationState {
   }
 
   /** True if the transaction is not logged (sql_log_bin = 0). */
-  get isHidden(): boolean {
+  get isUnlogged(): boolean {
     return this.#transactionMetadata?.isHidden === true;
   }
 
@@ -306,11 +306,11 @@ class TranslationState {
     if (note.kind === 'xa') this.#xaBranch = note;
     if (note.kind === 'cascade') this.#lastCascadedWriteNumber = note.lastOrder;
     if (note.kind === 'zone' && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES) this.#timeZone = note.name;
-    if (this.isHidden) return;
+    if (this.isUnlogged) return;
     if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
       this.#settings = { order, note };
-      this.events.set(order, this.#settingsOf(note));
+      this.events.setStatementSettings(order, this.#settingsOf(note));
     }
     if (note.kind !== 'query') return;
     if (note.opensTransaction === true) this.#addCreateTable(statementRecordOf(note));
@@ -363,7 +363,7 @@ class TranslationState {
   }
 
   #handleRowChange(change: KeyChange): void {
-    if (this.isHidden) return;
+    if (this.isUnlogged) return;
     const { before, after, order, key } = change;
     const half = this.#pendingDeleteOrInsert;
     if (before !== undefined && after !== undefined) {
@@ -401,7 +401,7 @@ class TranslationState {
     after: Uint8Array | undefined,
   ): void {
     const table = this.#table as TrackedTable;
-    if (!this.has(table)) {
+    if (!this.includesTable(table)) {
       this.hasOtherRows = true;
       return;
     }
@@ -417,7 +417,7 @@ class TranslationState {
     }
     this.#writeSet.add(table, beforeKey, afterKey);
     this.events.timeZone = this.#timeZone;
-    this.events.change(order, table, change);
+    this.events.addRowChange(order, table, change);
   }
 
   #settingsOf({ locked, given = {}, inserts = false, ...rest }: MetadataRecord<'statement'>): StatementSettings {
@@ -426,7 +426,7 @@ class TranslationState {
     const note = { ...rest, written };
     if (locked === undefined) return note;
     const tables = locked.flatMap((id) => this.#context.schema.table(id) ?? []);
-    return { ...note, tables: tables.filter((table) => table.hasTransactions && this.has(table)) };
+    return { ...note, tables: tables.filter((table) => table.hasTransactions && this.includesTable(table)) };
   }
 
   #addNonTransactional(order: number, table: TrackedTable, change: StoredChange): void {
@@ -437,11 +437,11 @@ class TranslationState {
       // A replica refuses a statement that maps tables with and without transactions (1785).
       const mapped = this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS ? { tables: undefined } : {};
       if (this.#settings !== undefined)
-        events.set(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
+        events.setStatementSettings(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
       events.timeZone = this.#timeZone;
       this.#nonTransactionalStatement = { statement, events };
     }
-    this.#nonTransactionalStatement.events.change(order, table, change);
+    this.#nonTransactionalStatement.events.addRowChange(order, table, change);
   }
 
   #finishNonTransactional(): void {
@@ -452,7 +452,7 @@ class TranslationState {
   }
 
   /** Returns whether this binlog contains the rows of the table. */
-  has({ info }: TrackedTable): boolean {
+  includesTable({ info }: TrackedTable): boolean {
     const part = this.#context.form?.part;
     return part === undefined || stableTableId(info) % part.count === part.index;
   }
@@ -481,23 +481,23 @@ class TranslationState {
   /** Returns the main entry: everything that is not logged as a separate transaction. */
   #mainLogEntry(): LogEntry | undefined {
     const { commitTs } = this.transaction;
-    const { job } = this;
+    const { publishedDdlJob: job } = this;
     if (this.#rewrittenDdlOf(job) !== undefined && !this.#hasLoggedDdlJob) this.logBulkLoadDdl();
     if (job !== undefined && !this.#hasLoggedDdlJob) {
       this.#transactionMetadata ??= transactionMetadataOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
       const usesClock = this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && job.logged !== undefined;
       const formed = this.#schemaChangeEvent(job, { usesClock });
-      if (!this.isHidden && formed !== undefined) return this.#statementEntry(formed, job);
+      if (!this.isUnlogged && formed !== undefined) return this.#statementEntry(formed, job);
     }
     const statement = this.#statement;
     const events = this.#events;
-    if (!this.isHidden && statement !== undefined && (events === undefined || events.isEmpty)) {
+    if (!this.isUnlogged && statement !== undefined && (events === undefined || events.isEmpty)) {
       const record = statementRecordOf(statement);
       const event = this.#adaptForMariaDb(this.#ddlEvent(record, { hasChanged: false }).event);
       if (event !== undefined) return this.#statementEntry(event, record);
     }
-    if (this.#transactionMetadata?.gtid !== undefined && !this.isHidden && this.#finishedEntries.length === 0)
+    if (this.#transactionMetadata?.gtid !== undefined && !this.isUnlogged && this.#finishedEntries.length === 0)
       this.events.begin(0);
     if (this.#events === undefined || this.#events.isEmpty) return undefined;
     return this.#buildLogEntry(this.#events.finish(commitTs), this.#hasLoggedDdlJob);
@@ -539,10 +539,10 @@ class TranslationState {
 
   /** Logs the DDL that precedes the rows of a bulk-filled table. Returns false if the transaction is not logged. */
   logBulkLoadDdl(): boolean {
-    const { job } = this;
+    const { publishedDdlJob: job } = this;
     if (job === undefined) return true;
     this.#transactionMetadata ??= transactionMetadataOf(job);
-    if (this.isHidden) return false;
+    if (this.isUnlogged) return false;
     if (this.#hasLoggedDdlJob) return true;
     const logged = this.#rewrittenDdlOf(job);
     const table = this.#context.schema.tableNamed(job.database, job.table);
@@ -571,7 +571,7 @@ class TranslationState {
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
   reloggedTable(): TrackedTable | undefined {
-    const { job } = this;
+    const { publishedDdlJob: job } = this;
     if (job === undefined || this.#rewrittenDdlOf(job)?.hasRows !== true) return undefined;
     const id = this.#context.schema.tableNamed(job.database, job.table)?.id;
     return id !== undefined && this.logBulkLoadDdl() ? this.#context.schema.table(id) : undefined;
@@ -594,7 +594,7 @@ class TranslationState {
       const formed = this.#schemaChangeEvent(record, { usesClock, invoker });
       if (formed !== undefined) this.#finishedEntries.push(this.#statementEntry(formed, record));
     }
-    if (hasRows === true) this.events.set(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
+    if (hasRows === true) this.events.setStatementSettings(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
   }
 
   /** Returns the builder for the entries of `steps`. The schema must already include the transaction's changes. */
@@ -610,7 +610,7 @@ class TranslationState {
       },
       table: (id) => {
         const table = schema.table(id);
-        return table !== undefined && this.has(table) ? table : undefined;
+        return table !== undefined && this.includesTable(table) ? table : undefined;
       },
       begin: () => this.#newEvents(out, () => undefined),
       end: (events) => this.#buildLogEntry(events.finish(commitTs), false),
@@ -624,11 +624,11 @@ class TranslationState {
     const event = this.#adaptForMariaDb(this.#ddlEvent(job, { hasRows: true }).event);
     // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
-    if (event !== undefined) this.events.definition(event);
+    if (event !== undefined) this.events.addCreateTable(event);
   }
 
   /** The DDL job whose change becomes public with this transaction. */
-  get job(): DdlJob | undefined {
+  get publishedDdlJob(): DdlJob | undefined {
     for (const { definition, value, isKnown } of this.definitions) {
       if (definition.kind !== 'job' || value === undefined || isKnown) continue;
       const job = decodeRecord<DdlJob>(value);
@@ -655,7 +655,7 @@ class TranslationState {
       mayHoldStatements,
       gtid: gtidOf(this.#transactionMetadata?.gtid),
       serverId: this.#origin().serverId,
-      writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writeSet.names,
+      writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writeSet.writtenKeys,
       byteLength: pieces.byteLength,
       next: () => pieces.next(),
       close: () => pieces.close(),

@@ -15,7 +15,7 @@ export class WriteSet {
   #writtenKeys: Set<string> | undefined = new Set();
 
   /** The entries, or undefined if there are too many. */
-  get names(): ReadonlySet<string> | undefined {
+  get writtenKeys(): ReadonlySet<string> | undefined {
     return this.#writtenKeys;
   }
 

@@ -21,7 +21,7 @@ export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Pro
   );
   const api = new TikvPdApi({ address: () => pd.leaderAddress, security, timers });
   const observer = new PdObserver(isTikv ? tikvClusterViewOf(pd, api) : clusterViewOf(pd), timers);
-  const view = await observer.ask();
+  const view = await observer.fetchHealth();
   if (view.stores.length === 0) return healthOf(view.problems);
   const storage = openClusterStorage({ ...access, stores: new GrpcStoreClient(access), isTikv });
   const links = { ...access, storage };
@@ -32,7 +32,7 @@ export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Pro
     found.push(
       problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),
     );
-  return healthOf(await observer.complete(found));
+  return healthOf(await observer.addTikvProblems(found));
 }
 
 export function healthText({ state, problems }: Health): string {

@@ -43,10 +43,14 @@ export async function checkAddress(
   );
 }
 
-export function addAdmissionService(server: GrpcServer, member: Pick<ReplicatedPd, 'driver'>, links: RpcOptions): void {
+export function addAdmissionService(
+  server: GrpcServer,
+  member: Pick<ReplicatedPd, 'placementDriver'>,
+  links: RpcOptions,
+): void {
   server.add(nodepb.AdmissionDefinition, {
     admit: async (request) => {
-      const { driver } = member;
+      const { placementDriver: driver } = member;
       if (driver?.isBootstrapped !== true)
         throw new RpcError('unavailable', 'the cluster has no PD leader or no store yet');
       if (areTikv(driver.getAllStores())) throw new RpcError('unimplemented', 'the stores are TiKV');

@@ -41,7 +41,10 @@ export class Discovery {
   #waitReason = '';
 
   /** `token` is unique to this process. */
-  constructor({ grpc, links, reachedAt }: Pick<RoleServer, 'grpc' | 'links' | 'reachedAt'>, token: string) {
+  constructor(
+    { grpc, links, advertisedAddress: reachedAt }: Pick<RoleServer, 'grpc' | 'links' | 'advertisedAddress'>,
+    token: string,
+  ) {
     this.#grpc = grpc;
     this.#rpcOptions = links;
     this.#admitRequest = { address: reachedAt, token };

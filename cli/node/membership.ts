@@ -57,16 +57,19 @@ export class Membership {
   constructor(server: RoleServer) {
     this.#server = server;
     this.#directory = `${server.process.config.server['data-dir']}/pd`;
-    this.#self = { name: server.reachedAt.replaceAll(/[^A-Za-z0-9.]+/g, '-'), address: server.reachedAt };
+    this.#self = {
+      name: server.advertisedAddress.replaceAll(/[^A-Za-z0-9.]+/g, '-'),
+      address: server.advertisedAddress,
+    };
     this.#registerPlaceholderServices();
   }
 
-  get member(): ReplicatedPd | undefined {
+  get pdMember(): ReplicatedPd | undefined {
     return this.#pd?.member;
   }
 
-  get driver(): ReplicatedPd['driver'] {
-    return this.#pd?.member.driver;
+  get placementDriver(): ReplicatedPd['placementDriver'] {
+    return this.#pd?.member.placementDriver;
   }
 
   get members(): ReplicatedPd['members'] {
@@ -120,8 +123,8 @@ export class Membership {
   /** A node without a member still names the members, so that its address works in `--join` and `--pd`. */
   #registerPlaceholderServices(): void {
     const { grpc } = this.#server;
-    for (const service of SERVICES) grpc.reserve(service);
-    grpc.reserve(pdpb.PDDefinition, {
+    for (const service of SERVICES) grpc.addPlaceholderService(service);
+    grpc.addPlaceholderService(pdpb.PDDefinition, {
       getMembers: () => {
         // Clients take the sender of a list with one member for that member.
         if (this.#pdMembers === undefined || this.#pdMembers.members.length < 2)
@@ -136,7 +139,7 @@ export class Membership {
     const { address } = this.#self;
     this.#pdMembers = await pd.members();
     const { members } = this.#pdMembers;
-    const ownId = this.member?.self.memberId;
+    const ownId = this.pdMember?.self.memberId;
     if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId))
       await this.#handlePdMemberRemoval();
     const state = (await pd.getStore(storeId))?.state;
@@ -205,7 +208,7 @@ export class Membership {
       const node = await openBinlogComponent(server, place, this.#binlogResources);
       this.#binlog = await announceBinlog(server, node, place, this.#binlogResources);
     } catch (error) {
-      server.grpc.reserve(binlogpb.BinaryLogDefinition);
+      server.grpc.addPlaceholderService(binlogpb.BinaryLogDefinition);
       await this.#binlogResources.close();
       throw error;
     }

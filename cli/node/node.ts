@@ -103,12 +103,12 @@ async function enterCluster(
   const { env, config } = server.process;
   const record = ({ clusterId, peers }: StartPlan): Promise<void> =>
     writeRecord(env.disk, config.server['data-dir'], {
-      address: server.reachedAt,
+      address: server.advertisedAddress,
       clusterId: clusterId?.toString(),
       peers,
     });
   const intent = planStart(config, state);
-  const others = config.node.join.filter((address) => address !== server.reachedAt);
+  const others = config.node.join.filter((address) => address !== server.advertisedAddress);
   if (intent.clusterId !== undefined) {
     await discovery.refuseOtherClusters(others, intent.clusterId, intent.kind === 'grow' ? [] : undefined);
     if (state.record !== undefined && intent.peers.length > 0)
@@ -116,7 +116,7 @@ async function enterCluster(
   } else if (intent.kind === 'join') await record(intent);
   const plan = await discovery.resolveStartPlan(intent);
   if (state.pd !== 'none' || plan.kind === 'create') await membership.openMember();
-  const clusterId = plan.clusterId ?? membership.member?.clusterId;
+  const clusterId = plan.clusterId ?? membership.pdMember?.clusterId;
   const memberIds = membership.members.map(({ memberId }) => memberId);
   if (clusterId !== undefined && memberIds.length > 0)
     await discovery.refuseOtherClusters(others, clusterId, memberIds);
@@ -137,7 +137,7 @@ function gatewayOptions(
       metrics.include(source.metrics);
       membership.exportMetricsTo(metrics);
     },
-    isPreferred: () => membership.member?.driver !== undefined,
+    isPreferred: () => membership.pdMember?.placementDriver !== undefined,
     checkHealth: () => {
       if (node.store.failure !== undefined) throw node.store.failure;
     },
@@ -154,16 +154,16 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
   try {
     const settings = { ...config.server, ...config.node, gatewayHost: gatewayHost(config) };
     const server = await RoleServer.open({ env, config, log, memory }, settings, opened);
-    const { reachedAt, tlsStatus } = server;
+    const { advertisedAddress: reachedAt, tlsStatus } = server;
     const { claimed, ...state } = await lockAndVerifyDirectory(env, directory, opened);
-    for (const service of STORE_SERVICES) server.grpc.reserve(service);
+    for (const service of STORE_SERVICES) server.grpc.addPlaceholderService(service);
     const membership = opened.add(new Membership(server));
     const discovery = new Discovery(server, Buffer.from(env.random.bytes(16)).toString('hex'));
     // The store closes after the port.
     const ofStore = opened.add(new ResourceStack());
     const address = await server.listen(opened);
     const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
-    const own = membership.member === undefined ? [] : [reachedAt];
+    const own = membership.pdMember === undefined ? [] : [reachedAt];
     // The only PD member needs no other address, and one that did not respond to the checks may lead to another PD.
     const named = membership.members.length === 1 && peers.length === 0 ? [] : config.node.join;
     const endpoints = [...new Set([...own, ...peers, ...named, reachedAt])];
@@ -174,7 +174,7 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
     );
     const { pd, node: ownStore } = store;
     await ownStore.registered;
-    opened.add(membership, (it) => it.member?.handOver());
+    opened.add(membership, (it) => it.pdMember?.transferLeadership());
     opened.add(ownStore, (it) => it.handOver());
     if (membership.members.length === 1 && config.binlog.mode === 'on')
       await retryUntilPdResponds(server.links, () => setBinlogGcBarrier(pd, reachedAt));

@@ -34,10 +34,10 @@ export async function openBinlogComponent(
   const { directory, pd, storage, feed } = place;
   await checkVersions(storage);
   const serverUuid = await readServerUuid(storage, env.random);
-  const except = (): string => server.reachedAt;
+  const except = (): string => server.advertisedAddress;
   const others: PeerBinlogNodes = {
     log: opened.add(new RemoteLog({ ...place, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
-    areExpected: async () => (await expectedBinlogNodes(place)).some((address) => address !== server.reachedAt),
+    areExpected: async () => (await expectedBinlogNodes(place)).some((address) => address !== server.advertisedAddress),
   };
   const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others }, opened);
   addBinlogService(server.grpc, node);
@@ -51,7 +51,7 @@ export async function announceBinlog(
   cluster: ClusterConnection,
   opened: ResourceStack,
 ): Promise<StatusSource> {
-  const { links, reachedAt } = server;
+  const { links, advertisedAddress: reachedAt } = server;
   const { storage } = cluster;
   await announceNode(storage, reachedAt, true);
   opened.add(reachedAt, (it) => announceNode(storage, it, false));
@@ -64,7 +64,7 @@ export async function announceBinlog(
   registerBinlogMetrics(metrics, skew, node);
   const health = async (): Promise<void> => void (await node.status());
   const role = { role: 'Binlog node', metrics, status: () => ({ binlog: node.written.file }), health };
-  return server.report({ ...role, type: 'binlog', tables: ['binlog'] }, opened);
+  return server.registerRole({ ...role, type: 'binlog', tables: ['binlog'] }, opened);
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */

@@ -45,7 +45,7 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
       storage,
       driver: withColumnarNodeList(pd, storage),
       links,
-      address: server.reachedAt,
+      address: server.advertisedAddress,
       build: buildAndNodeVersion(),
       directory: join(directory, 'columnar'),
       columnar: { ...columnar, automatic: undefined },
@@ -59,7 +59,7 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
   const health = async (): Promise<void> => void (await storage.currentTs());
   const role = { role: 'Columnar node', metrics, status: () => ({ columnar: running.status() }), health };
-  const source = server.report({ ...role, type: 'tiflash', tables: ['columnar', 'helper'] }, opened);
+  const source = server.registerRole({ ...role, type: 'tiflash', tables: ['columnar', 'helper'] }, opened);
   const greeting = `The columnar node is ready on ${addressText(wanted)}: add replicas with ALTER TABLE … SET TIFLASH REPLICA 1`;
   return { ...(await server.serve('columnar', source, greeting, opened)), expelled };
 }

@@ -40,7 +40,7 @@ export interface PdComponent {
 
 /** Returns the contents of `/status`: the members and, on the leader, the stores and the first regions. */
 function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> {
-  const { driver, leader } = member;
+  const { placementDriver: driver, leader } = member;
   const group = {
     clusterId: String(member.clusterId ?? 0),
     name: member.self.name,
@@ -78,13 +78,13 @@ function pdStatus(driver: PlacementDriver): Readonly<Record<string, unknown>> {
 function metricsOf(member: ReplicatedPd): Metrics {
   const metrics = new Metrics();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
-    member.driver?.isBootstrapped === true ? figure(member.driver) : 0;
+    member.placementDriver?.isBootstrapped === true ? figure(member.placementDriver) : 0;
   exportMetrics(metrics, {
-    shoal_pd_leader: () => (member.driver === undefined ? 0 : 1),
+    shoal_pd_leader: () => (member.placementDriver === undefined ? 0 : 1),
     shoal_pd_members: () => member.members.length,
     shoal_pd_stores: ofDriver((driver) => driver.getAllStores().length),
     shoal_pd_store_states: () => {
-      const conditions = [...(member.driver?.conditions.values() ?? [])];
+      const conditions = [...(member.placementDriver?.conditions.values() ?? [])];
       return new Map(STORE_CONDITIONS.map((state) => [state, conditions.filter((one) => one === state).length]));
     },
     shoal_pd_regions: ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, REGION_SCAN_LIMIT).length),
@@ -96,7 +96,7 @@ function metricsOf(member: ReplicatedPd): Metrics {
 
 function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
   const health = async (): Promise<ClusterHealth | undefined> =>
-    member.driver?.isBootstrapped === true ? member.driver.admin.ask({ kind: 'health' }) : undefined;
+    member.placementDriver?.isBootstrapped === true ? member.placementDriver.admin.ask({ kind: 'health' }) : undefined;
   registerHealthMetric(metrics, health);
   exportMetric(metrics, 'shoal_pd_region_faults', async () => {
     const counts = (await health())?.regionFaults;
@@ -114,7 +114,7 @@ function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
 }
 
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
-function bootstrapModeOf({ process, links, reachedAt: address }: RoleServer): PdRoleOptions['beginning'] {
+function bootstrapModeOf({ process, links, advertisedAddress: address }: RoleServer): PdRoleOptions['beginning'] {
   const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = process.config.pd;
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
@@ -151,7 +151,7 @@ export async function openPdComponent(
   opened: ResourceStack,
 ): Promise<PdComponent> {
   const { env, config, log } = server.process;
-  const { links, reachedAt } = server;
+  const { links, advertisedAddress: reachedAt } = server;
   const { directory, beginning } = place;
   opened.add(await lockDirectory(env.disk, directory), (lock) => lock.release());
   // Taking the kernel lock writes files, so a damaged directory is refused before that.
@@ -168,11 +168,11 @@ export async function openPdComponent(
   addAdmissionService(server.grpc, member, links);
   const health = async (): Promise<void> => {
     if (member.leader === undefined) throw new Error('PD has no leader');
-    await member.driver?.getTs();
+    await member.placementDriver?.getTs();
   };
   const status: StatusSource['status'] = () => clusterStatus(member);
   const role = { role: 'Placement driver', metrics: metricsOf(member), status, health };
-  return { member, source: server.report({ ...role, type: 'pd', tables: ['pd'] }, opened) };
+  return { member, source: server.registerRole({ ...role, type: 'pd', tables: ['pd'] }, opened) };
 }
 
 /** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
@@ -183,12 +183,12 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const beginning = bootstrapModeOf(server);
   const { member, source } = await openPdComponent(server, { name, directory, beginning }, opened);
   const address = await server.listen(opened);
-  member.setAddress(server.reachedAt);
+  member.setAddress(server.advertisedAddress);
   const greeting = `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`;
   const running = await server.serve('pd', source, greeting, opened);
   await awaitSingleMemberElection(env, member);
   // Transfer leadership while the connections to the other members are still open.
-  opened.add(member, (it) => it.handOver());
+  opened.add(member, (it) => it.transferLeadership());
   return running;
 }
 
@@ -198,6 +198,6 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
  */
 export async function awaitSingleMemberElection({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
   const endMs = clock.monotonicMs() + START_LIMIT_MS;
-  while (member.members.length === 1 && member.driver === undefined && clock.monotonicMs() < endMs)
+  while (member.members.length === 1 && member.placementDriver === undefined && clock.monotonicMs() < endMs)
     await pause(timers, START_POLL_MS);
 }

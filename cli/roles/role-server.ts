@@ -78,7 +78,7 @@ export class RoleServer {
   }
 
   /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */
-  get reachedAt(): string {
+  get advertisedAddress(): string {
     return this.#settings['advertise-addr'] || addressText(this.#address);
   }
 
@@ -94,9 +94,9 @@ export class RoleServer {
   }
 
   /** Adds the metrics that all roles have, records them, and includes the role in the reports of this process. */
-  report(role: ReportedRole, opened: ResourceStack): StatusSource {
+  registerRole(role: ReportedRole, opened: ResourceStack): StatusSource {
     const { env, config, memory } = this.process;
-    const { reachedAt: instance, statusAddress } = this;
+    const { advertisedAddress: instance, statusAddress } = this;
     const { security } = this.links;
     const { type, metrics } = role;
     const cluster = security && (() => security.certificates.cert);

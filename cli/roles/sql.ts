@@ -106,7 +106,7 @@ function unreachableStoreIds(stores: GrpcStoreClient): readonly StoreId[] {
 
 function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage: ClusterStorage): void {
   exportMetric(metrics, 'shoal_coprocessor_requests', () => new Map(Object.entries(storage.pushdownCounts)));
-  const { nodeCalls } = storage;
+  const { storeRequestCounts: nodeCalls } = storage;
   if (nodeCalls !== undefined) exportMetric(metrics, 'shoal_node_requests', () => new Map(Object.entries(nodeCalls)));
   type Link = ReturnType<GrpcStoreClient['links']> extends ReadonlyMap<StoreId, infer T> ? T : never;
   const byStore = (figure: (link: Link) => number) => () =>

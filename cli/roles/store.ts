@@ -72,7 +72,7 @@ function addStoreServices(server: RoleServer, node: StoreNode, pd: GrpcPdClient)
     tracer: server.process.env.tracer,
   });
   addChangeDataService(grpc, { feeds: node.servedFeeds, clusterId: pd.clusterId });
-  addDebugService(grpc, { node, pd, timers: links.timers, address: server.reachedAt });
+  addDebugService(grpc, { node, pd, timers: links.timers, address: server.advertisedAddress });
 }
 
 /** Opens a store and adds its services to `server`. A new store cannot open until PD is reachable. */
@@ -101,7 +101,7 @@ export async function openStoreComponent(
     transport: opened.add(new GrpcStoreTransport(links)),
     deadlocks: opened.add(new GrpcDeadlockClient(links)),
     leaderChecks: opened.add(new GrpcLeaderCheckClient(links)),
-    address: server.reachedAt,
+    address: server.advertisedAddress,
     statusAddress: server.statusAddress,
     labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
     ...storeOptionsOf(server.process),
@@ -118,7 +118,12 @@ export async function openStoreComponent(
   };
   const role = { role: 'Store', metrics: metricsOf(node, leaderChanges), status: () => statusOf(node), health };
   const topics = { heat: (sinceMs: number) => heat.since(sinceMs) };
-  return { node, pd, expelled, source: server.report({ ...role, type: 'tikv', tables: ['store'], topics }, opened) };
+  return {
+    node,
+    pd,
+    expelled,
+    source: server.registerRole({ ...role, type: 'tikv', tables: ['store'], topics }, opened),
+  };
 }
 
 /** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */

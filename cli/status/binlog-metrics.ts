@@ -5,10 +5,12 @@ import type { BinlogNode } from '../../binlog/index.ts';
 import { exportMetric } from './metric-definitions.ts';
 
 export function registerBinlogMetrics(metrics: Metrics, clock: Pick<Clock, 'nowMs'>, node: BinlogNode): void {
-  exportMetric(metrics, 'shoal_binlog_transactions', () => Number(node.written.executed.last(node.serverUuid)));
+  exportMetric(metrics, 'shoal_binlog_transactions', () =>
+    Number(node.written.executed.lastTransactionNumber(node.serverUuid)),
+  );
   exportMetric(metrics, 'shoal_binlog_delay_seconds', () =>
     Math.max(0, (clock.nowMs() - physicalMsOf(node.writtenUpTo)) / 1000),
   );
   exportMetric(metrics, 'shoal_binlog_history_lost', () => Number(node.hasLostHistory || node.hasSideLogLostHistory));
-  exportMetric(metrics, 'shoal_binlog_held_up_by', () => Number(node.holdUp?.regionId ?? 0));
+  exportMetric(metrics, 'shoal_binlog_held_up_by', () => Number(node.feedStall?.regionId ?? 0));
 }

@@ -27,7 +27,7 @@ export function registerSqlMetrics(metrics: Metrics, sql: SqlLayer, server: MySq
   });
   if (offload !== undefined) {
     exportMetric(metrics, 'shoal_helper_processes', () => offload.helpers.processIds.length);
-    exportMetric(metrics, 'shoal_helper_running', () => offload.helpers.load);
+    exportMetric(metrics, 'shoal_helper_running', () => offload.helpers.runningQueryCount);
     exportMetric(metrics, 'shoal_helper_queries', () => offload.queries);
     exportMetric(metrics, 'shoal_helper_deaths', () => offload.helpers.deaths);
   }
@@ -49,7 +49,7 @@ function registerReaderMetrics(metrics: Metrics, { context, slots }: SqlLayer): 
   const { binlog, replicas, clockHistory } = context;
   if (binlog === undefined) return;
   exportMetric(metrics, 'shoal_binlog_slot_behind_bytes', () => slots?.behindBytes ?? new Map());
-  const readers = (): BinlogDumpReader[] => [...replicas.reading.values()].map(({ reader }) => reader);
+  const readers = (): BinlogDumpReader[] => [...replicas.activeDumps.values()].map(({ reader }) => reader);
   exportMetric(metrics, 'shoal_binlog_readers', () => readers().length);
   exportMetric(metrics, 'shoal_binlog_reader_delay_seconds', () =>
     Math.max(0, ...readers().map((reader) => reader.secondsBehind(binlog, clockHistory.skew.nowMs()))),

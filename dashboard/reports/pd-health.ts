@@ -40,13 +40,13 @@ export class PdObserver {
     this.#quorumProblems = new LastKnownValue<readonly Problem[]>(timers, PD_TIMEOUT_MS, []);
   }
 
-  async ask(): Promise<PdHealth> {
+  async fetchHealth(): Promise<PdHealth> {
     const { value, error } = await this.#lastKnownHealth.refresh(() => this.#load());
     return error === undefined ? value : { stores: value.stores, problems: [problemOf(error)], isAssessed: false };
   }
 
   /** On TiKV, adds the lost quorums that follow from the stores that are down, and gives the remedies for TiKV. */
-  async complete(found: readonly Problem[]): Promise<readonly Problem[]> {
+  async addTikvProblems(found: readonly Problem[]): Promise<readonly Problem[]> {
     const cluster = this.#cluster;
     if (cluster.isTikv !== true) return found;
     const down = new Set(

@@ -99,9 +99,11 @@ export class ClusterMonitor {
     };
     const [reports, pd] = await Promise.all([
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
-      this.#pd.ask(),
+      this.#pd.fetchHealth(),
     ]);
-    const found = [...(await this.#pd.complete([...pd.problems, ...memberProblems(reports, pd, 'this gateway')]))];
+    const found = [
+      ...(await this.#pd.addTikvProblems([...pd.problems, ...memberProblems(reports, pd, 'this gateway')])),
+    ];
     const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
     if (listError !== undefined) {
       found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));

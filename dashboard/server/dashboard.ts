@@ -125,7 +125,7 @@ export class Dashboard {
       app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES, onError: refuseLargeBody }), async (context) => {
         for (const [name, value] of Object.entries(RESPONSE_HEADERS)) context.header(name, value);
         try {
-          return await handle(context, await this.#authenticator.admit(context));
+          return await handle(context, await this.#authenticator.authenticate(context));
         } catch (error) {
           return errorResponse(context, error);
         }
@@ -188,7 +188,7 @@ export class Dashboard {
 
   #visibleJobs(all: Jobs, { user, host }: Visitor): Jobs {
     const { loaded } = this.#options.sql.sessions;
-    if (['BACKUP_ADMIN', 'SUPER'].some((privilege) => loaded.holdsGlobally(user, host, privilege))) return all;
+    if (['BACKUP_ADMIN', 'SUPER'].some((privilege) => loaded.hasGlobalPrivilege(user, host, privilege))) return all;
     return { ...all, backups: all.backups.map((job) => ({ ...job, target: '', message: '' })) };
   }
 

@@ -81,7 +81,7 @@ export class VisitorAuthenticator {
   }
 
   /** Throws HTTPException 401 or 403, and 503 for a POST while the accounts cannot be read. */
-  async admit(context: Context): Promise<Visitor> {
+  async authenticate(context: Context): Promise<Visitor> {
     if (this.#sessions.requiresSecureTransport) {
       const message = 'The dashboard is not encrypted, so it is off while require_secure_transport is ON.';
       throw new HTTPException(403, { message });
@@ -92,7 +92,7 @@ export class VisitorAuthenticator {
       return { user: ROOT, host, isLoggedIn: false };
     const given = basicCredentials(context);
     const isAdmitted = given !== undefined && (await this.#verifyPassword(context, given));
-    if (isAdmitted && this.#sessions.loaded.holdsGlobally(given.user, host, 'PROCESS')) {
+    if (isAdmitted && this.#sessions.loaded.hasGlobalPrivilege(given.user, host, 'PROCESS')) {
       return { user: given.user, host, isLoggedIn: true };
     }
     const headers = { 'WWW-Authenticate': 'Basic realm="Shoal", charset="UTF-8"' };
@@ -116,7 +116,7 @@ export class VisitorAuthenticator {
     throw new HTTPException(403, { message: 'The request was refused because it did not come from the dashboard.' });
   }
 
-  /** Verifies a password for a request that `admit` has passed, and reports a failure to the logs. Throws SqlError or HTTPException 403. */
+  /** Verifies a password for a request that `authenticate` has passed, and reports a failure to the logs. Throws SqlError or HTTPException 403. */
   async logIn(context: Context, { user, password }: Credentials): Promise<VerifiedCredentials> {
     // Accounts without a password are only for local clients, and a local proxy may forward remote ones.
     if (password === '' && !isUnproxiedLoopback(context)) {
@@ -139,7 +139,7 @@ export class VisitorAuthenticator {
     const root = this.#sessions.loaded.findAccount(ROOT, host);
     if (root?.authenticationString.length !== 0 || root.locked || root.requireTls || root.isExpired === true)
       return false;
-    return this.#sessions.loaded.holdsGlobally(ROOT, host, 'PROCESS');
+    return this.#sessions.loaded.hasGlobalPrivilege(ROOT, host, 'PROCESS');
   }
 
   async #verifyPassword(context: Context, given: Credentials): Promise<boolean> {

@@ -25,7 +25,7 @@ export function weightedAbbreviator(weightsOf: (codePoint: number) => Weights, p
   let ranks: WeightRankAbbreviator | undefined;
   return (text, from) => {
     ranks ??= new WeightRankAbbreviator(weightsOf, padSpace);
-    return ranks.head(text, from);
+    return ranks.abbreviate(text, from);
   };
 }
 
@@ -61,7 +61,7 @@ class WeightRankAbbreviator {
     return this.#weights[low] === weight ? 2 * low + 1 : 2 * low;
   }
 
-  head(text: string, from: number): number {
+  abbreviate(text: string, from: number): number {
     let head = 0;
     for (let i = 0; i < ABBREVIATION_DIGITS; i++) {
       const at = from + i;

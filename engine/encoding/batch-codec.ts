@@ -40,7 +40,7 @@ class SectionWriter {
   readonly #sections: Uint8Array[] = [];
   #bytes = HEADER_BYTES;
 
-  form(form: number): void {
+  writeEncodingTag(form: number): void {
     this.section(Uint8Array.of(form));
   }
 
@@ -109,7 +109,7 @@ export function encodeBatch(batch: Batch): Uint8Array {
   const writer = new SectionWriter();
   for (const { type, values } of batch.columns) {
     assert(values.length === batch.length, 'each column of a batch has one value for each row');
-    if (values.every((value) => value === null)) writer.form(ENCODING_ALL_NULL);
+    if (values.every((value) => value === null)) writer.writeEncodingTag(ENCODING_ALL_NULL);
     else encodeColumn(type, values, writer);
   }
   return writer.finish(batch.length, batch.columns.length);
@@ -129,7 +129,7 @@ function encodeColumn(type: FieldType, values: readonly Datum[], writer: Section
       encodeStrings(values, writer);
       break;
     case 'bytes':
-      writer.form(ENCODING_BYTES);
+      writer.writeEncodingTag(ENCODING_BYTES);
       encodeBytes(values as readonly (Uint8Array | null)[], writer);
       break;
     case 'decimal':
@@ -139,7 +139,7 @@ function encodeColumn(type: FieldType, values: readonly Datum[], writer: Section
       encodeDateTimes(values as readonly (DateTime | null)[], writer);
       break;
     case 'json':
-      writer.form(ENCODING_JSON);
+      writer.writeEncodingTag(ENCODING_JSON);
       encodeBytes(
         values.map((value) => (value === null ? null : encodeJson(value as Json))),
         writer,
@@ -193,7 +193,7 @@ function encodeNumbers(values: readonly (number | bigint | null)[], writer: Sect
       if (form === ENCODING_INT32 && !Object.is(value | 0, value)) form = ENCODING_FLOAT64;
     }
   }
-  writer.form(form);
+  writer.writeEncodingTag(form);
   writer.section(hasNull ? nulls : new Uint8Array(0));
   if (form === ENCODING_INTEGERS) {
     encodeIntegers(values, writer);
@@ -250,7 +250,7 @@ const V8_MAX_COPIED_SUBSTRING = 12;
 
 function encodeStrings(values: readonly Datum[], writer: SectionWriter): void {
   const hasBytes = values.some((value) => value instanceof Uint8Array);
-  writer.form(hasBytes ? ENCODING_STRINGS_AND_BYTES : ENCODING_STRINGS);
+  writer.writeEncodingTag(hasBytes ? ENCODING_STRINGS_AND_BYTES : ENCODING_STRINGS);
   const texts = hasBytes ? values.map((value) => (value instanceof Uint8Array ? null : value)) : values;
   encodeTexts(texts as readonly (string | null)[], writer);
   if (!hasBytes) return;
@@ -319,7 +319,7 @@ function encodeDecimals(values: readonly (Decimal | null)[], writer: SectionWrit
     scales[i] = value === null ? NULL_DECIMAL_MARKER : value.scale;
     if (value !== null && (typeof value.coefficient === 'bigint' || value.scale >= NULL_DECIMAL_MARKER)) isLong = true;
   }
-  writer.form(isLong ? ENCODING_LONG_DECIMALS : ENCODING_DECIMALS);
+  writer.writeEncodingTag(isLong ? ENCODING_LONG_DECIMALS : ENCODING_DECIMALS);
   if (isLong) {
     encodeTexts(
       values.map((value) => (value === null ? null : `${value.coefficient}e${value.scale}`)),
@@ -346,7 +346,7 @@ function decodeDecimals(reader: SectionReader, isLong: boolean): Datum[] {
 }
 
 function encodeDateTimes(values: readonly (DateTime | null)[], writer: SectionWriter): void {
-  writer.form(ENCODING_DATETIMES);
+  writer.writeEncodingTag(ENCODING_DATETIMES);
   writer.section(new Int32Array(values.map((value) => value?.date ?? -1)));
   writer.section(new Int32Array(values.map((value) => value?.repeatSeconds ?? 0)));
   writer.section(new Float64Array(values.map((value) => value?.micros ?? 0)));

@@ -72,7 +72,7 @@ export type SpillPurpose = 'sort' | 'join' | 'table' | 'loops';
 /** Temporary disk space for the operators of a statement. */
 export interface SpillSpace {
   /** Returns whether an operator that holds `heldBytes` should spill instead of allocating `moreBytes` more. */
-  isDue(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean;
+  shouldSpill(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean;
   /** Creates an empty file, which the caller must close. */
   create(): TemporaryFile;
 }

@@ -134,7 +134,8 @@ function adaptVariadicForBinaryStrings(
   };
 }
 
-interface RowByRowFunctionSpec extends Pick<ScalarSpec<readonly ArgumentKind[]>, 'name' | 'args' | 'optional' | 'traits'> {
+interface RowByRowFunctionSpec
+  extends Pick<ScalarSpec<readonly ArgumentKind[]>, 'name' | 'args' | 'optional' | 'traits'> {
   readonly result: FieldType;
   /** `argument` evaluates an argument, and returns undefined if it was omitted. */
   readonly evaluate: (context: EvaluationContext, argument: (index: number) => Datum | undefined) => Datum;

@@ -53,7 +53,8 @@ export function withMemoryCheck(name: string, position: number, argument: Compil
   const need = MEMORY_COSTS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
   if (need === undefined) return argument;
   return vectorizeUnary({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
-    if (value.length > MAX_UNCHECKED_LENGTH) checkMemoryFor(context.memory, need.bytes * countOccurrences(need.mark, value));
+    if (value.length > MAX_UNCHECKED_LENGTH)
+      checkMemoryFor(context.memory, need.bytes * countOccurrences(need.mark, value));
     return value;
   });
 }

@@ -29,12 +29,12 @@ export function readGeometry(bytes: Uint8Array): Geometry | undefined {
 
 export function writeWkb(shape: Shape): Uint8Array {
   scratch.clear(MAX_KEPT_SCRATCH_BYTES);
-  return new Uint8Array(writeShape(scratch, shape).written);
+  return new Uint8Array(writeShape(scratch, shape).writtenView);
 }
 
 export function writeGeometry({ srid, shape }: Geometry): Uint8Array {
   scratch.clear(MAX_KEPT_SCRATCH_BYTES);
-  return new Uint8Array(writeShape(scratch.u32le(srid), shape).written);
+  return new Uint8Array(writeShape(scratch.u32le(srid), shape).writtenView);
 }
 
 class WkbReader {

@@ -70,7 +70,7 @@ export class ChunkedJoin implements Operator {
   async #nextChunk(): Promise<JoinHashTable | undefined> {
     const table = new JoinHashTable(this.#right.output, this.#options, this.#context);
     this.#table = table;
-    while (table.length === 0 || this.#context.spill?.isDue('join', table.bytes, 0) !== true) {
+    while (table.length === 0 || this.#context.spill?.shouldSpill('join', table.bytes, 0) !== true) {
       const batch = await this.#right.next();
       if (batch === null) break;
       table.add(batch);
@@ -94,7 +94,7 @@ export class ChunkedJoin implements Operator {
           await yieldOrInterrupt(this.#context);
         }
       } else {
-        while (!probe.settle()) await yieldOrInterrupt(this.#context);
+        while (!probe.advanceWithoutOutput()) await yieldOrInterrupt(this.#context);
         if (isNullAware(kind)) markUnknownMatches(probe, this.#unknownMatchRows.slice(start, batch.length));
       }
       start += batch.length;

@@ -47,12 +47,12 @@ export class DistinctSpill {
    * Called after each batch is added to the aggregate. Spills the rows that it refused, or starts spilling if memory is
    * short.
    */
-  follow(batch: Batch): ValueOrPromise<void> {
+  afterBatch(batch: Batch): ValueOrPromise<void> {
     const { distinct, heldBytes = 0 } = this.#accumulator;
     const { spill } = this.#context;
     if (distinct === undefined || spill === undefined) return;
     if (this.#partitions !== undefined) return this.#add(batch, distinct.refused, this.#partitions);
-    if (!spill.isDue('table', heldBytes, 0)) return;
+    if (!spill.shouldSpill('table', heldBytes, 0)) return;
     distinct.close();
     this.#file = new BatchSpillFile(spill);
     const input = { types: [...this.#types, GROUP_ID_TYPE], keys: this.#args };
@@ -72,7 +72,7 @@ export class DistinctSpill {
   }
 
   /** Called at the end of the input, to feed the spilled rows to the aggregate. */
-  settle(): ValueOrPromise<void> {
+  aggregateSpilledRows(): ValueOrPromise<void> {
     return this.#partitions === undefined ? undefined : this.#aggregatePartitions(this.#partitions);
   }
 
@@ -82,7 +82,7 @@ export class DistinctSpill {
   }
 
   async #aggregatePartition(part: BlockReader): Promise<void> {
-    this.#accumulator.distinct?.reopen(this.#context);
+    this.#accumulator.distinct?.resetSeenValues(this.#context);
     const deeper = new DistinctSpill(this.#accumulator, this.#args, this.#types, this.#context, this.#spillLevel + 1);
     try {
       part.open();
@@ -90,10 +90,10 @@ export class DistinctSpill {
         const groups = Int32Array.from(batch.columns.at(-1)!.values as number[]);
         const rows = { length: batch.length, columns: batch.columns.slice(0, -1) };
         this.#accumulator.add(rows, groups, this.#context);
-        await deeper.follow(rows);
+        await deeper.afterBatch(rows);
         await yieldOrInterrupt(this.#context);
       }
-      await deeper.settle();
+      await deeper.aggregateSpilledRows();
     } finally {
       await deeper.close();
     }

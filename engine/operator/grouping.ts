@@ -42,9 +42,9 @@ export class Grouping {
   }
 
   /** Returns the group of each row. After `close`, rows with new keys get −1. */
-  assign(batch: Batch, context: EvaluationContext): Int32Array {
+  assignGroupIds(batch: Batch, context: EvaluationContext): Int32Array {
     const columns = this.#expressions.map((expression) => expression.evaluate(batch, context).values);
-    const groups = this.#groupIds.assign(columns, batch.length, !this.#rejectsNewGroups);
+    const groups = this.#groupIds.assignKeyIds(columns, batch.length, !this.#rejectsNewGroups);
     if (this.#rejectsNewGroups) return groups;
     const rows = firstRowsOfNewGroups(groups, this.#groupCount);
     if (rows.length === 0) return groups;
@@ -57,9 +57,9 @@ export class Grouping {
   }
 
   /** Returns the rows whose keys appear for the first time, in order. */
-  newRows(batch: Batch, context: EvaluationContext): number[] {
+  rowsWithNewKeys(batch: Batch, context: EvaluationContext): number[] {
     const known = this.count;
-    return firstRowsOfNewGroups(this.assign(batch, context), known);
+    return firstRowsOfNewGroups(this.assignGroupIds(batch, context), known);
   }
 }
 

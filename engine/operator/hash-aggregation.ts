@@ -93,20 +93,20 @@ export class HashAggregation implements Operator {
     if (this.#groupBy.length === 0) for (const accumulator of this.#accumulators) accumulator.reserve(1);
     const consumed = drainBatches(this.#input, this.#context, (batch) => this.#aggregateBatch(batch));
     return chain(
-      chain(consumed, () => forEachSequentially(this.#distinctSpills, (spill) => spill.settle())),
+      chain(consumed, () => forEachSequentially(this.#distinctSpills, (spill) => spill.aggregateSpilledRows())),
       () => this.#emitGroups(0),
     );
   }
 
   #aggregateBatch(batch: Batch): ValueOrPromise<void> {
     const isOneGroup = this.#groupBy.length === 0;
-    const groups = isOneGroup ? zeroGroupIds(batch.length) : this.#grouping.assign(batch, this.#context);
+    const groups = isOneGroup ? zeroGroupIds(batch.length) : this.#grouping.assignGroupIds(batch, this.#context);
     for (const accumulator of this.#accumulators) {
       if (!isOneGroup) accumulator.reserve(this.#grouping.count);
       if (isOneGroup && accumulator.addRows !== undefined) accumulator.addRows(batch.length);
       else accumulator.add(batch, groups, this.#context);
     }
-    const followed = forEachSequentially(this.#distinctSpills, (spill) => spill.follow(batch));
+    const followed = forEachSequentially(this.#distinctSpills, (spill) => spill.afterBatch(batch));
     if (isOneGroup) return followed;
     if (this.#spill === undefined) this.#trackMemory();
     else return chain(followed, () => this.#spill?.add(batch, groups));
@@ -119,7 +119,7 @@ export class HashAggregation implements Operator {
       this.#context.memory.consume(bytes - this.#trackedBytes);
       this.#trackedBytes = bytes;
     }
-    if (this.#context.spill?.isDue('table', bytes + this.#memoryBytes(), 0) !== true) return;
+    if (this.#context.spill?.shouldSpill('table', bytes + this.#memoryBytes(), 0) !== true) return;
     this.#grouping.close();
     this.#spill = new HashSpill(this.#context, this.#spillLevel, { types: this.#input.output, keys: this.#groupBy });
   }

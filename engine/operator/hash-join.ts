@@ -98,7 +98,7 @@ export class HashJoin implements Operator {
   #addBuildRows(batch: Batch, table: JoinHashTable): ValueOrPromise<void> {
     if (this.#spilledPartitions !== undefined) return this.#spilledPartitions.inputs[RIGHT]!.add(batch);
     const bytes = batchBytes(batch);
-    if (this.#context.spill?.isDue('join', table.bytes, bytes) !== true) {
+    if (this.#context.spill?.shouldSpill('join', table.bytes, bytes) !== true) {
       table.add(batch, bytes);
       return;
     }

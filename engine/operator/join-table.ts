@@ -53,7 +53,9 @@ export class JoinHashTable {
     this.#context = context;
     this.#leftFunctions = options.leftKeys.map((key) => groupKeyOf(key.type));
     this.#rightKeyFunctions = options.rightKeys.map((key) => groupKeyOf(key.type));
-    this.#nullRejectingKeys = options.rightKeys.flatMap((_, i) => (options.nullSafeKeys?.includes(i) === true ? [] : [i]));
+    this.#nullRejectingKeys = options.rightKeys.flatMap((_, i) =>
+      options.nullSafeKeys?.includes(i) === true ? [] : [i],
+    );
     this.#keyIds = new CompositeKeyDictionary(options.rightKeys.map((key) => key.type));
   }
 
@@ -72,7 +74,7 @@ export class JoinHashTable {
     this.#store.append(batch);
     this.#reserve(this.#store.length);
     const columns = this.#evaluateKeys(this.#options.rightKeys, batch);
-    const keys = this.#keyIds.assign(columns, batch.length, true);
+    const keys = this.#keyIds.assignKeyIds(columns, batch.length, true);
     for (let i = 0; i < batch.length; i++) {
       if (this.#hasNullKey(columns, i)) this.#recordNullKeyRow(columns, i, start + i);
       else this.#appendToChain(keys[i]!, start + i);
@@ -131,7 +133,7 @@ export class JoinHashTable {
   /** Returns the first candidate row for each row of a left batch, or −1. */
   probe(batch: Batch): Int32Array {
     const columns = this.#evaluateKeys(this.#options.leftKeys, batch);
-    const rows = this.#keyIds.assign(columns, batch.length, false);
+    const rows = this.#keyIds.assignKeyIds(columns, batch.length, false);
     for (let i = 0; i < rows.length; i++) {
       const key = rows[i]!;
       rows[i] = key < 0 || this.#hasNullKey(columns, i) ? -1 : (this.#chainHeads[key] ?? -1);
@@ -139,7 +141,7 @@ export class JoinHashTable {
     return rows;
   }
 
-  following(row: number): number {
+  nextInChain(row: number): number {
     return this.#nextInChain[row]!;
   }
 

@@ -33,7 +33,7 @@ export class CompositeKeyDictionary {
   /**
    * Returns the number of each row's key, which is 0 if there are no columns. New keys get −1 unless `canGrow` is set.
    */
-  assign(columns: readonly (readonly Datum[])[], length: number, canGrow: boolean): Int32Array {
+  assignKeyIds(columns: readonly (readonly Datum[])[], length: number, canGrow: boolean): Int32Array {
     let numbers = this.#dictionaries[0]?.assignIds(columns[0]!, length, canGrow) ?? new Int32Array(length);
     for (let c = 1; c < columns.length; c++) {
       const next = this.#dictionaries[c]!.assignIds(columns[c]!, length, canGrow);

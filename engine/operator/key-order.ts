@@ -88,7 +88,7 @@ export class KeyOrder {
    * Returns the head of each row, skipping a common string prefix of length `from`. Heads are comparable only for equal
    * `from`.
    */
-  heads(batch: Batch, from: number): Float64Array {
+  sortPrefixes(batch: Batch, from: number): Float64Array {
     const { column, type, descending } = this.#keys[0]!;
     const heads = newFloat64s(batch.length);
     this.#computeSortPrefixes(heads, batch.columns[column]!.values, type, from);

@@ -33,7 +33,7 @@ export function mergeRuns(
 /** Abbreviated keys skip the first `sharedLength` characters of strings. */
 export function rowOrder(order: KeyOrder, sharedLength: number): RowOrder<Batch> {
   return {
-    abbreviate: (batch) => order.heads(batch, sharedLength),
+    abbreviate: (batch) => order.sortPrefixes(batch, sharedLength),
     compare: (left, leftRow, right, rightRow) => (order.isExact ? 0 : order.compare(left, leftRow, right, rightRow)),
   };
 }

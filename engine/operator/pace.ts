@@ -28,7 +28,7 @@ export class TimeSlicer {
   }
 
   /** Returns the size of the next batch, based on the time that the previous one took. */
-  nextRows(): number {
+  nextBatchSize(): number {
     const nowMicros = this.#context.currentMicros();
     this.#batchSizer.record((nowMicros - this.#sliceStartMicros) / 1000);
     this.#sliceStartMicros = nowMicros;
@@ -47,7 +47,7 @@ export class TimeSlicer {
 
   #selectFrom(predicate: CompiledPredicate, batch: Batch, from: number, passing: number[]): ValueOrPromise<Selection> {
     for (let start = from; start < batch.length; ) {
-      const end = Math.min(batch.length, start + this.nextRows());
+      const end = Math.min(batch.length, start + this.nextBatchSize());
       for (const row of predicate.select(sliceBatch(batch, start, end), this.#context)) passing.push(start + row);
       start = end;
       const pause = this.pause();
@@ -67,10 +67,10 @@ export function timeSliced(input: Operator, context: EvaluationContext): Operato
  * condition sets a user variable that the select list reads.
  */
 export function oneRowAtATime(input: Operator): Operator {
-  return new SlicingOperator(input, { nextRows: () => 1, pause: () => undefined });
+  return new SlicingOperator(input, { nextBatchSize: () => 1, pause: () => undefined });
 }
 
-type Slicer = Pick<TimeSlicer, 'nextRows' | 'pause'>;
+type Slicer = Pick<TimeSlicer, 'nextBatchSize' | 'pause'>;
 
 /** An operator that splits the batches of its input, preserving the order. */
 class SlicingOperator extends ForwardingOperator {
@@ -96,7 +96,7 @@ class SlicingOperator extends ForwardingOperator {
   }
 
   #slice(batch: Batch, start: number): Batch {
-    this.#nextRowIndex = Math.min(batch.length, start + this.#slicer.nextRows());
+    this.#nextRowIndex = Math.min(batch.length, start + this.#slicer.nextBatchSize());
     this.#unfinishedBatch = this.#nextRowIndex < batch.length ? batch : null;
     return sliceBatch(batch, start, this.#nextRowIndex);
   }

@@ -59,7 +59,7 @@ export class HashJoinProbe {
   }
 
   /** Runs one step without returning its matches. Returns true at the end. */
-  settle(): boolean {
+  advanceWithoutOutput(): boolean {
     if (this.#probeRowIndex < this.#batch.length) this.#nextMatches();
     return this.#probeRowIndex >= this.#batch.length;
   }
@@ -69,7 +69,7 @@ export class HashJoinProbe {
     const lefts: number[] = [];
     const rights: number[] = [];
     const once = !this.#emitsJoinedRows && this.#options.residual === undefined;
-    const pairs = this.#slicer?.nextRows() ?? MAX_BATCH_ROWS;
+    const pairs = this.#slicer?.nextBatchSize() ?? MAX_BATCH_ROWS;
     while (this.#probeRowIndex < this.#batch.length && lefts.length < pairs) {
       if (this.#hashChainCursor < 0 || (!this.#emitsJoinedRows && this.matched[this.#probeRowIndex] === 1)) {
         this.#probeRowIndex++;
@@ -78,7 +78,7 @@ export class HashJoinProbe {
       }
       lefts.push(this.#probeRowIndex);
       rights.push(this.#hashChainCursor);
-      this.#hashChainCursor = once ? -1 : this.#table.following(this.#hashChainCursor);
+      this.#hashChainCursor = once ? -1 : this.#table.nextInChain(this.#hashChainCursor);
     }
     if (this.#options.kind === 'left') return this.#leftJoinOutput(lefts, rights);
     return lefts.length === 0 ? null : this.#applyResidualFilter(lefts, rights);

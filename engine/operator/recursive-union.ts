@@ -86,7 +86,7 @@ export class RecursiveUnion implements Operator {
   }
 
   #unseenRows(batch: Batch): Batch | undefined {
-    const rows = this.#seenRows.newRows(batch, this.#context);
+    const rows = this.#seenRows.rowsWithNewKeys(batch, this.#context);
     this.#context.memory.consume(this.#seenRows.bytes - this.#chargedBytes);
     this.#chargedBytes = this.#seenRows.bytes;
     return rows.length === 0 ? undefined : gatherBatch(batch, rows);

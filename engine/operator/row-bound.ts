@@ -19,7 +19,7 @@ export class TopNCutoff {
    * Returns the rows that may still be in the result, or undefined for all of them. The batch needs only the first
    * key's column.
    */
-  passing(batch: Batch): readonly number[] | undefined {
+  candidateRows(batch: Batch): readonly number[] | undefined {
     if (this.#cutoffRow === undefined) return undefined;
     return this.#cutoffRow.order.rowsUpToCutoff(batch, this.#cutoffRow.row);
   }

@@ -40,7 +40,7 @@ export class SpillableRowBuffer {
     if (this.#file !== undefined) return this.#write(this.#file, batch);
     const bytes = batchBytes(batch);
     const { memory, spill } = this.#context;
-    if (spill?.isDue('table', this.#chargedBytes, bytes) === true) {
+    if (spill?.shouldSpill('table', this.#chargedBytes, bytes) === true) {
       this.#file = new BatchSpillFile(spill);
       return this.#moveToDisk(this.#file, batch);
     }

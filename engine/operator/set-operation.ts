@@ -52,7 +52,7 @@ abstract class HashSetOperator implements Operator {
     return pullNextBatch(this.inputs[0]!, this.context, (batch) => {
       if (batch === null) return this.#nextSpilledBatch();
       const knownGroups = this.seen.count;
-      const groups = this.seen.assign(batch, this.context);
+      const groups = this.seen.assignGroupIds(batch, this.context);
       const found = selectRows(batch, this.select(groups, knownGroups));
       return chain(this.spillOrChargeMemory(batch, groups, 0), () => found);
     });
@@ -67,7 +67,7 @@ abstract class HashSetOperator implements Operator {
     const { bytes } = this.seen;
     this.context.memory.consume(bytes - this.#chargedBytes);
     this.#chargedBytes = bytes;
-    if (this.context.spill?.isDue('table', bytes, 0) !== true) return;
+    if (this.context.spill?.shouldSpill('table', bytes, 0) !== true) return;
     this.seen.close();
     const keyed = this.inputs.map(() => ({ types: this.output, keys: this.#columns }));
     this.#spill = new HashSpill(this.context, this.#spillLevel, ...keyed);
@@ -140,7 +140,7 @@ export class SetOperation extends HashSetOperator {
   override next(): ValueOrPromise<Batch | null> {
     if (this.#isHashTableBuilt) return super.next();
     const counted = drainBatches(this.inputs[1]!, this.context, (batch) => {
-      const groups = this.seen.assign(batch, this.context);
+      const groups = this.seen.assignGroupIds(batch, this.context);
       for (const group of groups) if (group >= 0) this.#rightRowCounts[group] = (this.#rightRowCounts[group] ?? 0) + 1;
       return this.spillOrChargeMemory(batch, groups, 1);
     });

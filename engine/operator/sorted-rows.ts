@@ -80,7 +80,7 @@ export class SortedRows {
       const middle = batch.length >> 1;
       return chain(this.add(sliceBatch(batch, 0, middle)), () => this.add(sliceBatch(batch, middle, batch.length)));
     }
-    if (this.#chargedBytes > 0 && this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
+    if (this.#chargedBytes > 0 && this.#context.spill?.shouldSpill('sort', this.#chargedBytes, bytes) === true) {
       return this.#spill().then(() => this.#bufferBatch(batch, bytes));
     }
     this.#bufferBatch(batch, bytes);
@@ -99,7 +99,7 @@ export class SortedRows {
     const rows = this.#store.view();
     const { order } = this.#sortKeyAppender;
     const prefix = order.sharedPrefix(rows);
-    const sorted = order.sort(rows, order.heads(rows, prefix.length));
+    const sorted = order.sort(rows, order.sortPrefixes(rows, prefix.length));
     this.#runs.push({ rows: this.#store.gather(sorted), prefix });
     this.#store = new RowStore(this.#sortKeyAppender.types);
   }

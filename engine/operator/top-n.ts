@@ -144,9 +144,9 @@ class TopRowsBuffer {
     const rows = this.#cutoff === undefined ? batch : this.#rowsBeforeCutoff(batch, this.#cutoff);
     if (rows.length === 0) return true;
     const bytes = batchBytes(rows);
-    if (this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
+    if (this.#context.spill?.shouldSpill('sort', this.#chargedBytes, bytes) === true) {
       this.#trimToLimit();
-      if (this.#context.spill.isDue('sort', this.#chargedBytes, bytes)) return false;
+      if (this.#context.spill.shouldSpill('sort', this.#chargedBytes, bytes)) return false;
     }
     this.#context.memory.consume(bytes);
     this.#chargedBytes += bytes;
@@ -159,7 +159,7 @@ class TopRowsBuffer {
   /** Returns the rows that sort before the bound. On a tie, the earlier row wins. */
   #rowsBeforeCutoff(batch: Batch, { row, head }: { readonly row: Batch; readonly head: number }): Batch {
     const { order } = this.#sortKeyAppender;
-    const heads = order.heads(batch, 0);
+    const heads = order.sortPrefixes(batch, 0);
     const { isExact } = order;
     const rows: number[] = [];
     for (let i = 0; i < heads.length; i++) {
@@ -174,7 +174,9 @@ class TopRowsBuffer {
     if (this.#isSorted) return;
     const rows = this.#store.view();
     const { order, types } = this.#sortKeyAppender;
-    const sorted = order.sort(rows, order.heads(rows, order.sharedPrefix(rows).length)).subarray(0, this.#rowLimit);
+    const sorted = order
+      .sort(rows, order.sortPrefixes(rows, order.sharedPrefix(rows).length))
+      .subarray(0, this.#rowLimit);
     const kept = new RowStore(types);
     kept.append(this.#store.gather(sorted));
     this.#releaseMemory(Math.floor(this.#chargedBytes * (1 - kept.length / rows.length)));
@@ -182,7 +184,7 @@ class TopRowsBuffer {
     this.#isSorted = true;
     if (kept.length < this.#rowLimit || kept.length === 0) return;
     const last = kept.slice(kept.length - 1, kept.length);
-    this.#cutoff = { row: last, head: order.heads(last, 0)[0]! };
+    this.#cutoff = { row: last, head: order.sortPrefixes(last, 0)[0]! };
     this.#sharedCutoff?.moveTo(order, last);
   }
 

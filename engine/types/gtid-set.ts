@@ -107,7 +107,7 @@ export class GtidSet {
   }
 
   /** Returns the largest transaction number of `source`, or 0 if there is none. */
-  last(source: string): bigint {
+  lastTransactionNumber(source: string): bigint {
     return this.#intervals.get(source)?.at(-1)?.[1] ?? 0n;
   }
 

@@ -117,7 +117,11 @@ class RecordSplitter {
     if (chunk !== undefined && text.length < this.#minRescanLength) return [];
     const records: JsonTextWithLine[] = [];
     let done = 0;
-    for (let at = indexOfPattern(NEXT_TOKEN, text, 0); at !== INCOMPLETE_VALUE; at = indexOfPattern(NEXT_TOKEN, text, done)) {
+    for (
+      let at = indexOfPattern(NEXT_TOKEN, text, 0);
+      at !== INCOMPLETE_VALUE;
+      at = indexOfPattern(NEXT_TOKEN, text, done)
+    ) {
       this.#line += countLines(text, done, at);
       done = at;
       const isRecord = this.#startsRecordAt(text, at);

@@ -43,7 +43,7 @@ export class JoinChain {
   }
 
   /** Attaches ON or USING to the most recently opened join. */
-  condition(on: Expression | undefined, using: readonly Identifier[], end: number): void {
+  attachCondition(on: Expression | undefined, using: readonly Identifier[], end: number): void {
     const operator = this.#operators.pop();
     assert(operator !== undefined, 'a join condition needs an open join');
     const right = this.#operands.pop()!;

@@ -105,7 +105,7 @@ export class HotRegions {
   }
 
   /** Records the traffic in a store heartbeat. Regions that the store leads but does not report count as idle. */
-  heard({ storeId, flow }: StoreHeartbeat, regions: RegionTree): void {
+  recordHeartbeat({ storeId, flow }: StoreHeartbeat, regions: RegionTree): void {
     if (flow === undefined) return;
     const reported = new Set<RegionId>();
     for (const region of flow.regions.slice(0, MAX_REGIONS_PER_STORE)) {
@@ -123,7 +123,7 @@ export class HotRegions {
   }
 
   /** Updates a hot region after its leader or its peers have changed. */
-  moved({ region, leader }: RegionInfo): void {
+  updatePlacement({ region, leader }: RegionInfo): void {
     const known = this.#regions.get(region.regionId);
     if (known === undefined) return;
     this.#setHotRegion(region.regionId, {
@@ -135,7 +135,7 @@ export class HotRegions {
   }
 
   /** Divides the rates of a region among the parts of its split. One of the parts has the region's id. */
-  split(parts: readonly Region[]): void {
+  splitRegionRates(parts: readonly Region[]): void {
     const whole = parts.map(({ regionId }) => this.#regions.get(regionId)).findLast((known) => known !== undefined);
     if (whole === undefined) return;
     for (const { regionId, range } of parts) {
@@ -170,7 +170,9 @@ export class HotRegions {
     const written = { bytes: flow.bytesWritten, keys: flow.keysWritten, requests: flow.writeRequests };
     const rates = { read: scaleFlowRate(read, perSecond), write: scaleFlowRate(written, perSecond) };
     const share =
-      known === undefined ? 1 : Math.max(known.isEstimated ? POST_SPLIT_REPORT_WEIGHT : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
+      known === undefined
+        ? 1
+        : Math.max(known.isEstimated ? POST_SPLIT_REPORT_WEIGHT : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
     const noise = known?.noise ?? 0;
     const difference = known === undefined ? 0 : Math.abs(leaderOnlyLoad(rates) - leaderOnlyLoad(known));
     const next: HotRegion = {

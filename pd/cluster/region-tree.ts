@@ -103,7 +103,7 @@ export class RegionTree {
    * Removes the regions in a range, so that the next heartbeat is accepted even if its epoch is older. Unsafe recovery
    * needs this.
    */
-  forget(range: KeyRange): void {
+  removeRange(range: KeyRange): void {
     for (const info of this.scan(range, Number.MAX_SAFE_INTEGER)) this.#remove(info);
   }
 
@@ -126,17 +126,17 @@ export class RegionTree {
   }
 
   /** Like `nextPeersOn`, for the regions that the store leads. */
-  leadersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
+  nextLeadersOn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
     return this.#stores.get(storeId)?.leaders.takeNext(limit) ?? [];
   }
 
   /** The number of regions for which this PD instance has received a heartbeat. */
-  get heardCount(): number {
+  get reportedCount(): number {
     return this.#reportedRegionCount;
   }
 
   /** True if the known regions cover the whole key space. */
-  get isWhole(): boolean {
+  get coversKeySpace(): boolean {
     return coversKeyRange(this.values(), { start: MIN_KEY });
   }
 

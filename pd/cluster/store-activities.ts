@@ -21,12 +21,12 @@ export class StoreActivities {
     { readonly regions: ReadonlySet<RegionId>; readonly heardAtMs: number }
   >();
 
-  get recent(): ReadonlyMap<StoreId, RecentActivity> {
+  get recentActivityByStore(): ReadonlyMap<StoreId, RecentActivity> {
     return this.#recentActivityByStore;
   }
 
   /** Records a report, and returns whether its rates count. */
-  heard(storeId: StoreId, last: StoreActivity, heardAtMs: number): boolean {
+  recordReport(storeId: StoreId, last: StoreActivity, heardAtMs: number): boolean {
     if (last.usedRegions.length === 0) this.#accessedRegionsByStore.delete(storeId);
     else this.#accessedRegionsByStore.set(storeId, { regions: new Set(last.usedRegions), heardAtMs });
     if (last.intervalMs < MIN_REPORT_INTERVAL_MS) return false;

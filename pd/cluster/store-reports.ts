@@ -20,8 +20,8 @@ export class StoreReports {
   /** The time at which the connection broke, for each disconnected store. */
   readonly #disconnectedAtMs = new Map<StoreId, number>();
 
-  heard(heartbeat: StoreHeartbeat, heardAtMs: number, heardAtWallMs: number): void {
-    this.connected(heartbeat.storeId);
+  recordHeartbeat(heartbeat: StoreHeartbeat, heardAtMs: number, heardAtWallMs: number): void {
+    this.markConnected(heartbeat.storeId);
     this.#reports.set(heartbeat.storeId, { heartbeat, heardAtMs, heardAtWallMs });
   }
 
@@ -30,7 +30,7 @@ export class StoreReports {
     return memoized(this.#reports, storeId, () => ({ heartbeat: undefined, heardAtMs: nowMs, heardAtWallMs: 0 }));
   }
 
-  connected(storeId: StoreId): void {
+  markConnected(storeId: StoreId): void {
     this.#disconnectedAtMs.delete(storeId);
   }
 
@@ -39,7 +39,7 @@ export class StoreReports {
   }
 
   /** Returns whether the store's connection broke and the store has not reconnected in time. */
-  isCutOff(storeId: StoreId, nowMs: number): boolean {
+  isDisconnected(storeId: StoreId, nowMs: number): boolean {
     const brokenAtMs = this.#disconnectedAtMs.get(storeId);
     return brokenAtMs !== undefined && nowMs - brokenAtMs >= RECONNECT_GRACE_MS;
   }

@@ -87,7 +87,7 @@ export class Recovery {
     this.#host = host;
     if (!this.isRunning) return;
     // The descriptors known to PD may be newer than the surviving replicas.
-    host.view().regions.forget(FULL_KEY_RANGE);
+    host.view().regions.removeRange(FULL_KEY_RANGE);
     this.#lastProgressAtMs = host.nowMs();
     this.#round = this.#newRound(this.#liveStoreIds());
   }
@@ -106,7 +106,7 @@ export class Recovery {
   }
 
   /** Handles a store heartbeat. Returns the store's orders, unless it has already responded in this round. */
-  heard(storeId: StoreId, inventory: StoreReplicaInventory | undefined): RecoveryOrders | undefined {
+  onStoreHeartbeat(storeId: StoreId, inventory: StoreReplicaInventory | undefined): RecoveryOrders | undefined {
     const round = this.#round ?? this.#lossAssessment?.round;
     if (round === undefined || !round.orders.has(storeId)) return undefined;
     if (inventory?.round === round.number) round.inventories.set(storeId, inventory);
@@ -128,7 +128,7 @@ export class Recovery {
    * Reports what abandoning these stores would lose. An empty list selects the unreachable stores that regions need for
    * a quorum. Throws PdError 'invalid-value' if a store is alive.
    */
-  losses(storeIds: readonly StoreId[]): DataLossReport {
+  assessDataLoss(storeIds: readonly StoreId[]): DataLossReport {
     if (this.isRunning) rejectPdRequest('a recovery is in progress: `recover --status` shows it');
     const lost = this.#validateLostStores(storeIds);
     const { stores } = this.#host.state();
@@ -142,7 +142,10 @@ export class Recovery {
     const view = this.#host.view();
     const waiting = pendingStores(round);
     if (waiting.length > 0) {
-      const waitingFor = waiting.map((storeId) => ({ ...describe(storeId), isSilent: isStoreUnavailable(view, storeId) }));
+      const waitingFor = waiting.map((storeId) => ({
+        ...describe(storeId),
+        isSilent: isStoreUnavailable(view, storeId),
+      }));
       return { ...none, waitingFor };
     }
     const regions = this.#lostRegions(planRecovery(round.inventories));
@@ -150,11 +153,11 @@ export class Recovery {
   }
 
   /**
-   * Abandons the stores and starts the recovery. Throws PdError unless `losses` has recently completed for the same
+   * Abandons the stores and starts the recovery. Throws PdError unless `assessDataLoss` has recently completed for the same
    * stores.
    */
   async begin(storeIds: readonly StoreId[]): Promise<void> {
-    const answer = this.losses(storeIds);
+    const answer = this.assessDataLoss(storeIds);
     const lost = answer.lostStores.map(({ storeId }) => storeId as StoreId);
     if (lost.length === 0) rejectPdRequest('there is nothing to recover: no store is lost');
     if (answer.waitingFor.length > 0) {
@@ -261,8 +264,8 @@ export class Recovery {
     }
     const { regions } = this.#host.view();
     for (const { region, from } of [...lead, ...shrink]) {
-      regions.forget(region.range);
-      regions.forget(from.region.range);
+      regions.removeRange(region.range);
+      regions.removeRange(from.region.range);
     }
     const lost = lostStoresOf([...lead, ...shrink], round.inventories);
     this.#round = this.#newRound([...round.orders.keys()], (storeId) => ({

@@ -59,7 +59,7 @@ export class Journal {
   }
 
   /**
-   * Reads the journal, which has no records in a new directory, and changes nothing. Call `begin` before the first
+   * Reads the journal, which has no records in a new directory, and changes nothing. Call `rotate` before the first
    * `append`. Rejects with DiskError.
    */
   static async open(disk: Disk, directory: string): Promise<OpenedJournal> {
@@ -73,16 +73,16 @@ export class Journal {
     return { journal: new Journal(disk, directory, number), rounds: newest?.rounds ?? [], damage };
   }
 
-  /** True if it is time to switch files with `begin`. */
-  get isFull(): boolean {
+  /** True if it is time to switch files with `rotate`. */
+  get needsRotation(): boolean {
     return this.#endOffset >= this.#compactionThresholdBytes;
   }
 
   /**
-   * Switches to the other file and writes `round`, which must hold the full state. After a failure, `begin` must be
+   * Switches to the other file and writes `round`, which must hold the full state. After a failure, `rotate` must be
    * called again before `append`.
    */
-  async begin(round: JournalRecord): Promise<void> {
+  async rotate(round: JournalRecord): Promise<void> {
     const number = this.#fileSequenceNumber + 1;
     const path = pathOf(this.#directory, number % 2);
     const header = encodeFileHeader(number);

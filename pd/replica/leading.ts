@@ -37,7 +37,7 @@ export class LeaderTimestampOracle extends DurableTimestampOracle {
   readonly #term: number;
 
   constructor(replica: Replica, clock: Clock) {
-    super(clock, tsoBoundInMap(replica.map), {
+    super(clock, tsoBoundInMap(replica.replicatedState), {
       save: (boundMs) => replica.write(tsoBoundChange(boundMs)),
       close: () => Promise.resolve(),
     });
@@ -48,7 +48,7 @@ export class LeaderTimestampOracle extends DurableTimestampOracle {
   /** Rejects with PdError 'unavailable' when this is no longer the leader of its term. */
   override getTsBatch(count: number): ValueOrPromise<Ts> {
     this.#replica.noteRequest();
-    if (this.#replica.term !== this.#term || !this.#replica.leads) return Promise.reject(notLeaderError());
+    if (this.#replica.term !== this.#term || !this.#replica.isServingLeader) return Promise.reject(notLeaderError());
     return super.getTsBatch(count);
   }
 }

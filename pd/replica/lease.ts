@@ -59,7 +59,7 @@ export class Lease {
   }
 
   /** Extends the lease after a majority has acknowledged a round of heartbeats. */
-  confirmed(context: Uint8Array): void {
+  onRenewalConfirmed(context: Uint8Array): void {
     if (context.byteLength !== READ_INDEX_CONTEXT_BYTES) return;
     const buffer = Buffer.from(context.buffer, context.byteOffset, context.byteLength);
     const term = buffer.readDoubleBE(0);
@@ -68,7 +68,7 @@ export class Lease {
     this.#term = term;
   }
 
-  handOver(): void {
+  revokeForTransfer(): void {
     this.#leaderTransferTerm = this.#node.term;
     this.#expiresAtMs = 0;
   }

@@ -53,7 +53,7 @@ export class MemberHealth {
     return this.latency.needsProbe(this.#peerSyncLatenciesMs());
   }
 
-  heard(memberId: number, report: MemberHealthReport): void {
+  recordPeerReport(memberId: number, report: MemberHealthReport): void {
     this.#peerHealthReports.set(memberId, report);
   }
 

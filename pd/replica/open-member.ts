@@ -134,7 +134,7 @@ export async function openMember(
   const statePath = `${directory}/cluster`;
   const { lone, record, journal, rounds } = await verifyMemberDirectory(disk, directory, beginning);
   const initialize = async (self: Member, first: JournalRecord, source?: string): Promise<OpenedMember> => {
-    await journal.begin(first);
+    await journal.rotate(first);
     await writeRecord(disk, directory, {
       format: BASELINE_FORMAT_VERSION,
       ...self,

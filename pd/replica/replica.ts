@@ -147,13 +147,13 @@ export class Replica {
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
-    await replica.#measureWriteLatency(() => options.journal.begin(replica.#fullStateRecord()));
+    await replica.#measureWriteLatency(() => options.journal.rotate(replica.#fullStateRecord()));
     replica.#tick();
     return replica;
   }
 
   /** The state that results from the entries applied on this member. */
-  get map(): SharedMap {
+  get replicatedState(): SharedMap {
     return this.#replicatedState;
   }
 
@@ -165,7 +165,7 @@ export class Replica {
     return this.#node.term;
   }
 
-  /** True if Raft considers this member the leader. It may have been deposed without knowing; see `leads`. */
+  /** True if Raft considers this member the leader. It may have been deposed without knowing; see `isServingLeader`. */
   get isLeader(): boolean {
     return this.#node.isLeader;
   }
@@ -177,11 +177,11 @@ export class Replica {
   /** The id of the leader known to this member, or 0 if there is none. */
   get leaderId(): number {
     const { lead } = this.#node;
-    return lead === this.memberId && !this.leads ? 0 : lead;
+    return lead === this.memberId && !this.isServingLeader ? 0 : lead;
   }
 
   /** True if this member is the leader, has applied all entries of earlier terms, and holds the lease. */
-  get leads(): boolean {
+  get isServingLeader(): boolean {
     return !this.#isClosed && this.#appliedTerm === this.#node.term && this.#lease.isHeld;
   }
 
@@ -215,7 +215,7 @@ export class Replica {
 
   /** The learners that have caught up and may be promoted to voters. */
   get readyLearners(): readonly number[] {
-    if (!this.leads || this.#node.hasPendingConfChange) return [];
+    if (!this.isServingLeader || this.#node.hasPendingConfChange) return [];
     const { progress } = this.#node.status();
     return this.#confState.learners.filter((id) => {
       const one = progress.get(id);
@@ -225,7 +225,7 @@ export class Replica {
 
   /** The members that have recently responded to this leader, including itself. */
   get activeMembers(): readonly number[] {
-    if (!this.leads) return [];
+    if (!this.isServingLeader) return [];
     const { progress } = this.#node.status();
     return [...progress].flatMap(([id, one]) =>
       id === this.memberId || (one.recentActive && one.match > 0) ? [id] : [],
@@ -235,7 +235,7 @@ export class Replica {
   /** `health` is the sender's report. Earlier versions send none. */
   receive(messages: readonly Message[], health?: MemberHealthReport): void {
     if (this.#isClosed) return;
-    if (health !== undefined && messages[0] !== undefined) this.health.heard(messages[0].from, health);
+    if (health !== undefined && messages[0] !== undefined) this.health.recordPeerReport(messages[0].from, health);
     const nowMs = this.#options.clock.monotonicMs();
     const mayVote = nowMs >= this.#mayVoteAfterMs;
     const { transport } = this.#options;
@@ -277,13 +277,14 @@ export class Replica {
     const heir = this.#confState.voters.find((id) => this.health.isHealthier(id) && this.#isCaughtUp(id));
     if (heir === undefined) return;
     this.#lastLeaderEvictionMs = nowMs;
-    void this.handOver(heir);
+    void this.transferLeadership(heir);
   }
 
   /** Appends a record that changes nothing. Only journal writes wait for it, so it delays no heartbeat. */
   #probeDisk(): void {
     const { journal } = this.#options;
-    if (this.#isReadyLoopRunning || this.#isClosed || this.#pendingDiskProbe !== undefined || journal.isFull) return;
+    if (this.#isReadyLoopRunning || this.#isClosed || this.#pendingDiskProbe !== undefined || journal.needsRotation)
+      return;
     const round = { hardState: this.#hardState, entries: [] };
     this.#pendingDiskProbe = this.#writeWithRetry(() => journal.append(round)).finally(() => {
       this.#pendingDiskProbe = undefined;
@@ -298,7 +299,7 @@ export class Replica {
    * Transfers the leadership to `memberId`, by default to the most up-to-date of the fit voters. Resolves when the
    * transfer has completed or timed out.
    */
-  async handOver(memberId?: number): Promise<void> {
+  async transferLeadership(memberId?: number): Promise<void> {
     if (!this.#node.isLeader || this.#isOnlyVoter) return;
     const { progress } = this.#node.status();
     const others = this.#confState.voters.filter(
@@ -307,7 +308,7 @@ export class Replica {
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
     const to = memberId ?? others.find((id) => this.health.worseDiskFaultOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
-    this.#lease.handOver();
+    this.#lease.revokeForTransfer();
     this.#tickAfter(1);
     this.#notifyListeners();
     this.#node.transferLeader(to);
@@ -345,7 +346,7 @@ export class Replica {
     const isIdle =
       this.#options.isOnNode !== true && this.#requestsSinceTick < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
     this.#requestsSinceTick = 0;
-    const isSteady = this.leads && this.#pendingProposals.size === 0;
+    const isSteady = this.isServingLeader && this.#pendingProposals.size === 0;
     this.#tickAfter(isSteady ? (isIdle ? IDLE_HEARTBEAT_TICKS : HEARTBEAT_TICKS) : 1);
     this.#startReadyLoop();
   }
@@ -409,7 +410,8 @@ export class Replica {
   }
 
   #propose(propose: () => StepOutcome): Promise<void> {
-    if (!this.leads || this.#pendingProposals.size >= MAX_PENDING_PROPOSALS) return Promise.reject(notLeaderError());
+    if (!this.isServingLeader || this.#pendingProposals.size >= MAX_PENDING_PROPOSALS)
+      return Promise.reject(notLeaderError());
     if (propose() !== 'ok') return Promise.reject(notLeaderError());
     const { lastIndex, term } = this.#node;
     return new Promise((resolve, reject) => {
@@ -439,7 +441,7 @@ export class Replica {
       this.#apply(ready);
       this.#node.advance();
       this.#notifyListeners();
-      if (this.#options.journal.isFull) await this.#compactJournal();
+      if (this.#options.journal.needsRotation) await this.#compactJournal();
     }
   }
 
@@ -468,7 +470,7 @@ export class Replica {
   async #compactJournal(): Promise<void> {
     const { index } = this.#newestSnapshot();
     this.#storage.compact(Math.max(this.#storage.firstIndex() - 1, index - RETAINED_LOG_ENTRIES));
-    await this.#writeWithRetry(() => this.#options.journal.begin(this.#fullStateRecord()));
+    await this.#writeWithRetry(() => this.#options.journal.rotate(this.#fullStateRecord()));
   }
 
   /** Returns a snapshot at the applied index. An older one might not include the member that needs it. */
@@ -530,7 +532,7 @@ export class Replica {
       this.#appliedIndex = snapshot.index;
     }
     for (const entry of committedEntries) this.#applyEntry(entry);
-    for (const { requestContext } of readStates) this.#lease.confirmed(requestContext);
+    for (const { requestContext } of readStates) this.#lease.onRenewalConfirmed(requestContext);
     if (!this.#node.isLeader && this.#pendingProposals.size > 0) this.#rejectPendingProposals('the leader has changed');
   }
 

@@ -119,7 +119,9 @@ export class ReplicatedPd {
     let replica: Replica | undefined;
     const heardAt = new Map<number, string>();
     const transport = connect(
-      (id) => membersInMap(replica?.map ?? new Map()).find((one) => one.memberId === id)?.address ?? heardAt.get(id),
+      (id) =>
+        membersInMap(replica?.replicatedState ?? new Map()).find((one) => one.memberId === id)?.address ??
+        heardAt.get(id),
     );
     const { memberId } = self;
     replica = await Replica.start({ clock, timers, random, memberId, journal, rounds, transport, isOnNode, logger });
@@ -128,17 +130,19 @@ export class ReplicatedPd {
 
   /** Undefined until the group's first leader has created the cluster and this member has applied that entry. */
   get clusterId(): bigint | undefined {
-    return clusterIdInMap(this.replica.map);
+    return clusterIdInMap(this.replica.replicatedState);
   }
 
   /** The PlacementDriver, or undefined if this member is not the leader. */
-  get driver(): PlacementDriver | undefined {
-    return this.#pd !== undefined && this.replica.term === this.#term && this.replica.leads ? this.#pd : undefined;
+  get placementDriver(): PlacementDriver | undefined {
+    return this.#pd !== undefined && this.replica.term === this.#term && this.replica.isServingLeader
+      ? this.#pd
+      : undefined;
   }
 
   /** The active feature version, or 0 while none is stored. */
   get featureVersion(): number {
-    return featureVersionInMap(this.replica.map);
+    return featureVersionInMap(this.replica.replicatedState);
   }
 
   /** Handles Raft messages from the member at `address`, which supports `featureVersion`. */
@@ -165,7 +169,7 @@ export class ReplicatedPd {
   }
 
   get members(): readonly MemberState[] {
-    const { map, members } = this.replica;
+    const { replicatedState: map, members } = this.replica;
     return membersInMap(map).map((member) => {
       const { memberId } = member;
       const isKnown = memberId === this.self.memberId || hasStarted(map, memberId);
@@ -181,7 +185,7 @@ export class ReplicatedPd {
 
   /** Returns whether a member was permanently removed. */
   isRemoved(memberId: number): boolean {
-    return isRemoved(this.replica.map, memberId);
+    return isRemoved(this.replica.replicatedState, memberId);
   }
 
   /**
@@ -189,7 +193,7 @@ export class ReplicatedPd {
    * if this member is not the leader, and 'invalid-value' if a voter has the name or address.
    */
   async addMember(name: string, address: string): Promise<Member> {
-    if (this.driver === undefined) throw notLeaderError();
+    if (this.placementDriver === undefined) throw notLeaderError();
     const { members } = this;
     const taken = members.find((member) => member.name === name || member.address === address);
     if (taken !== undefined && !taken.isLearner) {
@@ -210,14 +214,14 @@ export class ReplicatedPd {
    * leadership and rejects, so that the caller retries on the new leader.
    */
   async removeMember(memberId: number): Promise<void> {
-    if (this.driver === undefined) throw notLeaderError();
+    if (this.placementDriver === undefined) throw notLeaderError();
     const { members } = this;
     const member = members.find((one) => one.memberId === memberId);
     if (member === undefined) rejectPdRequest(`no member has the id ${memberId}`);
     if (!member.isLearner && members.filter(({ isLearner }) => !isLearner).length === 1)
       rejectPdRequest(`cannot remove ${member.name}: it is the only placement driver`);
     if (memberId === this.self.memberId) {
-      await this.handOver();
+      await this.transferLeadership();
       throw notLeaderError();
     }
     await this.replica.changeMember('RemoveNode', memberId, memberRemoval(memberId));
@@ -225,21 +229,21 @@ export class ReplicatedPd {
   }
 
   /** Tries to transfer the leadership. Rejects with PdError 'invalid-value' if `memberId` is not a fit voter. */
-  async handOver(memberId?: number): Promise<void> {
+  async transferLeadership(memberId?: number): Promise<void> {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
       rejectPdRequest(`cannot transfer the PD leadership: no voting member has the id ${memberId}`);
     const trouble = memberId === undefined ? undefined : this.replica.health.worseDiskFaultOf(memberId);
     if (trouble !== undefined)
       rejectPdRequest(`cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`);
-    await this.replica.handOver(memberId);
+    await this.replica.transferLeadership(memberId);
   }
 
   /** Transfers the leadership, if this member has it, and stops the member. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await this.replica.handOver();
+    await this.replica.transferLeadership();
     this.#maintenance.close();
     this.#healthChecks.close();
     this.#stopLeading();
@@ -260,7 +264,7 @@ export class ReplicatedPd {
     const nowMs = env.clock.monotonicMs();
     if (this.replica.leaderId === this.#leaderTransferTarget)
       [this.#leaderTransferTarget, this.#nextAffinityMoveMs] = [undefined, 0];
-    const home = this.driver?.admin.pdHome;
+    const home = this.placementDriver?.admin.preferredPdLeader;
     if (home === undefined || home === this.#address || nowMs < this.#nextAffinityMoveMs) return;
     const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
     if (member === undefined || !this.replica.activeMembers.includes(member.memberId)) return;
@@ -268,7 +272,7 @@ export class ReplicatedPd {
     logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
     this.#nextAffinityMoveMs = nowMs + LEADER_TRANSFER_RETRY_MS;
     this.#leaderTransferTarget = member.memberId;
-    await this.replica.handOver(member.memberId);
+    await this.replica.transferLeadership(member.memberId);
   }
 
   async #measureFreeDiskSpace(): Promise<void> {
@@ -280,7 +284,7 @@ export class ReplicatedPd {
   }
 
   #onLeadershipChange(): void {
-    const { leads, term } = this.replica;
+    const { isServingLeader: leads, term } = this.replica;
     if (this.#term !== 0 && (term !== this.#term || !this.replica.isLeader)) this.#stopLeading();
     if (!leads || this.#term !== 0 || this.#isClosed) return;
     this.#term = term;
@@ -293,7 +297,7 @@ export class ReplicatedPd {
   async #startLeading(term: number): Promise<void> {
     const { env, logger, schedule } = this.#options;
     const replica = this.replica;
-    let state = stateInMap(replica.map);
+    let state = stateInMap(replica.replicatedState);
     if (state === undefined) {
       state = newClusterState(newClusterId(env.random), env.clock.nowMs());
       await replica.write({ put: Object.fromEntries(mapOfState(state)) });
@@ -301,7 +305,7 @@ export class ReplicatedPd {
     const tooNew = whyTooNew('the cluster', state.featureVersion);
     if (tooNew !== undefined) throw new ConfigError(tooNew);
     const oracle = new LeaderTimestampOracle(replica, env.clock);
-    await oracle.extend();
+    await oracle.extendUpperBound();
     await this.#pendingStepDown;
     if (this.#term !== term || this.#isClosed) return;
     const file = new RegionFile(env.disk, env.timers, `${this.#options.directory}/regions`, state.bootstrapRegion);
@@ -370,12 +374,13 @@ export class ReplicatedPd {
     this.#onLeadershipChange();
     await this.#recordFeatureVersion();
     await this.#moveLeaderNearClients();
-    if (this.driver === undefined) return;
+    if (this.placementDriver === undefined) return;
     const [learner] = this.replica.readyLearners;
     if (learner !== undefined) await this.replica.changeMember('AddNode', learner, {}).catch(reportIfBug);
     const { members } = this;
     for (const memberId of this.replica.activeMembers) {
-      const isNew = !hasStarted(this.replica.map, memberId) && members.some((one) => one.memberId === memberId);
+      const isNew =
+        !hasStarted(this.replica.replicatedState, memberId) && members.some((one) => one.memberId === memberId);
       if (isNew) await this.replica.write(memberStartedChange(memberId)).catch(reportIfBug);
     }
     const self = members.find(({ memberId }) => memberId === this.self.memberId);

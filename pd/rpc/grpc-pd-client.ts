@@ -67,7 +67,7 @@ export class GrpcPdClient implements PdClient {
     this.#safePoints = new GcStateApiClient(this.#call);
     this.#tso = new TsoStream(leader, timers, header);
     this.#heartbeats = new HeartbeatStream({
-      open: () => leader.current.service.regionHeartbeat(),
+      open: () => leader.leaderConnection.service.regionHeartbeat(),
       isThere: () =>
         this.isBootstrapped().then(
           () => true,
@@ -76,7 +76,7 @@ export class GrpcPdClient implements PdClient {
       timers,
       header,
     });
-    leader.onLeaderChange(() => this.#heartbeats.moved());
+    leader.onLeaderChange(() => this.#heartbeats.onLeaderChange());
   }
 
   /** Tries all endpoints until one responds, without a time limit. Rejects if a server is not a PD. */
@@ -86,12 +86,12 @@ export class GrpcPdClient implements PdClient {
 
   /** The host:port of the last known leader. */
   get leaderAddress(): string {
-    return this.#leader.current.address;
+    return this.#leader.leaderConnection.address;
   }
 
   /** Calls the PD leader directly if it is in this process. */
   getTs(): ValueOrPromise<Ts> {
-    const ts = this.#ownMember?.driver?.getTs();
+    const ts = this.#ownMember?.placementDriver?.getTs();
     if (ts === undefined) return this.#tso.getTs();
     if (!isPromise(ts)) return ts;
     // The leader has to save a new bound first. The stream has the timeout for that wait, and follows a new leader.
@@ -291,7 +291,10 @@ function statisticsFromProto(region: pdpb.Region): RegionStatistics {
   };
 }
 
-function regionWithLeaderFromProto({ region, leader }: pdpb.RegionResponse | pdpb.GetRegionResponse): RegionWithLeader | undefined {
+function regionWithLeaderFromProto({
+  region,
+  leader,
+}: pdpb.RegionResponse | pdpb.GetRegionResponse): RegionWithLeader | undefined {
   if (region === undefined) return undefined;
   const isLed = leader !== undefined && leader.id !== 0n;
   return { region: regionFromProto(region), leader: isLed ? peerFromProto(leader) : undefined };

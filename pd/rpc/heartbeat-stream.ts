@@ -52,7 +52,7 @@ export class HeartbeatStream {
   }
 
   /** Switches to a new PD leader, which has no heartbeats of the regions yet. */
-  moved(): void {
+  onLeaderChange(): void {
     if (this.#isClosed) return;
     const call = this.#call;
     this.#call = undefined;

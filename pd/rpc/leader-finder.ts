@@ -24,7 +24,7 @@ export interface LeaderFinderOptions extends RpcContext {
   /** If the cluster id is given, `connect` does not wait for a response. */
   readonly clusterId?: bigint | undefined;
   /** The PD member in this process, if it is a node. */
-  readonly ownMember?: Pick<ReplicatedPd, 'driver' | 'members'> | undefined;
+  readonly ownMember?: Pick<ReplicatedPd, 'placementDriver' | 'members'> | undefined;
 }
 
 export type PdService = ServiceClient<typeof pdpb.PDDefinition>;
@@ -124,7 +124,7 @@ export class LeaderFinder {
     return this.#clusterId;
   }
 
-  get current(): PdConnection {
+  get leaderConnection(): PdConnection {
     return this.#leaderConnection;
   }
 
@@ -134,7 +134,7 @@ export class LeaderFinder {
   }
 
   /** True if no leader has been found for a while. Calls then fail immediately, and the caller may retry. */
-  get isLost(): boolean {
+  get isLeaderless(): boolean {
     return (
       this.#pendingLeaderSearch !== undefined &&
       this.#options.clock.monotonicMs() - this.#searchingSinceMs > NO_LEADER_TIMEOUT_MS
@@ -184,7 +184,7 @@ export class LeaderFinder {
     this.refresh();
     for (;;) {
       if (this.#isClosed) throw new PdError('unavailable', 'the PD client is closed');
-      if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
+      if (this.isLeaderless) throw new PdError('unavailable', 'PD has no leader');
       const link = this.#leaderConnection;
       try {
         const call = request(link.service, { timeoutMs: endMs + longPollMs - clock.monotonicMs() }, link);
@@ -208,7 +208,11 @@ export class LeaderFinder {
   }
 
   /** Returns the call's response. Rejects with 'unavailable' if the leader changes first. */
-  async #rejectOnLeaderChange<Response>(link: PdConnection, call: Promise<Response>, silenceMs: number): Promise<Response> {
+  async #rejectOnLeaderChange<Response>(
+    link: PdConnection,
+    call: Promise<Response>,
+    silenceMs: number,
+  ): Promise<Response> {
     if (!this.hasMultipleMembers) return await call;
     const watch = this.#options.timers.after(silenceMs, () => void this.reportFailure(link));
     let moved = (): void => undefined;

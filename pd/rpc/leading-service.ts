@@ -65,7 +65,7 @@ export class LeaderForwardingService {
 
   /** Returns the handler of a call, or undefined if this member is not the leader. */
   #findHandler(name: string): unknown {
-    const { driver } = this.#member;
+    const { placementDriver: driver } = this.#member;
     if (driver === undefined) return undefined;
     if (driver !== this.#pdOfCachedHandlers) {
       this.#pdOfCachedHandlers = driver;

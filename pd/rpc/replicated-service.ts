@@ -70,7 +70,7 @@ function membershipOf(member: ReplicatedPd): PdMembership {
       return member.replica.term;
     },
     get txnSafePoint() {
-      return stateInMap(member.replica.map)?.gc.txnSafePoint ?? NO_TS;
+      return stateInMap(member.replica.replicatedState)?.gc.txnSafePoint ?? NO_TS;
     },
   };
 }
@@ -175,7 +175,7 @@ function addMemberChanges(
     moveLeader: (request) =>
       atLeader(
         async () => {
-          await pd.handOver(Number(request.targetID));
+          await pd.transferLeadership(Number(request.targetID));
           return { header: etcdHeader(group) };
         },
         (leader) => leader.client(etcdserverpb.MaintenanceDefinition).moveLeader(request, MEMBERSHIP_CALL_OPTIONS),
@@ -191,7 +191,7 @@ function addMemberChanges(
     const endMs = clock.monotonicMs() + MEMBERSHIP_CHANGE_DEADLINE_MS;
     for (;;) {
       try {
-        return pd.driver === undefined ? await there(leading.leader) : await here();
+        return pd.placementDriver === undefined ? await there(leading.leader) : await here();
       } catch (error) {
         const refusal = asRpcError(error);
         if (refusal.code !== 'unavailable' || clock.monotonicMs() >= endMs) throw refusal;

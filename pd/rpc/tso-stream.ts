@@ -60,7 +60,7 @@ export class TsoStream {
         ? 'closed'
         : this.#unsentRequests.length >= MAX_WAITERS
           ? 'too many requests are waiting for timestamps'
-          : this.#isAwaitingRetry && this.#leader.isLost && 'PD has no leader';
+          : this.#isAwaitingRetry && this.#leader.isLeaderless && 'PD has no leader';
       if (refusal !== false) {
         reject(new PdError('unavailable', refusal));
         return;
@@ -98,7 +98,7 @@ export class TsoStream {
   }
 
   #connect(): TsoCall {
-    this.#link = this.#leader.current;
+    this.#link = this.#leader.leaderConnection;
     const call = this.#link.channel.directCall(pdpb.PDDefinition, 'tso', this.#timers);
     call.onMessage((response) => this.#onResponse(call, response));
     call.onClose((error) => this.#onStreamError(call, error?.message ?? 'the stream has ended'));
@@ -149,7 +149,7 @@ export class TsoStream {
   /** Waits until a leader is found, plus a short delay if it is the same one that just failed. */
   async #waitBeforeRetry(link: PdConnection): Promise<void> {
     await this.#leader.reportFailure(link);
-    if (link === this.#leader.current) await pause(this.#timers, RETRY_MS);
+    if (link === this.#leader.leaderConnection) await pause(this.#timers, RETRY_MS);
   }
 
   #rejectWaiters(message: string): void {

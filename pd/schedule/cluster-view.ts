@@ -36,7 +36,7 @@ export interface LoadSplitTrialsView {
   /** Returns a trial that overlaps the range. */
   find(range: KeyRange): Readonly<LoadSplitTrial> | undefined;
   /** Returns whether the range may be split for load. */
-  admits(range: KeyRange): boolean;
+  canStartTrial(range: KeyRange): boolean;
 }
 
 /** What PD knows from its configuration and from heartbeats. */
@@ -73,7 +73,7 @@ export interface ClusterView extends ObservedCluster {
 const MIN_REPORTED_REGION_RATIO = 0.8;
 
 export function hasEnoughHeartbeats({ regions }: ClusterView): boolean {
-  return regions.heardCount >= MIN_REPORTED_REGION_RATIO * regions.size;
+  return regions.reportedCount >= MIN_REPORTED_REGION_RATIO * regions.size;
 }
 
 /** Leaders are not moved for this long after a split, because the stores are still busy with the new regions. */
@@ -89,7 +89,9 @@ export const MAX_RECENT_SPLIT_MS = 60_000;
 export function isRecentlySplit({ splits, splitRunMs, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits.get(regionId);
   if (splitAtMs === undefined) return false;
-  return nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_SERIES_GAP_MS), MAX_RECENT_SPLIT_MS);
+  return (
+    nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_SERIES_GAP_MS), MAX_RECENT_SPLIT_MS)
+  );
 }
 
 /**

@@ -87,8 +87,8 @@ export class Coordinator {
   }
 
   onStoreHeartbeat({ storeId, activity }: StoreHeartbeat, nowMs: number): void {
-    if (activity === undefined || !this.#activities.heard(storeId, activity, nowMs)) return;
-    this.#leaderPreferences.claimed(storeId, leaderDemandOf(this.#activities, storeId), nowMs);
+    if (activity === undefined || !this.#activities.recordReport(storeId, activity, nowMs)) return;
+    this.#leaderPreferences.recordDemand(storeId, leaderDemandOf(this.#activities, storeId), nowMs);
   }
 
   /** The address of the node that should lead PD, as of the last tick. */
@@ -98,7 +98,7 @@ export class Coordinator {
 
   /** Keeps leader affinity from undoing at once what an administrator has asked for. */
   recordAdminPlacement(regionId: RegionId, nowMs: number): void {
-    this.#leaderPreferences.moved(regionId, 'admin', nowMs);
+    this.#leaderPreferences.recordLeaderMove(regionId, 'admin', nowMs);
   }
 
   onRegionsSplit(regions: readonly Region[], nowMs: number): void {
@@ -114,13 +114,13 @@ export class Coordinator {
       if (region.range.start >= range.start) this.#droppedRangeBoundaries.set(region.range.start, true);
   }
 
-  /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
+  /** True if an operator has ended while more work was waiting, so that `runBusySchedulers` should run before the next tick. */
   get hasMoreWork(): boolean {
     return this.#hasMoreWork;
   }
 
   /** Runs the busy schedulers between ticks. Returns the instructions to send. */
-  feed(view: ClusterView): RegionInstruction[] {
+  runBusySchedulers(view: ClusterView): RegionInstruction[] {
     this.#hasMoreWork = false;
     if (!hasEnoughHeartbeats(view)) return [];
     const heldBack = this.operators.hasDeferredTransfers ? this.operators.tick(view) : [];
@@ -255,9 +255,9 @@ export class Coordinator {
     // A leader that is held on its store leaves only because the store lacks CPU time or disk space.
     const lacksSpace =
       name === 'balance-region' && info !== undefined && this.#leaderPreferences.pinReason(view, info) !== undefined;
-    if (name === 'leader-affinity') this.#leaderPreferences.moved(plan.regionId, 'affinity', view.nowMs);
+    if (name === 'leader-affinity') this.#leaderPreferences.recordLeaderMove(plan.regionId, 'affinity', view.nowMs);
     else if (name === 'balance-hot-region' || lacksSpace)
-      this.#leaderPreferences.moved(plan.regionId, 'relief', view.nowMs);
+      this.#leaderPreferences.recordLeaderMove(plan.regionId, 'relief', view.nowMs);
   }
 
   #schedule(view: ClusterView): void {

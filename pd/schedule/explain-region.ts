@@ -71,7 +71,7 @@ export function explainRegion(view: ClusterView, info: RegionInfo): readonly Sch
 
 /** Returns the reason why PD cannot schedule the region at all, if there is one. */
 function whyNotScheduled(view: ClusterView, info: RegionInfo): SchedulingReason | undefined {
-  const { heardCount, size } = view.regions;
+  const { reportedCount: heardCount, size } = view.regions;
   const missing = info.region.peers.filter(({ storeId }) => isStoreUnavailable(view, storeId));
   if (!hasMajority(info.region, (storeId) => !isStoreUnavailable(view, storeId))) {
     const stores = missing.map(({ storeId }) => storeText(view, storeId)).join(', ');
@@ -126,14 +126,19 @@ export function explainReplicas(view: ClusterView, info: RegionInfo): readonly S
   });
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
-  if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: describeLeaderRuleViolation(view, info, rules) }];
+  if (misfits > 0)
+    return [{ about: 'replicas', verdict: 'waiting', text: describeLeaderRuleViolation(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
   const kept = isSingleUnconstrainedRule(rules) ? '' : `; the rules are ${rules.map(describeRule).join('; ')}`;
   return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
 /** Describes a region whose replicas are placed correctly but whose leader violates the rules and cannot be moved. */
-function describeLeaderRuleViolation(view: ClusterView, { leader, region }: RegionInfo, rules: readonly PlacementRule[]): string {
+function describeLeaderRuleViolation(
+  view: ClusterView,
+  { leader, region }: RegionInfo,
+  rules: readonly PlacementRule[],
+): string {
   const refusals = region.peers.flatMap(({ storeId }) => {
     const store = view.stores.get(storeId);
     if (store === undefined || storeId === leader?.storeId) return [];
@@ -194,7 +199,9 @@ export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRej
   switch (refusal) {
     case 'not-serving':
       if (seen.store.state === 'offline') return 'is being emptied';
-      return storeFailureReason(seen) === undefined ? `has been silent for ${durationText(seen.silentMs)}` : 'has failed';
+      return storeFailureReason(seen) === undefined
+        ? `has been silent for ${durationText(seen.silentMs)}`
+        : 'has failed';
     case 'troubled':
       return `is in trouble (${storeFaultsOf(view, seen)
         .map(({ kind }) => kind)

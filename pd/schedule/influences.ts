@@ -22,12 +22,12 @@ export class PendingOperatorInfluences {
   readonly #byStore = new Map<StoreId, StoreLoadDelta>();
   readonly #influenceByOperator = new Map<Operator, RecordedOperatorInfluence>();
 
-  on(storeId: StoreId): StoreLoadDelta {
+  influenceOn(storeId: StoreId): StoreLoadDelta {
     return this.#byStore.get(storeId) ?? ZERO_LOAD_DELTA;
   }
 
   /** Updates an operator's influence after it started, advanced a step, or its region changed leader. */
-  count(operator: Operator, leader: StoreId | undefined): void {
+  updateInfluence(operator: Operator, leader: StoreId | undefined): void {
     const counted = this.#influenceByOperator.get(operator);
     if (counted?.at === operator.at && counted.leader === leader) return;
     if (counted !== undefined) this.#applyStoreChanges(counted.changes, -1);
@@ -36,7 +36,7 @@ export class PendingOperatorInfluences {
     this.#influenceByOperator.set(operator, { at: operator.at, leader, changes });
   }
 
-  forget(operator: Operator): void {
+  removeOperator(operator: Operator): void {
     const counted = this.#influenceByOperator.get(operator);
     if (counted !== undefined) this.#applyStoreChanges(counted.changes, -1);
     this.#influenceByOperator.delete(operator);
@@ -44,7 +44,7 @@ export class PendingOperatorInfluences {
 
   #applyStoreChanges(changes: readonly StoreChange[], sign: 1 | -1): void {
     for (const { storeId, leaders, peers, bytes } of changes) {
-      const old = this.on(storeId);
+      const old = this.influenceOn(storeId);
       this.#byStore.set(storeId, {
         leaders: old.leaders + sign * leaders,
         peers: old.peers + sign * peers,

@@ -66,7 +66,7 @@ export class OperatorController {
   }
 
   /** The running operators. */
-  get running(): readonly OperatorRecord[] {
+  get runningOperators(): readonly OperatorRecord[] {
     return [...this.#operators.values()].map(recordOf);
   }
 
@@ -87,13 +87,13 @@ export class OperatorController {
     const current = this.#operators.get(plan.regionId);
     if (current !== undefined && current.priority >= operator.priority) return false;
     const peerSteps = plan.steps.filter((step) => step.kind === 'add-learner' || step.kind === 'remove-peer');
-    if (plan.kind !== 'admin' && !peerSteps.every(({ kind, peer }) => this.limits.admits(kind, peer.storeId, view)))
+    if (plan.kind !== 'admin' && !peerSteps.every(({ kind, peer }) => this.limits.hasTokens(kind, peer.storeId, view)))
       return false;
     if (current !== undefined) this.#finishOperator(current, 'replaced');
     for (const { kind, peer } of peerSteps) this.limits.charge(kind, peer.storeId, operator.weightBytes, view);
     this.#operators.set(plan.regionId, operator);
     this.#counts[plan.kind]++;
-    this.#influences.count(operator, info.leader?.storeId);
+    this.#influences.updateInfluence(operator, info.leader?.storeId);
     return true;
   }
 
@@ -123,7 +123,7 @@ export class OperatorController {
       operator.stepSinceMs = nowMs;
       operator.sentAtMs = Number.NEGATIVE_INFINITY;
     }
-    this.#influences.count(operator, info.leader?.storeId);
+    this.#influences.updateInfluence(operator, info.leader?.storeId);
     const { step } = operator;
     if (step === undefined) {
       this.#finishOperator(operator, 'success');
@@ -170,13 +170,13 @@ export class OperatorController {
   }
 
   /** Returns the steps that the region's operator has not completed yet. */
-  remainingSteps(regionId: RegionId): Operator['rest'] {
-    return this.#operators.get(regionId)?.rest ?? [];
+  remainingSteps(regionId: RegionId): Operator['remainingSteps'] {
+    return this.#operators.get(regionId)?.remainingSteps ?? [];
   }
 
   /** Returns the changes that all running operators will still make on the store. */
   influenceOn(storeId: StoreId): StoreLoadDelta {
-    return this.#influences.on(storeId);
+    return this.#influences.influenceOn(storeId);
   }
 
   /** Ends an operator. The two operators of a merge end together. */
@@ -185,7 +185,7 @@ export class OperatorController {
     operator.state = state;
     this.#operators.delete(regionId);
     this.#leaderTransfers.delete(regionId);
-    this.#influences.forget(operator);
+    this.#influences.removeOperator(operator);
     this.#counts[kind]--;
     this.#records.set(regionId, recordOf(operator));
     const other = partner === undefined ? undefined : this.#operators.get(partner);

@@ -70,7 +70,7 @@ export class Operator {
     return PRIORITIES[this.plan.kind];
   }
 
-  get rest(): readonly OperatorStep[] {
+  get remainingSteps(): readonly OperatorStep[] {
     return this.plan.steps.slice(this.at);
   }
 
@@ -103,7 +103,7 @@ export function remainingStoreChanges(operator: Operator, leader: StoreId | unde
     changes.push({ storeId, leaders, peers, bytes: peers * operator.weightBytes });
   };
   let leadingStore = leader;
-  for (const step of operator.rest) {
+  for (const step of operator.remainingSteps) {
     if (step.kind === 'add-learner') change(step.peer.storeId, 0, 1);
     else if (step.kind === 'remove-peer') change(step.peer.storeId, 0, -1);
     else if (step.kind === 'transfer-leader' && step.to !== leadingStore) {

@@ -4,7 +4,7 @@ import type { StoreId } from '../../base/index.ts';
 import { isJoint, isVoterInNewConfig } from '../cluster/region-info.ts';
 import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { storeFailureReason, isHeartbeatOverdue } from './store-condition.ts';
+import { isHeartbeatOverdue, storeFailureReason } from './store-condition.ts';
 
 type IsStoreAvailable = (storeId: StoreId) => boolean;
 
@@ -23,7 +23,10 @@ function isMajority(voters: readonly PeerDescriptor[], isThere: IsStoreAvailable
 }
 
 /** Returns whether a store is unknown, removed, unreachable or failed, regardless of its administrative state. */
-export function isStoreUnavailable({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
+export function isStoreUnavailable(
+  { stores, config }: Pick<ClusterView, 'stores' | 'config'>,
+  storeId: StoreId,
+): boolean {
   const store = stores.get(storeId);
   return store === undefined || isHeartbeatOverdue(store, config) || storeFailureReason(store) !== undefined;
 }

@@ -14,7 +14,7 @@ const MIN_IDLE_CORES = 0.5;
 
 export function cpuOf({ config, stores, activities }: ClusterView, storeId: StoreId): StoreCpu | undefined {
   if (config.hotRegionStoreCpu === 0) return undefined;
-  return (activities.recent.get(storeId)?.last ?? stores.get(storeId)?.heartbeat?.activity)?.cpu;
+  return (activities.recentActivityByStore.get(storeId)?.last ?? stores.get(storeId)?.heartbeat?.activity)?.cpu;
 }
 
 /** Returns the fraction of a core up to which a store has room. */
@@ -30,13 +30,13 @@ export function hasCpuHeadroom(view: ClusterView, storeId: StoreId): boolean {
 /** Returns whether the store was at the threshold in its last two reports. */
 export function isSaturated(view: ClusterView, storeId: StoreId): boolean {
   const cpu = cpuOf(view, storeId);
-  const before = view.activities.recent.get(storeId)?.previous?.cpu?.busy ?? 0;
+  const before = view.activities.recentActivityByStore.get(storeId)?.previous?.cpu?.busy ?? 0;
   return cpu !== undefined && Math.min(cpu.busy, before) >= view.config.hotRegionStoreCpu / 100;
 }
 
 /** Returns whether a node works mostly for its own clients. A remote request would cost it more than a local one. */
 export function servesLocalClients({ activities }: ClusterView, storeId: StoreId): boolean {
-  const last = activities.recent.get(storeId)?.last;
+  const last = activities.recentActivityByStore.get(storeId)?.last;
   return last !== undefined && last.gatewayRequests > last.servedRequests;
 }
 

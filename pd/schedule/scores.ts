@@ -81,5 +81,5 @@ export function whyCannotTakePeer(view: ClusterView, store: StoreView): PeerReje
     const isKnown = heartbeat.capacityBytes > 0;
     if (isKnown && heartbeat.availableBytes < (1 - config.lowSpaceRatio) * usableBytes(heartbeat)) return 'low-space';
   }
-  return view.operators.limits.admits('add-learner', storeId, view) ? undefined : 'store-limit';
+  return view.operators.limits.hasTokens('add-learner', storeId, view) ? undefined : 'store-limit';
 }

@@ -30,7 +30,10 @@ const TWO_PHASE_EXTRA_KEYS = 2;
 
 /** Returns whether the load that a store loses with half of a region exceeds that of the extra two-phase commits. */
 export function isSplitWorthwhile(region: HotRegion): boolean {
-  return leaderOnlyLoad(region) / 2 > loadOfWrite(CROSS_REGION_EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
+  return (
+    leaderOnlyLoad(region) / 2 >
+    loadOfWrite(CROSS_REGION_EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0)
+  );
 }
 
 export class SplitTrials implements LoadSplitTrialsView {
@@ -40,7 +43,7 @@ export class SplitTrials implements LoadSplitTrialsView {
     return [...this.#trials].find((trial) => rangesOverlap(trial.range, range));
   }
 
-  admits(range: KeyRange): boolean {
+  canStartTrial(range: KeyRange): boolean {
     return this.#trials.size < MAX_TRIALS && this.find(range) === undefined;
   }
 

@@ -27,7 +27,7 @@ export class StoreLimits {
   };
 
   /** Returns whether the bucket has any tokens left. */
-  admits(kind: LimitKind, storeId: StoreId, view: ObservedCluster): boolean {
+  hasTokens(kind: LimitKind, storeId: StoreId, view: ObservedCluster): boolean {
     return this.#refilledBucket(kind, storeId, view).tokens > 0;
   }
 

@@ -43,7 +43,7 @@ export class AddressClaims {
   }
 
   /** Forgets the claim of a store that has registered. */
-  settle(storeId: StoreId): void {
+  removeClaim(storeId: StoreId): void {
     this.#claims.delete(storeId);
   }
 

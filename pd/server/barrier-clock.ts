@@ -22,7 +22,7 @@ export class GcBarrierExpiryClock {
   }
 
   /** Records that the expiry of `barrier` was computed from the wall clock just now. */
-  stamp(barrier: GcBarrier): GcBarrier {
+  recordClockOffset(barrier: GcBarrier): GcBarrier {
     this.#wallClockOffsets.set(barrier, this.#wallClockOffsetMs());
     return barrier;
   }
@@ -33,7 +33,7 @@ export class GcBarrierExpiryClock {
     const barriers = state.barriers.map((barrier) => {
       const jumpMs = Math.round(offsetMs - (this.#wallClockOffsets.get(barrier) ?? this.#offsetAtStartMs));
       if (barrier.expiresAtMs === undefined || Math.abs(jumpMs) < JITTER_MS) return barrier;
-      return this.stamp({ ...barrier, expiresAtMs: barrier.expiresAtMs + jumpMs });
+      return this.recordClockOffset({ ...barrier, expiresAtMs: barrier.expiresAtMs + jumpMs });
     });
     return { ...state, barriers };
   }

@@ -40,22 +40,22 @@ export class DurableTimestampOracle implements TimestampOracle {
   getTsBatch(count: number): ValueOrPromise<Ts> {
     const nowMs = this.#state.nowMs(this.#clock);
     const ts = this.#state.take(nowMs, count);
-    if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
+    if (ts === undefined) return this.extendUpperBound().then(() => this.getTsBatch(count));
     if (this.#pendingBoundSave === undefined && this.#state.nextBoundToPersistMs(nowMs) !== undefined) {
       // A failure is ignored here. The call that exhausts the bound saves it again and reports the error.
-      this.extend().catch(reportIfBug);
+      this.extendUpperBound().catch(reportIfBug);
     }
     return ts;
   }
 
   /** Raises all future timestamps to at least `physicalMs`. The change is durable when the promise resolves. */
-  async raise(physicalMs: number): Promise<void> {
+  async advanceTo(physicalMs: number): Promise<void> {
     this.#state.advanceTo(physicalMs);
     await this.getTs();
   }
 
   /** Persists the next bound if it is due. Rejects if the keeper fails. */
-  extend(): Promise<void> {
+  extendUpperBound(): Promise<void> {
     this.#pendingBoundSave ??= this.#persistUpperBound().finally(() => {
       this.#pendingBoundSave = undefined;
     });

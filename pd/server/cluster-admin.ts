@@ -46,7 +46,7 @@ export interface ClusterAdminDependencies extends Pick<RecoveryDependencies, 'st
   readonly recovery: Recovery;
   readonly notices: TopicNotifier;
   readonly troubles: StoreFaultLog;
-  readonly driver: Pick<PlacementDriver, 'getAllStores' | 'removeStore' | 'keepStore' | 'gcState'>;
+  readonly driver: Pick<PlacementDriver, 'getAllStores' | 'removeStore' | 'cancelStoreRemoval' | 'gcState'>;
   raiseTimestamps(toMs: number): Promise<void>;
   prepareIds(count: number): Promise<void>;
   memberVersions(): readonly ProcessVersion[];
@@ -79,7 +79,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'region':
         return regionResponse(regionOf(this.#host.view(), question.regionId), this.#host.view());
       case 'operators':
-        return this.#host.coordinator.operators.running;
+        return this.#host.coordinator.operators.runningOperators;
       case 'schedulers':
         return this.#schedulers();
       case 'settings':
@@ -99,7 +99,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'placement-states':
         return placementStates(this.#host.view(), question.ranges);
       case 'losses':
-        return this.#host.recovery.losses(question.storeIds as readonly StoreId[]);
+        return this.#host.recovery.assessDataLoss(question.storeIds as readonly StoreId[]);
       case 'recovery':
         return this.#host.recovery.record ?? null;
       case 'columnar-nodes':
@@ -140,7 +140,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'remove-store':
         return await this.#host.driver.removeStore(question.storeId as StoreId);
       case 'keep-store':
-        return await this.#host.driver.keepStore(question.storeId as StoreId);
+        return await this.#host.driver.cancelStoreRemoval(question.storeId as StoreId);
       case 'recover':
         return await this.#host.recovery.begin(question.storeIds as readonly StoreId[]);
       case 'raise-timestamps':
@@ -278,7 +278,7 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   /** The address of the node that should lead PD, because its clients make most requests. */
-  get pdHome(): string | undefined {
+  get preferredPdLeader(): string | undefined {
     return this.#host.recovery.isRunning ? undefined : this.#host.coordinator.preferredPdLeader;
   }
 }

@@ -38,7 +38,7 @@ export class IdAllocator {
   }
 
   /** Reserves enough ids for `count` calls of `tryAllocate`. Rejects like `allocate`. */
-  async prepare(count: number): Promise<void> {
+  async reserveIds(count: number): Promise<void> {
     const bound = this.#next + count;
     if (bound > this.#stateKeeper.state.idBound) await this.#raiseBound(bound + IDS_PER_RESERVATION);
   }

@@ -77,7 +77,7 @@ export class LocalTimestampOracle extends DurableTimestampOracle {
     // After a restart, timestamps run ahead of the clock by up to the width of the bound.
     const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + TSO_SAVE_WINDOW_MS : durableMs;
     const oracle = new LocalTimestampOracle(clock, leastMs, file);
-    await oracle.extend();
+    await oracle.extendUpperBound();
     return oracle;
   }
 }

@@ -273,7 +273,7 @@ export class PlacementDriver {
         );
       }),
     );
-    this.#addressClaims.settle(store.storeId);
+    this.#addressClaims.removeClaim(store.storeId);
     this.#reports.getOrCreate(store.storeId, this.#nowMs);
   }
 
@@ -308,7 +308,7 @@ export class PlacementDriver {
   }
 
   /** Cancels the removal of an offline store. Throws PdError 'store-not-found' or 'store-tombstone'. */
-  async keepStore(storeId: StoreId): Promise<void> {
+  async cancelStoreRemoval(storeId: StoreId): Promise<void> {
     await this.#updateDurableState((state) => ({ ...state, stores: withStoreState(state.stores, storeId, 'up') }));
   }
 
@@ -321,7 +321,7 @@ export class PlacementDriver {
         `cannot raise timestamps to ${wanted}, more than a day ahead of PD's clock (${now}); correct the clock`,
       );
     }
-    await this.#oracle.raise(toMs);
+    await this.#oracle.advanceTo(toMs);
   }
 
   /** Handles a store heartbeat. During unsafe recovery, returns the store's orders. */
@@ -330,10 +330,10 @@ export class PlacementDriver {
     const { storeId } = heartbeat;
     const store = requireStore(this.#state.stores, storeId);
     if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
-    this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
+    this.#reports.recordHeartbeat(heartbeat, this.#nowMs, this.#env.clock.nowMs());
     this.#coordinator.onStoreHeartbeat(heartbeat, this.#nowMs);
-    this.#hotRegions.heard(heartbeat, this.#tree);
-    return this.recovery.heard(storeId, inventory);
+    this.#hotRegions.recordHeartbeat(heartbeat, this.#tree);
+    return this.recovery.onStoreHeartbeat(storeId, inventory);
   }
 
   get features(): ActiveFeatures {
@@ -369,7 +369,7 @@ export class PlacementDriver {
    */
   registerListener(storeId: StoreId, listener: InstructionListener): void {
     this.#listeners.set(storeId, listener);
-    this.#reports.connected(storeId);
+    this.#reports.markConnected(storeId);
   }
 
   /**
@@ -387,7 +387,7 @@ export class PlacementDriver {
     const isChanged = known === undefined || !known.isHeard || shouldPersistRegion(known, info);
     if (isChanged) {
       this.#ids.skipTo(highestIdOf(heartbeat.region) + 1);
-      this.#hotRegions.moved(info);
+      this.#hotRegions.updatePlacement(info);
     }
     const instruction = this.#coordinator.onRegionHeartbeat(info, isChanged, this.#scheduleConfig, nowMs);
     if (instruction !== undefined && !this.recovery.isRunning) this.#send(instruction);
@@ -405,7 +405,7 @@ export class PlacementDriver {
     this.#env.timers.after(RESCHEDULE_DELAY_MS, () => {
       this.#isReschedulePending = false;
       if (this.#isClosed || this.recovery.isRunning) return;
-      for (const instruction of this.#coordinator.feed(this.#buildClusterView())) this.#send(instruction);
+      for (const instruction of this.#coordinator.runBusySchedulers(this.#buildClusterView())) this.#send(instruction);
     });
   }
 
@@ -442,7 +442,7 @@ export class PlacementDriver {
   reportBatchSplit(regions: readonly Region[]): void {
     this.#checkBootstrapped();
     this.#coordinator.onRegionsSplit(regions, this.#nowMs);
-    this.#hotRegions.split(regions);
+    this.#hotRegions.splitRegionRates(regions);
     const first = regions[0];
     const parent = first === undefined ? undefined : this.#tree.find(first.range.start);
     const storeId = parent?.leader?.storeId;
@@ -478,7 +478,7 @@ export class PlacementDriver {
   /** Spreads the peers and leaders of regions over the stores. Returns the regions that cannot be moved now. */
   async scatterRegions(regionIds: readonly RegionId[]): Promise<readonly RegionId[]> {
     this.#checkBootstrapped();
-    await withRetryableWriteErrors(() => this.#ids.prepare(regionIds.length * this.#scheduleConfig.maxReplicas));
+    await withRetryableWriteErrors(() => this.#ids.reserveIds(regionIds.length * this.#scheduleConfig.maxReplicas));
     return this.#coordinator.scatter(regionIds, this.#buildClusterView());
   }
 
@@ -532,7 +532,7 @@ export class PlacementDriver {
 
   /** Throws PdError 'invalid-value' if the barrier is below the transaction safe point. */
   async setGcBarrier(barrier: GcBarrier): Promise<FullGcState> {
-    this.#barrierClock.stamp(barrier);
+    this.#barrierClock.recordClockOffset(barrier);
     return await this.#changeGc((gc) => {
       const next = setBarrier(gc, barrier, this.#env.clock.nowMs());
       if (next !== undefined) return next;
@@ -595,7 +595,7 @@ export class PlacementDriver {
       driver: this,
       memberVersions: () => this.#memberVersions(),
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
-      prepareIds: (count) => withRetryableWriteErrors(() => this.#ids.prepare(count)),
+      prepareIds: (count) => withRetryableWriteErrors(() => this.#ids.reserveIds(count)),
     });
   }
 
@@ -657,7 +657,7 @@ export class PlacementDriver {
       if (store.state === 'tombstone') continue;
       const { storeId } = store;
       const { heartbeat, heardAtMs } = this.#reports.getOrCreate(storeId, nowMs);
-      const isCutOff = this.#reports.isCutOff(storeId, nowMs);
+      const isCutOff = this.#reports.isDisconnected(storeId, nowMs);
       const silentMs = Math.max(0, nowMs - heardAtMs);
       stores.set(storeId, { store, heartbeat, silentMs, isCutOff, isReportedWithoutPd: withoutPd.has(storeId) });
     }
@@ -680,7 +680,7 @@ export class PlacementDriver {
       // A running operator may already have created a learner there and would promote it.
       if (this.#coordinator.operators.influenceOn(storeId).peers > 0) continue;
       // A new PD leader does not know yet which regions the store has.
-      if (this.#tree.heardCount < this.#tree.size || !this.#tree.isWhole) continue;
+      if (this.#tree.reportedCount < this.#tree.size || !this.#tree.coversKeySpace) continue;
       this.#updateDurableState((now) => ({ ...now, stores: withStoreState(now.stores, storeId, 'tombstone') })).catch(
         (error: unknown) =>
           this.#logger?.warn({ err: error, storeId }, 'failed to mark a drained store as tombstone; will retry'),

@@ -66,17 +66,17 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): Pick<Entry,
     writeVarintField(out, 2, TYPES.indexOf(change.type));
     writeVarintField(out, 3, change.nodeId);
     if (change.context.length > 0) writeBytesField(out, 4, change.context);
-    return { type: 'EntryConfChange', data: Uint8Array.from(out.written) };
+    return { type: 'EntryConfChange', data: Uint8Array.from(out.writtenView) };
   }
   writeVarintField(out, 1, TRANSITIONS.indexOf(change.transition));
   for (const { type, nodeId } of change.changes) {
     const single = new ByteWriter();
     writeVarintField(single, 1, TYPES.indexOf(type));
     writeVarintField(single, 2, nodeId);
-    writeBytesField(out, 2, single.written);
+    writeBytesField(out, 2, single.writtenView);
   }
   if (change.context.length > 0) writeBytesField(out, 3, change.context);
-  return { type: 'EntryConfChangeV2', data: Uint8Array.from(out.written) };
+  return { type: 'EntryConfChangeV2', data: Uint8Array.from(out.writtenView) };
 }
 
 type ProtobufField = { readonly number: number; readonly value: number; readonly bytes: Uint8Array };

@@ -140,7 +140,7 @@ export class EventScheduler {
 
   async #dropOrDisableEvent({ id, database, name }: ProgramInfo): Promise<void> {
     try {
-      await this.#catalog.change((schema) => {
+      await this.#catalog.changeSchema((schema) => {
         const owner = schema.snapshot.database(database);
         const event = schema.snapshot.program('event', database, name);
         if (owner === undefined || event?.id !== id || event.event === undefined) return;

@@ -206,7 +206,7 @@ export class TtlScheduler {
   }
 
   async #processTable(tracked: TrackedTable, worker: TtlWorker): Promise<void> {
-    const claimed = worker.isCurrent ? await this.#acquireJob(tracked, worker) : undefined;
+    const claimed = worker.isSchemaCurrent ? await this.#acquireJob(tracked, worker) : undefined;
     if (claimed === undefined) return;
     const job = await this.#runJobTimeSlice(tracked, worker, claimed);
     await inTransaction(this.#catalog.storage, async (transaction) => {
@@ -284,7 +284,9 @@ export class TtlScheduler {
       for (const batch of batches) {
         if (batch.expired.length > 0) await this.#throttleDeletes();
         const next =
-          this.#mustStop() || !worker.isCurrent ? undefined : await this.#processBatch(tracked, worker, job, batch);
+          this.#mustStop() || !worker.isSchemaCurrent
+            ? undefined
+            : await this.#processBatch(tracked, worker, job, batch);
         if (next === undefined) return job;
         job = next;
         if (env.clock.monotonicMs() >= endMs) return job;

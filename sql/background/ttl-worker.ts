@@ -149,7 +149,7 @@ export class TtlWorker {
   }
 
   /** False once a schema change has touched the table, which may have renamed it or changed its TTL. */
-  get isCurrent(): boolean {
+  get isSchemaCurrent(): boolean {
     const { database, info } = this.#table;
     return this.#catalog.snapshot().table(database, info.name) === info;
   }
@@ -177,11 +177,11 @@ export class TtlWorker {
       await this.#session.query(Buffer.from(text), writer);
     } catch (error) {
       await resultOf(this.#session, 'ROLLBACK');
-      if (error instanceof SqlError && !this.isCurrent) return undefined;
+      if (error instanceof SqlError && !this.isSchemaCurrent) return undefined;
       throw error;
     }
     // The transaction now holds the table's metadata lock, so the definition cannot change before the commit.
-    const { isCurrent } = this;
+    const { isSchemaCurrent: isCurrent } = this;
     await resultOf(this.#session, isCurrent ? 'COMMIT' : 'ROLLBACK');
     return isCurrent ? Number(writer.okResult?.affectedRows ?? 0) : undefined;
   }

@@ -53,7 +53,7 @@ export class AutomaticReplicaPolicy {
   }
 
   /** Returns the tables that have an automatic replica. */
-  copied(): ReadonlySet<number> {
+  replicatedTables(): ReadonlySet<number> {
     return new Set(this.#tablesByReplicaState(true).map(([table]) => table));
   }
 
@@ -85,13 +85,17 @@ export class AutomaticReplicaPolicy {
   /**
    * Decides whether the table gets a replica now. It does once queries have read several times as many rows as it has.
    */
-  begin(table: number, { rows, columns }: { readonly rows: number; readonly columns: number }, nowMs: number): boolean {
+  tryAdmitReplica(
+    table: number,
+    { rows, columns }: { readonly rows: number; readonly columns: number },
+    nowMs: number,
+  ): boolean {
     const watched = this.#usageByTable.get(table);
     if (watched === undefined || watched.hasReplica || nowMs < watched.refusedUntilMs) return false;
     const read = decayedReads(watched, nowMs);
     if (read < AUTO_REPLICA_MIN_SCANS * Math.max(rows, MIN_COLUMNAR_ROWS)) return false;
     if (rows * columns * MIN_BYTES_PER_VALUE > this.#budget.diskBytes) {
-      this.end(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
+      this.evictReplica(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
       return false;
     }
     watched.hasReplica = true;
@@ -100,14 +104,14 @@ export class AutomaticReplicaPolicy {
   }
 
   /** Keeps a replica whose files remain from before a restart. */
-  resume(table: number, nowMs: number): void {
+  trackRestoredReplica(table: number, nowMs: number): void {
     const watched = this.#trackTableUsage(table, nowMs);
     watched.hasReplica = true;
     watched.reason = 'had a copy before the server started';
   }
 
   /** Drops the table's replica, and refuses a new one for a while. */
-  end(table: number, reason: string, nowMs: number): void {
+  evictReplica(table: number, reason: string, nowMs: number): void {
     const watched = this.#usageByTable.get(table);
     if (watched === undefined) return;
     watched.hasReplica = false;
@@ -121,23 +125,24 @@ export class AutomaticReplicaPolicy {
   }
 
   /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
-  trim(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
+  evictIdleAndOverBudget(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
     for (const [table, { hasReplica, atMs }] of this.#usageByTable) {
-      if (hasReplica && nowMs - atMs > AUTO_REPLICA_IDLE_MS) this.end(table, 'has not been read for long', nowMs);
+      if (hasReplica && nowMs - atMs > AUTO_REPLICA_IDLE_MS)
+        this.evictReplica(table, 'has not been read for long', nowMs);
     }
     for (;;) {
       const kept = this.#tablesByReplicaState(true);
       const full = this.#exceededBudget(kept.map(([table]) => sizes.get(table)));
       const least = full === undefined ? undefined : leastReadTable(kept, nowMs);
       if (least === undefined) return;
-      this.end(least, `all copies together would take more than ${full}`, nowMs);
+      this.evictReplica(least, `all copies together would take more than ${full}`, nowMs);
     }
   }
 
   /** Drops the least read automatic replica, to free memory for an explicitly requested one. */
   evictLeastRead(nowMs: number): void {
     const least = leastReadTable(this.#tablesByReplicaState(true), nowMs);
-    if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);
+    if (least !== undefined) this.evictReplica(least, 'gave way to a copy that was asked for', nowMs);
   }
 
   #exceededBudget(sizes: readonly (ReplicaSize | undefined)[]): string | undefined {

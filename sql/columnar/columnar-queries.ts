@@ -41,7 +41,7 @@ export class ColumnarQueries implements PlanOffload {
   }
 
   execute(plan: ExecutablePlan, run: StatementRun, session: RunningSession, writer: ResultWriter): Outcome {
-    if (this.#columnarRouter.isWatching && plan instanceof SelectPlan) this.#recordRowReads(plan);
+    if (this.#columnarRouter.tracksReads && plan instanceof SelectPlan) this.#recordRowReads(plan);
     if (!(plan instanceof SelectPlan) || plan.columnarTables.length === 0) {
       return this.#rowStoreOffload?.execute(plan, run, session, writer);
     }

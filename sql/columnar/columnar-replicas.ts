@@ -166,7 +166,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     for (const table of tables) if (this.#needsReplica(table)) wanted.set(table.id, table);
     for (const [id, replica] of this.#replicas) {
       const table = wanted.get(id);
-      if (table !== undefined) replica.define(table, this.#keepsFiles);
+      if (table !== undefined) replica.updateSchema(table, this.#keepsFiles);
       else this.#dropReplica(id, this.#keepsFiles);
     }
     for (const [id, timer] of this.#failures) {
@@ -231,7 +231,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#failures.set(table.id, timer);
     const nowMs = this.#env.clock.monotonicMs();
     if (needsColumnarReplica(table)) this.#updateAutomaticPolicy((automatic) => automatic.evictLeastRead(nowMs));
-    else this.#updateAutomaticPolicy((automatic) => automatic.end(table.id, reason, nowMs));
+    else this.#updateAutomaticPolicy((automatic) => automatic.evictReplica(table.id, reason, nowMs));
   }
 
   #dropReplica(tableId: number, keepsFiles?: KeepFilesPredicate): void {
@@ -249,7 +249,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
-  get isWatching(): boolean {
+  get tracksReads(): boolean {
     return this.#automaticPolicy !== undefined;
   }
 
@@ -264,7 +264,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       automatic.note({ tables: unasked.map(({ id }) => id), rows }, nowMs);
       for (const { id, columns } of unasked) {
         const size = { rows: this.#catalog.statistics.rows(id) ?? 0, columns: columns.length };
-        automatic.begin(id, size, nowMs);
+        automatic.tryAdmitReplica(id, size, nowMs);
       }
     });
   }
@@ -272,22 +272,22 @@ export class ColumnarReplicas implements ColumnarStatus {
   #resumeAutomaticReplica(physicalId: number): boolean {
     const table = this.#tableOfPhysicalId(physicalId);
     if (table === undefined || this.#automaticPolicy === undefined) return false;
-    this.#updateAutomaticPolicy((automatic) => automatic.resume(table.id, this.#env.clock.monotonicMs()));
+    this.#updateAutomaticPolicy((automatic) => automatic.trackRestoredReplica(table.id, this.#env.clock.monotonicMs()));
     return true;
   }
 
   #evictAutomaticReplicas(): void {
     const sizes = new Map([...this.#replicas].map(([id, { size }]) => [id, size]));
-    this.#updateAutomaticPolicy((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
+    this.#updateAutomaticPolicy((automatic) => automatic.evictIdleAndOverBudget(sizes, this.#env.clock.monotonicMs()));
   }
 
   /** Applies `decide` to the policy, and then creates and drops replicas accordingly. */
   #updateAutomaticPolicy(decide: (automatic: AutomaticReplicaPolicy) => void): void {
     const automatic = this.#automaticPolicy;
     if (automatic === undefined || this.#isClosed) return;
-    const before = automatic.copied();
+    const before = automatic.replicatedTables();
     decide(automatic);
-    const after = automatic.copied();
+    const after = automatic.replicatedTables();
     const changed = [...new Set([...before, ...after])].filter((id) => before.has(id) !== after.has(id));
     if (changed.length === 0) return;
     for (const id of changed) {
@@ -346,7 +346,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   // ---- readers --------------------------------------------------------------------------------------------------------
 
   /** The number of replicas that were restored from their files. */
-  get resumed(): number {
+  get resumedCount(): number {
     return [...this.#replicas.values()].filter((replica) => replica.hasResumed).length;
   }
 
@@ -397,7 +397,7 @@ export class ColumnarReplicas implements ColumnarStatus {
    * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
-  async reach(
+  async untilCaughtUp(
     tables: readonly number[],
     ts: Ts,
     { limitMs, checkInterrupted }: CatchUpWaitLimit,
@@ -407,7 +407,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {
       throw new ColumnarUnavailableError('a table has no available columnar replica');
     }
-    const reached = Promise.all(replicas.map(async (replica) => replica?.reach(ts))).then(
+    const reached = Promise.all(replicas.map(async (replica) => replica?.untilCaughtUp(ts))).then(
       () => true,
       recoverWith(() => false),
     );

@@ -46,8 +46,8 @@ export class ColumnarRouter implements ColumnarStatus {
   }
 
   /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
-  get isWatching(): boolean {
-    return this.#remoteNodes() === undefined && this.#replicas.isWatching;
+  get tracksReads(): boolean {
+    return this.#remoteNodes() === undefined && this.#replicas.tracksReads;
   }
 
   note(tables: readonly number[], rows: number): void {
@@ -62,7 +62,7 @@ export class ColumnarRouter implements ColumnarStatus {
     const replicas = this.#replicas;
     return (
       this.#remoteNodes()?.route() ?? {
-        reach: async (tables, ts, waitLimit) => ({ host: await replicas.reach(tables, ts, waitLimit) }),
+        reach: async (tables, ts, waitLimit) => ({ host: await replicas.untilCaughtUp(tables, ts, waitLimit) }),
       }
     );
   }

@@ -118,11 +118,11 @@ export class PhysicalReplica {
     this.send('begin', pack({ table: this.#physicalTableInfo(table), baseTs }));
   }
 
-  define(table: TableInfo): void {
+  updateSchema(table: TableInfo): void {
     this.send('define', pack(this.#physicalTableInfo(table)));
   }
 
-  resolve(ts: Ts): void {
+  advanceResolvedTs(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
     this.send('resolve', tsBytes(ts));

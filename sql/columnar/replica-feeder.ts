@@ -199,12 +199,12 @@ export class ReplicaFeeder {
   }
 
   /** Applies a new table definition. Rows written under that definition arrive after this call. */
-  define(table: TableInfo, keepsFiles: KeepFilesPredicate = () => false): void {
+  updateSchema(table: TableInfo, keepsFiles: KeepFilesPredicate = () => false): void {
     if (table === this.#table || this.#isEnded) return;
     this.#table = table;
     const ids = new Set(physicalTableIds(table));
     for (const [id, replica] of this.#replicas) {
-      if (ids.delete(id)) replica.define(table);
+      if (ids.delete(id)) replica.updateSchema(table);
       else this.#remove(replica, keepsFiles(id));
     }
     if (ids.size > 0) void this.#addReplicas([...ids], false);
@@ -224,7 +224,7 @@ export class ReplicaFeeder {
   }
 
   /** Resolves when every commit up to `ts` has been sent to the replica. Rejects if the replica has ended. */
-  async reach(ts: Ts): Promise<void> {
+  async untilCaughtUp(ts: Ts): Promise<void> {
     for (;;) {
       if (this.#isEnded) throw new Error('the columnar replica has ended');
       const waits = [
@@ -242,7 +242,7 @@ export class ReplicaFeeder {
   /** Also resolves if the subscription is closed first, because it was merged or its partitions were dropped. */
   async #waitForResolvedTs(subscription: ReplicaSubscription, ts: Ts): Promise<void> {
     try {
-      await subscription.reach(ts);
+      await subscription.catchUpTo(ts);
     } catch (error) {
       if (this.#subscriptions.has(subscription)) throw error;
     }

@@ -75,15 +75,15 @@ export class ReplicaSubscription {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.replicas.size === 1 || nowMs - this.#lastResolvedBroadcastMs >= IDLE_RESOLVED_TS_INTERVAL_MS) {
       this.#lastResolvedBroadcastMs = nowMs;
-      for (const replica of this.replicas.values()) replica.resolve(ts);
+      for (const replica of this.replicas.values()) replica.advanceResolvedTs(ts);
     } else if (nowMs - this.#lastIndexBuildPollMs >= INDEX_BUILD_POLL_MS) {
       // Only an acknowledgement reports the progress of an index.
       this.#lastIndexBuildPollMs = nowMs;
       for (const replica of this.replicas.values())
-        if (replica.vectorIndexes?.some(({ waiting }) => waiting > 0)) replica.resolve(ts);
+        if (replica.vectorIndexes?.some(({ waiting }) => waiting > 0)) replica.advanceResolvedTs(ts);
     }
     for (const [replica, newest] of this.#unresolvedCommitTsByReplica) {
-      replica.resolve(ts);
+      replica.advanceResolvedTs(ts);
       if (newest <= ts) this.#unresolvedCommitTsByReplica.delete(replica);
     }
     this.#options.resolved();
@@ -99,8 +99,8 @@ export class ReplicaSubscription {
   }
 
   /** Rejects if the subscription is closed first. */
-  reach(ts: Ts): Promise<void> {
-    return this.#feed.reach(ts);
+  catchUpTo(ts: Ts): Promise<void> {
+    return this.#feed.waitForResolvedTs(ts);
   }
 
   close(): void {

@@ -181,7 +181,7 @@ async function executeTemporaryTableDdl(
   });
   if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {
     const { database } = qualify(context(), statement.table);
-    await tables.enter(requireWritableDatabase({ snapshot: stored }, context(), database).info);
+    await tables.addDatabase(requireWritableDatabase({ snapshot: stored }, context(), database).info);
   }
   const copied = copiedTemporaryRowCount(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {

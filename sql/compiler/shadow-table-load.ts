@@ -69,7 +69,7 @@ export async function loadThroughShadowTable(
   return catalog.withExclusiveTableLocks([table.id], { timeoutMs, checkInterrupted }, async () => {
     const isCurrent = catalog.snapshot().table(database, table.name) === table;
     if (!isCurrent || !(await isEmpty(catalog, table))) return false;
-    const id = await catalog.change((schema) => schema.reserveId());
+    const id = await catalog.changeSchema((schema) => schema.reserveId());
     const full: TableInfo = {
       ...table,
       id: id as TableId,
@@ -112,7 +112,7 @@ export async function fillHiddenTable(
   try {
     await fill((batch) => writer.insert(batch));
   } finally {
-    await writer.settle();
+    await writer.awaitPendingCommits();
   }
   await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
 }
@@ -146,8 +146,8 @@ async function inheritIdCounter({ ids }: Catalog, from: TableInfo, to: TableInfo
 }
 
 function discardCachedIds({ ids }: Catalog, table: TableInfo): void {
-  ids.forget(autoIncrementKey(table.databaseId, table.id));
-  ids.forget(rowIdKey(table.databaseId, table.id));
+  ids.dropCachedRange(autoIncrementKey(table.databaseId, table.id));
+  ids.dropCachedRange(rowIdKey(table.databaseId, table.id));
 }
 
 async function swapInShadowTable(
@@ -157,7 +157,7 @@ async function swapInShadowTable(
   full: TableInfo,
   publish: (transaction: Transaction) => Promise<void>,
 ): Promise<void> {
-  await catalog.change(async (schema) => {
+  await catalog.changeSchema(async (schema) => {
     const info = schema.databases().get(database)?.info;
     if (info === undefined || schema.table(database, empty.name)?.id !== empty.id) {
       throw sqlErrors.noSuchTable(database, empty.name);
@@ -174,7 +174,7 @@ async function swapInShadowTable(
     if (notes?.transaction !== undefined) putBinlogMetadata(transaction, 0, notes.transaction);
     const order = transaction.beginStatement();
     if (notes?.statement !== undefined) putBinlogMetadata(transaction, order, notes.statement);
-    const settings = notes?.session?.noted(false)?.settings;
+    const settings = notes?.session?.sessionMetadata(false)?.settings;
     if (settings !== undefined) putBinlogMetadata(transaction, order, { kind: 'begin', settings });
   });
 }
@@ -242,7 +242,7 @@ class ShadowTableWriter {
   }
 
   /** Waits until every batch has committed or failed. */
-  async settle(): Promise<void> {
+  async awaitPendingCommits(): Promise<void> {
     await this.#limitPendingCommits(0);
   }
 }

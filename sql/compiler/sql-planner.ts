@@ -84,7 +84,7 @@ import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './sha
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
 function withReplanCheck(plan: ExecutablePlan, values: StatementPlanValues): ExecutablePlan {
-  plan.fits = (parameters) => values.fits(parameters);
+  plan.fits = (parameters) => values.isPlanReusableFor(parameters);
   plan.isOutdated = () => values.isOutdated();
   return plan;
 }
@@ -132,7 +132,7 @@ export class SqlPlanner implements StatementPlanner {
     return this.#temporaryTables?.over(stored) ?? stored;
   }
 
-  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined {
+  reloadSchemaAt(ts: Ts): Promise<CatalogSnapshot> | undefined {
     const { catalog } = this;
     if (!catalog.isShared) return undefined;
     return catalog.reload().then((newest) => (newest.since <= ts ? newest : catalog.snapshotAt(ts)));
@@ -140,13 +140,15 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Returns the catalog that holds a table's ids and statistics. */
   #catalogOf(table: TableInfo): Catalog {
-    return this.#temporaryTables !== undefined && isTemporaryTable(table) ? this.#temporaryTables.catalog : this.catalog;
+    return this.#temporaryTables !== undefined && isTemporaryTable(table)
+      ? this.#temporaryTables.catalog
+      : this.catalog;
   }
 
   #tableEstimates(table: TableInfo, values: StatementPlanValues): TableEstimates {
     const home = this.#catalogOf(table);
     if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
-    const figures = this.statistics.figures(table, values);
+    const figures = this.statistics.estimatesOf(table, values);
     values.trackTable(table);
     return figures;
   }
@@ -303,7 +305,7 @@ export class SqlPlanner implements StatementPlanner {
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
-          withReplanCheck(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
+          withReplanCheck(new SelectPlan(prepared).withMetadataLocks(this.catalog.metadataLocks), values);
         return this.#mayUseColumnarReplica(prepared) ? this.#withReplicaReplanCheck(plan, epoch) : plan;
       }
       case 'insert': {
@@ -379,7 +381,7 @@ export class SqlPlanner implements StatementPlanner {
   #mayUseColumnarReplica(prepared: PreparedQuery): boolean {
     if (declaresColumnar(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
-    return this.#columnar?.isWatching === true && mayGainFromReplicas(prepared, rows);
+    return this.#columnar?.tracksReads === true && mayGainFromReplicas(prepared, rows);
   }
 
   /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
@@ -515,7 +517,7 @@ export class SqlPlanner implements StatementPlanner {
   ): ExecutablePlan {
     const newest = this.catalog.snapshot();
     const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporaryTables?.over(schema) ?? schema;
-    const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
+    const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holdsSharedLock(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
     return runToCompletion(this.planInSteps(statement, source, request, over(schema)));
   }

@@ -43,7 +43,7 @@ function* statementSummaryRows(context: VirtualContext, ...columns: readonly Acc
     const totals = new Map<string, StatementTotals>();
     for (const [event, own] of activities.flatMap((activity) => [...activity.statements])) {
       const sum = totals.get(event) ?? new StatementTotals();
-      sum.join(own);
+      sum.merge(own);
       totals.set(event, sum);
     }
     for (const [event, sum] of totals) {

@@ -10,7 +10,7 @@ const STORED_PROGRAM_JOB_PATTERN = / (procedure|function|trigger|event)$/;
 async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const { access, evaluation } = context.statement;
   const jobs = await listJobs(context.server.storage);
-  const seesAll = access.holdsGlobally('PROCESS', 'SUPER');
+  const seesAll = access.hasGlobalPrivilege('PROCESS', 'SUPER');
   const mayKnow = ({ database, table, type }: DdlJob): boolean => {
     if (seesAll) return true;
     if (STORED_PROGRAM_JOB_PATTERN.test(type)) return false;

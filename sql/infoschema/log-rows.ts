@@ -83,7 +83,7 @@ async function clusterSlowQueries(context: VirtualContext): Promise<VirtualRow[]
 
 /** Throws 1227. */
 async function auditLog({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
-  if (!statement.access.holdsGlobally('AUDIT_ADMIN')) throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
+  if (!statement.access.hasGlobalPrivilege('AUDIT_ADMIN')) throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
   return (await server.logs.audit.events()).map(auditRow);
 }
 

@@ -11,7 +11,7 @@ const MEMBER_TYPE_ORDER: readonly MemberReport['type'][] = ['tidb', 'pd', 'tikv'
 
 /** Throws 1227. */
 async function fetchMemberReports({ server, statement }: VirtualContext): Promise<readonly MemberReport[]> {
-  if (!statement.access.holdsGlobally('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
+  if (!statement.access.hasGlobalPrivilege('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
   const { members, gateways } = server;
   if (members === undefined) return [];
   const [here, others] = await Promise.all([gateways?.reports() ?? Promise.all([members.own()]), members.others()]);

@@ -23,7 +23,7 @@ function* variables(
 
 /** Backup tools read this table to find the binlog position of their backup. */
 async function logStatus({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
-  if (!statement.access.holdsGlobally('BACKUP_ADMIN')) throw sqlErrors.specificAccessDenied('BACKUP_ADMIN');
+  if (!statement.access.hasGlobalPrivilege('BACKUP_ADMIN')) throw sqlErrors.specificAccessDenied('BACKUP_ADMIN');
   const status = await server.binlog?.status();
   const place: readonly (readonly [string, JsonNode])[] =
     status === undefined

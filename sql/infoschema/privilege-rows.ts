@@ -32,7 +32,7 @@ function visibleAccounts({ server, statement: { access } }: VirtualContext): rea
 }
 
 function currentAccount({ accounts }: VirtualContext['server'], { account }: StatementAccess): Account | undefined {
-  return account === undefined ? undefined : accounts.named(account);
+  return account === undefined ? undefined : accounts.getByName(account);
 }
 
 function* grantsAtLevel(

@@ -69,7 +69,7 @@ async function regionPeers(cluster: ClusterView): Promise<VirtualRow[]> {
 
 /** Returns the parts of the tables that the account may see. With PROCESS it sees all of them. */
 function allTableAndIndexRanges({ catalog, statement: { access } }: VirtualContext): readonly TableOrIndexRange[] {
-  const seesAll = access.holdsGlobally('PROCESS');
+  const seesAll = access.hasGlobalPrivilege('PROCESS');
   return [...catalog.databases].flatMap(([database, { tables }]) =>
     [...tables.values()]
       .filter(({ view, name }) => view === undefined && (seesAll || access.seesTable(database, name)))

@@ -29,7 +29,7 @@ function* resourceGroups({ server }: VirtualContext): Generator<VirtualRow> {
 
 /** The watch list requires privileges, because it contains other accounts' statements. */
 function* runawayWatchRows(context: VirtualContext): Generator<VirtualRow> {
-  if (!context.statement.access.holdsGlobally('PROCESS', 'RESOURCE_GROUP_ADMIN')) return;
+  if (!context.statement.access.hasGlobalPrivilege('PROCESS', 'RESOURCE_GROUP_ADMIN')) return;
   const { groups } = context.server.resources;
   const nowMs = context.server.env.clock.nowMs();
   for (const { id, group, startedMs, endsMs, watch, text, source, ...then } of groups.watches) {

@@ -135,13 +135,13 @@ async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]
 /** Lists the clients that read the binlog through this server, and how far each lags. */
 async function binlogReaders(context: VirtualContext): Promise<VirtualRow[]> {
   const { binlog, replicas, processes, env } = context.server;
-  if (binlog === undefined || replicas.reading.size === 0) return [];
+  if (binlog === undefined || replicas.activeDumps.size === 0) return [];
   const files = await binlog.files();
   const mayRead = visibleProcessFilter(context);
-  return [...replicas.reading].flatMap(([id, { serverId, uuid, reader }]) => {
+  return [...replicas.activeDumps].flatMap(([id, { serverId, uuid, reader }]) => {
     const process = processes.find(id);
     if (process === undefined || !mayRead(process)) return [];
-    const { file, position } = reader.place;
+    const { file, position } = reader.position;
     const left = files.slice(
       Math.max(
         0,
@@ -205,7 +205,7 @@ async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
 }
 
 async function preparedXaTransactions({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
-  if (!statement.access.holdsGlobally('XA_RECOVER_ADMIN', 'PROCESS')) return [];
+  if (!statement.access.hasGlobalPrivilege('XA_RECOVER_ADMIN', 'PROCESS')) return [];
   const records = await server.branches.prepared();
   const now = await server.storage.currentTs();
   const names = new Map<number, string>();

@@ -49,7 +49,7 @@ function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
 
 /** Requires the PROCESS privilege, because the rows include other accounts' statements. */
 function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
-  if (!context.statement.access.holdsGlobally('PROCESS')) return;
+  if (!context.statement.access.hasGlobalPrivilege('PROCESS')) return;
   const timeOf = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;

@@ -114,7 +114,7 @@ export async function statusVariables(context: VirtualContext, session: boolean)
     Queries: status.queries,
     Questions: status.questions,
     Slow_queries: status.slowQueries,
-    Audit_log_events_lost: server.logs.audit.lost,
+    Audit_log_events_lost: server.logs.audit.droppedCount,
     Threads_connected: processes.size,
     Threads_running: processes.all().filter((process) => process.command() !== 'Sleep').length,
     Uptime: status.uptimeSeconds(),

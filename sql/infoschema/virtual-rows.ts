@@ -27,7 +27,7 @@ export interface VirtualContext {
 export function visibleProcessFilter({
   statement: { access },
 }: VirtualContext): (process: { readonly user: string }) => boolean {
-  if (access.holdsGlobally('PROCESS')) return () => true;
+  if (access.hasGlobalPrivilege('PROCESS')) return () => true;
   const own = access.account?.slice(0, access.account.lastIndexOf('@'));
   return ({ user }) => user === own;
 }

@@ -101,7 +101,7 @@ export class QueryWorkerHandle {
   }
 
   /** The number of running queries, including cancelled ones that have not stopped yet. */
-  get load(): number {
+  get runningQueryCount(): number {
     return this.#queries.size + this.#cancelTimesByQuery.size;
   }
 
@@ -133,13 +133,13 @@ export class QueryWorkerHandle {
   }
 
   /** Acknowledges that this many bytes of rows were consumed (flow control). */
-  passed(query: QueryInWorker, bytes: number): void {
+  acknowledgeBytes(query: QueryInWorker, bytes: number): void {
     const number = this.#queryIds.get(query);
     if (number !== undefined) this.#ipcChannel.send('more', number, encodeUint32(bytes));
   }
 
   /** Queues a read for the helper, and sends the response. Reads start in request order. */
-  read(query: QueryInWorker, call: number, work: () => ValueOrPromise<Buffer>): void {
+  serveRead(query: QueryInWorker, call: number, work: () => ValueOrPromise<Buffer>): void {
     query.openCalls.add(call);
     const send = (kind: 'answer' | 'refusal', bytes: Buffer): void => {
       const number = this.#queryIds.get(query);
@@ -204,7 +204,7 @@ export class QueryWorkerHandle {
       return;
     }
     if (isEnd) this.#unregisterQuery(number, query);
-    if (this.load === 0) this.isTaken = false;
+    if (this.runningQueryCount === 0) this.isTaken = false;
     query.receive(frame);
   }
 
@@ -222,7 +222,7 @@ export class QueryWorkerHandle {
       }
     }
     if (this.isReady) this.#checkProcess(nowMs);
-    if (this.load > 0) this.#pollTimer = this.#env.timers.after(POLL_MS, () => this.#pollQueries());
+    if (this.runningQueryCount > 0) this.#pollTimer = this.#env.timers.after(POLL_MS, () => this.#pollQueries());
     else this.#markIdle(nowMs);
   }
 

@@ -49,7 +49,7 @@ export class QueryWorkerPool {
   }
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
-  host(isAlone: boolean): QueryWorkerHandle {
+  acquireWorker(isAlone: boolean): QueryWorkerHandle {
     const host = this.#chooseWorker(isAlone);
     if (isAlone) host.isTaken = true;
     return host;
@@ -59,11 +59,11 @@ export class QueryWorkerPool {
   #chooseWorker(isAlone: boolean): QueryWorkerHandle {
     const { count, heapMegabytes } = this.#settings.extra;
     const free = [this.#ensureSharedWorker(), ...this.#workers].find(
-      (host) => !host.isTaken && (!isAlone || host.load === 0),
+      (host) => !host.isTaken && (!isAlone || host.runningQueryCount === 0),
     );
     if (free !== undefined) return free;
     if (this.#workers.size <= count) return this.#startWorker(heapMegabytes);
-    return [...this.#workers].reduce((one, other) => (other.load < one.load ? other : one));
+    return [...this.#workers].reduce((one, other) => (other.runningQueryCount < one.runningQueryCount ? other : one));
   }
 
   #ensureSharedWorker(): QueryWorkerHandle {
@@ -112,7 +112,7 @@ export class QueryWorkerPool {
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;
     this.#settings.onDeath?.(error.message);
     for (const query of queries) {
-      if (queries.length > 1 && query.mayStartAgain && query.restart) query.restart(this.host(true));
+      if (queries.length > 1 && query.mayStartAgain && query.restart) query.restart(this.acquireWorker(true));
       else query.end(error);
     }
   }
@@ -120,7 +120,7 @@ export class QueryWorkerPool {
   #stopIdleWorkers(): void {
     const nowMs = this.#env.clock.monotonicMs();
     for (const host of this.#workers) {
-      if (host.load > 0 || nowMs - host.idleSinceMs < WORKER_IDLE_TIMEOUT_MS) continue;
+      if (host.runningQueryCount > 0 || nowMs - host.idleSinceMs < WORKER_IDLE_TIMEOUT_MS) continue;
       this.#workers.delete(host);
       host.kill();
     }
@@ -133,8 +133,8 @@ export class QueryWorkerPool {
   }
 
   /** The number of running queries, including cancelled ones that have not stopped yet. */
-  get load(): number {
-    return [...this.#workers].reduce((sum, host) => sum + host.load, 0);
+  get runningQueryCount(): number {
+    return [...this.#workers].reduce((sum, host) => sum + host.runningQueryCount, 0);
   }
 
   get processIds(): readonly number[] {

@@ -50,7 +50,7 @@ export class QueryOffloader implements PlanOffload {
     for (const warning of plan.physical.context.warnings) run.warn(warning);
     const reader = plan.readTables === undefined ? undefined : run.transaction.consistentReader();
     return chain(reader, (ready) => {
-      const source = relay(this.helpers.host(isAlone), ready);
+      const source = relay(this.helpers.acquireWorker(isAlone), ready);
       this.queries++;
       return { kind: 'rows', columns: plan.columns, source };
     });

@@ -47,7 +47,7 @@ export class OpenFragmentStreams {
     this.#fragmentLauncher = source;
   }
 
-  answer(call: QueryFragmentCall): ValueOrPromise<Buffer> {
+  handleCall(call: QueryFragmentCall): ValueOrPromise<Buffer> {
     if (call.kind === 'end-part') {
       this.#streams.get(call.part)?.close();
       this.#streams.delete(call.part);

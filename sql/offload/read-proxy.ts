@@ -76,7 +76,7 @@ export class QueryReadHandler {
     return defined(this.#reader, 'a query that reads tables has a reader');
   }
 
-  answer(call: ProxiedReadRequest): ValueOrPromise<Buffer> {
+  handleRequest(call: ProxiedReadRequest): ValueOrPromise<Buffer> {
     switch (call.kind) {
       case 'page':
         return this.#serveScanPage(call);
@@ -87,7 +87,7 @@ export class QueryReadHandler {
       case 'get':
         return this.#serveGet(call);
       default:
-        return defined(this.#fragmentStreams, 'a query with plan fragments has columnar nodes').answer(call);
+        return defined(this.#fragmentStreams, 'a query with plan fragments has columnar nodes').handleCall(call);
     }
   }
 

@@ -68,6 +68,6 @@ export function packedQueryFactory(
  * timeout. Offloaded queries never sleep.
  */
 function singleRowQueryDeadlineMs(plan: SelectPlan, { state, env }: RunningSession): number {
-  const limitMs = plan.isOneRow ? (plan.maxExecutionTimeMs ?? state.number('max_execution_time')) : 0;
+  const limitMs = plan.isOneRow ? (plan.maxExecutionTimeMs ?? state.numericVariable('max_execution_time')) : 0;
   return limitMs === 0 ? Number.POSITIVE_INFINITY : env.clock.monotonicMs() + limitMs;
 }

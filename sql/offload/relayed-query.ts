@@ -63,7 +63,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#currentBatchBytes > 0) this.#host.passed(this, this.#currentBatchBytes);
+    if (this.#currentBatchBytes > 0) this.#host.acknowledgeBytes(this, this.#currentBatchBytes);
     this.#currentBatchBytes = 0;
     while (this.#receivedBatches.length === 0 && this.#completion === undefined) {
       await new Promise<void>((resolve) => {
@@ -103,7 +103,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
         return;
       case 'call': {
         const call = unpack<ProxiedReadRequest>(body.subarray(4));
-        this.#host.read(this, body.readUInt32LE(0), () => this.#readHandler.answer(call));
+        this.#host.serveRead(this, body.readUInt32LE(0), () => this.#readHandler.handleRequest(call));
         return;
       }
       case 'done':

@@ -30,7 +30,7 @@ export class FlowControlWindow {
   }
 
   /** Called when the server has consumed this many bytes, or to unblock a cancelled statement. */
-  passed(bytes: number): void {
+  acknowledge(bytes: number): void {
     this.#inFlightBytes -= bytes;
     this.#onAcknowledged?.();
   }

@@ -86,10 +86,10 @@ function readOnlyTransaction(reader: ProxiedReader): StatementTransaction {
   };
   return {
     consistentReader: () => reader,
-    lockable: refuse,
-    writable: refuse,
+    transactionForLocking: refuse,
+    transactionForWriting: refuse,
     refuseWhenReadOnly: refuse,
-    acceptSchema: refuse,
+    adoptCurrentSchemaVersion: refuse,
     forUpdateTs: refuse,
     getLatest: refuse,
     isAutocommit: false,

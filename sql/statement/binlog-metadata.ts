@@ -55,7 +55,7 @@ export interface LoggedSession {
    * Returns the settings, including the time zone if the first change may have depended on it. Returns undefined if all
    * are defaults.
    */
-  noted(usesTimeZone: boolean): SessionMetadata | undefined;
+  sessionMetadata(usesTimeZone: boolean): SessionMetadata | undefined;
   /** Whether the binlog format uses `StatementMetadata.locked`. */
   readonly tellsLocked: boolean;
   /** Whether the binlog format uses `given` and `replaces`. */

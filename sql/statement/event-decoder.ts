@@ -46,8 +46,8 @@ export interface ReplayedRows {
   /** Returns the same rows for the table of the same name in another database. */
   inDatabase(database: string): ReplayedRows;
   /** Returns the match for each column that both the event and the table have, in order. */
-  match(columns: readonly ColumnInfo[]): readonly ColumnMatch[];
-  /** Decodes the rows to the types of `columns`, or to those that `match` returned. TIMESTAMP values are in UTC. */
+  matchColumns(columns: readonly ColumnInfo[]): readonly ColumnMatch[];
+  /** Decodes the rows to the types of `columns`, or to those that `matchColumns` returned. TIMESTAMP values are in UTC. */
   rows(columns: readonly ColumnInfo[]): readonly ReplayedRow[];
 }
 

@@ -78,7 +78,7 @@ export class StatementFrame implements MemoryTracker {
   }
 
   /** Marks the deadline as passed regardless of the clock, because timers may fire early. */
-  expire(): void {
+  expireDeadline(): void {
     this.#task.expire();
   }
 

@@ -51,10 +51,10 @@ export function inTransaction(
     },
     transaction: {
       consistentReader: () => transaction,
-      lockable: () => transaction,
-      writable: () => transaction,
+      transactionForLocking: () => transaction,
+      transactionForWriting: () => transaction,
       refuseWhenReadOnly: () => undefined,
-      acceptSchema: () => undefined,
+      adoptCurrentSchemaVersion: () => undefined,
       forUpdateTs: () => ts,
       isAutocommit: false,
       readsNewest: false,

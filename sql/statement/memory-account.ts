@@ -40,7 +40,7 @@ export class MemoryAccount implements MemoryTracker {
     const { files } = this;
     const isDue = (_use: SpillPurpose, heldBytes: number, moreBytes: number): boolean =>
       heldBytes + moreBytes > CURSOR_MEMORY_BYTES;
-    return { memory: this, spill: files && { isDue, create: () => files.create() } };
+    return { memory: this, spill: files && { shouldSpill: isDue, create: () => files.create() } };
   }
 
   get usedBytes(): number {

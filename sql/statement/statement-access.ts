@@ -6,7 +6,7 @@ export interface StatementAccess {
   /** Throws MySQL's error for the first unmet need. `needs` must not change, because successful checks are cached. */
   check(needs: readonly PrivilegeRequirement[]): void;
   /** Returns whether one of these privileges is held on *.*. */
-  holdsGlobally(...anyOf: readonly string[]): boolean;
+  hasGlobalPrivilege(...anyOf: readonly string[]): boolean;
   /** The privilege is held on the database or on *.*. */
   hasDatabasePrivilege(database: string, privilege: string): boolean;
   /** The privilege is held on the routine, on its database or on *.*. */

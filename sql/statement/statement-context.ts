@@ -48,15 +48,15 @@ export interface StatementTransaction {
    */
   snapshotWithWrittenKeys?(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined;
   /** Returns the transaction, and begins it if necessary. The session handles statement rollback and autocommit. */
-  lockable(): ValueOrPromise<Transaction>;
-  /** Like `lockable`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
-  writable(): ValueOrPromise<Transaction>;
-  /** Throws the same errors as `writable`, for writes that bypass the transaction. */
+  transactionForLocking(): ValueOrPromise<Transaction>;
+  /** Like `transactionForLocking`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
+  transactionForWriting(): ValueOrPromise<Transaction>;
+  /** Throws the same errors as `transactionForWriting`, for writes that bypass the transaction. */
   refuseWhenReadOnly(): void;
   /**
    * Declares that the statement changed the schema itself, and that its remaining work was planned for the latest one.
    */
-  acceptSchema(): void;
+  adoptCurrentSchemaVersion(): void;
   /** Records a change to a table's estimated row count, so that a rollback can undo it. */
   noteRowCount?(statistics: RowCounts, tableId: number, rows: number): void;
   /** Records a change that a rollback cannot undo, and so warns about. */
@@ -116,7 +116,7 @@ export interface ExplicitSessionLocks {
   /** The names of the session's table lock and backup lock, which let its own statements bypass them. */
   readonly name: string | undefined;
   readonly backupName: string | undefined;
-  covers(tableId: number): boolean;
+  holdsTableLock(tableId: number): boolean;
 }
 
 /** The OLD and NEW rows of a trigger, where they exist. */

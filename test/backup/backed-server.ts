@@ -73,7 +73,7 @@ export async function openBackedServer(
     openSourceDecoder: () => assert.fail('no channel is started'),
     openDecoder: () => new SessionDecoder(),
   });
-  backups.attach(layer);
+  backups.attachSqlLayer(layer);
   const sql = SqlHarness.over(layer);
   return {
     sql,

@@ -59,7 +59,7 @@ test('the memory reported per component adds up to that of the process and its c
   };
   const budget = new MemoryBudget(host, planMemory(limits(1024), SERVER), { isWholeProcess: true });
   budget.trackStatementUsage({ usedBytes: 40 * MB, limitBytes: 90 * MB });
-  budget.measure('range_cache', () => 70 * MB);
+  budget.trackUsage('range_cache', () => 70 * MB);
   budget.trackProcessUsage('helpers', () => [7, undefined, 8]);
   assert.deepEqual(Object.fromEntries(budget.usage().map(({ part, usedBytes }) => [part, usedBytes / MB])), {
     heap: 60,

@@ -16,7 +16,9 @@ function stuckOnce(feed: ChangeFeed): ChangeFeed {
   const reach = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible(`${BINLOG_STALLED_TEXT} locks`));
   return {
     subscribe: (request) =>
-      count++ === 0 ? { resolvedTs: NO_TS, holdUp, reach, close: () => undefined } : feed.subscribe(request),
+      count++ === 0
+        ? { resolvedTs: NO_TS, holdUp, waitForResolvedTs: reach, close: () => undefined }
+        : feed.subscribe(request),
   };
 }
 

@@ -64,7 +64,10 @@ test('a binlog node stops until RESET MASTER if changes that it missed are garba
       await sql.query('RESET MASTER');
       await sql.query('INSERT INTO d.t VALUES (3)');
       const { file, executed } = await node.status();
-      assert.deepEqual([file, executed.last(node.serverUuid), node.hasLostHistory], ['binlog.000001', 1n, false]);
+      assert.deepEqual(
+        [file, executed.lastTransactionNumber(node.serverUuid), node.hasLostHistory],
+        ['binlog.000001', 1n, false],
+      );
     } finally {
       await sql.close();
       await node.close();

@@ -58,13 +58,13 @@ test('a PD without the health RPC still provides store states, and an unreachabl
   const stores = async () => [{ store: STORE, condition: 'disconnected' }];
   const cluster = { ask: () => Promise.reject(new PdError(kind, 'no')), stores } as unknown as ClusterView;
   const observer = new PdObserver(cluster, world.machine('gateway').timers);
-  assert.deepEqual(messages(await observer.ask()), ['store-down: Store 4 at s:1 is disconnected.']);
+  assert.deepEqual(messages(await observer.fetchHealth()), ['store-down: Store 4 at s:1 is disconnected.']);
   for (const [failure, condition] of [
     ['unavailable', 'pd-unavailable'],
     ['cluster-mismatch', 'pd-wrong-cluster'],
   ] as const) {
     kind = failure;
-    const health = await observer.ask();
+    const health = await observer.fetchHealth();
     assert.deepEqual([health.problems.map((one) => one.condition), health.stores.length], [[condition], 1]);
   }
 });

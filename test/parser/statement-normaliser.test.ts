@@ -10,7 +10,7 @@ function skeleton(sql: string, changes = {}): string | undefined {
   const key = new Normalizer().normalize(Buffer.from(sql), mode(changes));
   return key === undefined
     ? undefined
-    : Buffer.from(key.skeleton())
+    : Buffer.from(key.copyNormalizedBytes())
         .toString('latin1')
         .replace(/[\x01-\x05]/g, (mark) => `<${mark.charCodeAt(0)}>`);
 }
@@ -108,7 +108,7 @@ test('the normalizer stops at the first semicolon outside quotes, and can resume
   assert.equal(first?.end, 29);
   assert.equal(first?.next, 31);
   const second = normalizer.normalize(text, PLAIN, 30);
-  assert.equal(Buffer.from(second?.skeleton() ?? []).toString(), ' SELECT 2');
+  assert.equal(Buffer.from(second?.copyNormalizedBytes() ?? []).toString(), ' SELECT 2');
 });
 
 function slotsOf(node: unknown, found: Map<number, unknown>): void {
@@ -138,7 +138,8 @@ test('the parser finds each literal that the normalizer extracted exactly once, 
 
 test('normalized statements match only if all bytes other than literal values are equal', () => {
   const normalizer = new Normalizer();
-  const first = normalizer.normalize(Buffer.from('SELECT a FROM t WHERE b = 1'), PLAIN)?.skeleton() ?? new Uint8Array();
+  const first =
+    normalizer.normalize(Buffer.from('SELECT a FROM t WHERE b = 1'), PLAIN)?.copyNormalizedBytes() ?? new Uint8Array();
   const same = normalizer.normalize(Buffer.from('SELECT a FROM t WHERE b = 777'), PLAIN);
   assert.equal(same?.matches(first), true);
   for (const other of [

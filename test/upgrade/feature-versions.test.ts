@@ -83,9 +83,10 @@ test('a feature version is activated only when all PD members support it, and ea
     const options = { env: machines[memberId - 1] as Env, directory: '/pd', name, connect: () => ({ send }) };
     group.push(await world.settle(ReplicatedPd.open({ ...options, beginning: { kind: 'group', members } })));
   }
-  assert.ok(await world.run(10_000, () => group.some(({ driver }) => driver !== undefined)));
-  const driver = group.find((member) => member.driver !== undefined)?.driver ?? assert.fail('a member leads');
-  oldMemberId = group.find((member) => member.driver === undefined)?.self.memberId ?? 0;
+  assert.ok(await world.run(10_000, () => group.some(({ placementDriver: driver }) => driver !== undefined)));
+  const driver =
+    group.find((member) => member.placementDriver !== undefined)?.placementDriver ?? assert.fail('a member leads');
+  oldMemberId = group.find((member) => member.placementDriver === undefined)?.self.memberId ?? 0;
   await world.run(1000);
   await world.settle(driver.bootstrap(store(1, NEW_STORE), singleReplicaRegion(1 as StoreId)));
   assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);

@@ -165,7 +165,9 @@ export class CachedEngine implements KvEngine, KvCache {
     if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
     const cached = this.#cache.newCollector();
     if (
-      reverse ? this.#cache.collectRangeReverse(range, cached, limit) : this.#cache.gather('', range, cached, limit)
+      reverse
+        ? this.#cache.collectRangeReverse(range, cached, limit)
+        : this.#cache.collectRange('', range, cached, limit)
     ) {
       this.#hits++;
       return cached.toPairs();
@@ -210,7 +212,7 @@ export class CachedEngine implements KvEngine, KvCache {
     if (!this.#isCachedColumnFamily(prefix)) return undefined;
     const known = this.#cache.newCollector();
     for (const range of ranges) {
-      if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
+      if (!this.#cache.collectRange(prefix, range, known, limit + 1) || known.count > limit) return undefined;
     }
     return known;
   }
@@ -235,7 +237,7 @@ export class CachedEngine implements KvEngine, KvCache {
     if (range.end !== undefined && range.end <= range.start) return undefined;
     const isLarge = limit > MAX_FILL_PAIRS;
     const cached = this.#cache.newCollector();
-    if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge)) {
+    if (!this.#isCacheable(range) || !this.#cache.collectRange('', range, cached, limit, isLarge)) {
       if (isLarge) return this.#inner.scanPacked?.(range, limit);
       if (this.#inner.scanPacked === undefined || !this.#shouldSkipCacheFill()) return undefined;
       this.#misses++;
@@ -261,7 +263,7 @@ export class CachedEngine implements KvEngine, KvCache {
       this.#applyWrites(cached);
       if (cached.length < operations.length) this.#invalidateOldVersions(operations);
       if (this.#pendingFills.size > 0) this.#markDirty(operations);
-      this.tombstones.written(cached);
+      this.tombstones.invalidateForWrites(cached);
     }
     return this.#inner.write(operations, options);
   }
@@ -312,7 +314,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #invalidate(range: KeyRange): void {
     for (const fill of this.#pendingFills) fill.isCancelled = true;
-    this.#cache.forget(range);
+    this.#cache.invalidate(range);
   }
 
   #applyWrites(operations: readonly WriteOperation[]): void {

@@ -51,13 +51,13 @@ export class PageQueues implements PageWatcher {
     return this.#nodes.size;
   }
 
-  added(page: Page): void {
+  onPageAdded(page: Page): void {
     const place: QueueNode = { page, queue: undefined, newer: undefined, older: undefined };
     this.#nodes.set(page, place);
     this.#probation.push(place);
   }
 
-  removed(page: Page): void {
+  onPageRemoved(page: Page): void {
     const place = this.#nodes.get(page);
     place?.queue?.remove(place);
     this.#nodes.delete(page);

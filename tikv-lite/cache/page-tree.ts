@@ -11,8 +11,8 @@ import { SearchKey } from './probe.ts';
 
 /** Is notified when leaf pages are added or removed. */
 export interface PageWatcher {
-  added(page: Page): void;
-  removed(page: Page): void;
+  onPageAdded(page: Page): void;
+  onPageRemoved(page: Page): void;
 }
 
 /** Two adjacent pages are merged if the result is at most this full. */
@@ -66,7 +66,7 @@ export class PageTree {
     this.#first = pool.take();
     this.#first.low = '' as Key;
     this.page = this.#first;
-    watcher?.added(this.#first);
+    watcher?.onPageAdded(this.#first);
   }
 
   /** Returns whether the key exists. */
@@ -118,7 +118,7 @@ export class PageTree {
   }
 
   /** Merges the page with a neighbour if both fit into one. */
-  join(page: Page): void {
+  mergeWithNeighbor(page: Page): void {
     const { previous, next } = page;
     if (previous !== undefined && previous.fill + page.fill <= MAX_MERGED_FILL_FACTOR) {
       page.moveTo(previous, 0);
@@ -157,7 +157,7 @@ export class PageTree {
       this.#parentLevel.#addToParent(this.#first);
     }
     this.#parentLevel.#addToParent(added);
-    this.#watcher?.added(added);
+    this.#watcher?.onPageAdded(added);
     return added;
   }
 
@@ -170,7 +170,7 @@ export class PageTree {
     const above = defined(this.#parentLevel, 'a second page has a level above it');
     above.seek(above.#lowKeyProbe.set(page.low));
     above.remove(above.page, above.slot, above.slot + 1);
-    this.#watcher?.removed(page);
+    this.#watcher?.onPageRemoved(page);
     this.#pageLookupCache?.forget();
     this.#pool.returnUnusedId(page);
   }

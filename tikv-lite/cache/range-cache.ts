@@ -96,7 +96,7 @@ export class RangeCache {
     yield* this.#oldVersions.from(before);
   }
 
-  /** Returns an empty collector for `gather`. */
+  /** Returns an empty collector for `collectRange`. */
   newCollector(): CollectedPairs {
     return new CollectedPairs(this.#overflowValues);
   }
@@ -105,7 +105,7 @@ export class RangeCache {
    * Collects up to `limit` entries of a range under `prefix`. Returns false if part of the range is not cached. With
    * `isPassing`, the entries do not count as read.
    */
-  gather(prefix: string, range: KeyRange, into: CollectedPairs, limit: number, isPassing = false): boolean {
+  collectRange(prefix: string, range: KeyRange, into: CollectedPairs, limit: number, isPassing = false): boolean {
     const tree = this.#tree;
     const beginsInGap = !this.#seek(range.start, prefix);
     if (beginsInGap && !this.#isInKnownGap()) return false;
@@ -140,7 +140,7 @@ export class RangeCache {
     }
   }
 
-  /** Like `gather`, in descending order. */
+  /** Like `collectRange`, in descending order. */
   collectRangeReverse(range: KeyRange, into: CollectedPairs, limit: number): boolean {
     this.#seek(endOf(range));
     let { slot } = this.#tree;
@@ -285,7 +285,7 @@ export class RangeCache {
   }
 
   /** Invalidates the range. */
-  forget(range: KeyRange): void {
+  invalidate(range: KeyRange): void {
     this.#seek(range.start);
     this.#markGapUncached();
     this.#removeRange(range.start, endOf(range));
@@ -417,7 +417,7 @@ export class RangeCache {
           spared >= MAX_SECOND_CHANCES ? 0 : wasProtected ? HIT_COUNT_MASK : HIT_COUNT_UNIT,
         )
       )
-        this.#tree.join(page);
+        this.#tree.mergeWithNeighbor(page);
     }
   }
 

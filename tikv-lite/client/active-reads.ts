@@ -18,13 +18,13 @@ export class ActiveReads {
   }
 
   /** Registers a reader at `ts` until the returned function is called. Calling it again does nothing. */
-  hold(ts: Ts): () => void {
+  pinTs(ts: Ts): () => void {
     const reading: ActiveRead = { ts };
     this.#reads.add(reading);
     return () => void this.#reads.delete(reading);
   }
 
-  /** Like `hold`, for a reader whose timestamp moves. */
+  /** Like `pinTs`, for a reader whose timestamp moves. */
   pinMovingTs(position: () => Ts | undefined): () => void {
     this.#readTsProviders.add(position);
     return () => void this.#readTsProviders.delete(position);

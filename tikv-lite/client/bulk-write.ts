@@ -68,7 +68,7 @@ export class IngestedBulkWrite implements BulkWrite {
     this.#asOf = asOf;
     this.#commitTsBound = bound;
     // Garbage collection must keep later deletions, because they are the only sign that a pair is out of date.
-    this.abort = context.active.hold(asOf);
+    this.abort = context.active.pinTs(asOf);
   }
 
   async write(given: readonly KvPair[] | FixedWidthPairs, areDistinct: boolean): Promise<readonly Key[]> {

@@ -82,7 +82,7 @@ export class ChangeNotices {
   }
 
   /** Calls `notified` when one of the topics is published, when a notice may have been missed, and when `isLive` changes. */
-  follow(topics: readonly NoticeTopic[], notified: () => void): void {
+  subscribe(topics: readonly NoticeTopic[], notified: () => void): void {
     if (this.#subscribers.push({ topics, notified }) === 1) this.#longPolls.start();
   }
 
@@ -152,6 +152,6 @@ export function noticeTriggeredTask(options: NotifiedTaskOptions): PeriodicTask 
       task.wake(pollMs);
     },
   });
-  notices?.follow(options.topics, () => task.wake(options.delayMs));
+  notices?.subscribe(options.topics, () => task.wake(options.delayMs));
   return task;
 }

@@ -144,7 +144,7 @@ export class ClientStorage implements Storage {
    * Resolves the locks of finished or dead transactions that started at or below `upTo`, in the regions that are
    * reachable now. Returns the live transactions, each with the timestamp above which it will commit.
    */
-  settleLocks(range: KeyRange, upTo: Ts, isWanted?: ShouldContinue): Promise<readonly PushedTransaction[]> {
+  resolveLocks(range: KeyRange, upTo: Ts, isWanted?: ShouldContinue): Promise<readonly PushedTransaction[]> {
     return scanAndResolveLocksIn(this.context, range, upTo, isWanted);
   }
 

@@ -143,7 +143,7 @@ export class ClusterStorage extends ClientStorage {
   }
 
   /** On a node, the numbers of requests to its own store and to the others. */
-  get nodeCalls(): Readonly<NodeStores['calls']> | undefined {
+  get storeRequestCounts(): Readonly<NodeStores['calls']> | undefined {
     return this.#node?.calls;
   }
 

@@ -68,7 +68,7 @@ export function backOffOrThrow(
   backOff: BackOff,
 ): Promise<void> {
   if (!isRetryable(error)) throw regionFailure(error);
-  if (region !== undefined) router.failed(region, error);
+  if (region !== undefined) router.onRequestFailed(region, error);
   return backOffAfterError(error, backOff);
 }
 

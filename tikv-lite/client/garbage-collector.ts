@@ -181,7 +181,7 @@ export class GarbageCollector implements GarbageCollection {
         if (!(await work(region))) isComplete = false;
       } catch (error) {
         if (!isRetryable(error)) throw error;
-        this.#context.router.failed(region, error);
+        this.#context.router.onRequestFailed(region, error);
         if (await mayTryAgain(error, backOff)) continue;
         isComplete = false;
       }

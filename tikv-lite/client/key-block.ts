@@ -65,7 +65,7 @@ export class KeyBlock implements WordEncodedKeys {
   }
 
   /** Truncates the block to `count` keys. */
-  cut(count: number): void {
+  truncate(count: number): void {
     this.count = count;
     if (this.#sortedKeyIndexes.length > count)
       this.#sortedKeyIndexes = this.#sortedKeyIndexes.filter((at) => at < count);

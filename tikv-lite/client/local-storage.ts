@@ -34,7 +34,7 @@ export interface StorageOptions {
 export async function openStorage(options: StorageOptions): Promise<LocalStorage> {
   const { timers, oracle, lockTable, gc } = options;
   const host = options.host ?? new RegionHost({ timers, oracle, lockTable });
-  host.adopt(options.regions ?? []);
+  host.adoptLeaderRegions(options.regions ?? []);
   await Promise.resolve();
   await host.untilServing();
   const garbage = new SafePointLease();

@@ -206,7 +206,7 @@ export class LockResolver {
     try {
       return await step();
     } catch (error) {
-      this.#context.router.failed(region, error);
+      this.#context.router.onRequestFailed(region, error);
       throw error;
     }
   }

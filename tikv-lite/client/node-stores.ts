@@ -88,7 +88,7 @@ export class NodeStores implements StoreClient {
     limits?: CallLimits,
   ): ValueOrPromise<RegionReply<M>> {
     if (context.replicaRead !== true && context.staleRead !== true)
-      this.#localStore.activity?.noteDemand(context.regionId);
+      this.#localStore.activity?.countGatewayRequest(context.regionId);
     if (storeId !== this.#localStore.storeId) {
       this.calls.remote++;
       return this.#remoteStores.call(storeId, context, method, args, limits);
@@ -110,10 +110,10 @@ export class NodeStores implements StoreClient {
   }
 
   fastPathsOf(context: RequestContext): RegionFastPaths | undefined {
-    const shortcuts = this.#localStore.serving(context)?.shortcuts;
+    const shortcuts = this.#localStore.findServingRegion(context)?.shortcuts;
     if (shortcuts === undefined) return undefined;
     this.calls.local++;
-    this.#localStore.activity?.noteDemand(context.regionId);
+    this.#localStore.activity?.countGatewayRequest(context.regionId);
     return shortcuts;
   }
 

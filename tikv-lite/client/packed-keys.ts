@@ -80,7 +80,7 @@ export class PackedKeys {
   }
 
   /** Truncates the set to its first `count` keys. The tags of the others must be 0. */
-  cut(count: number): void {
+  truncate(count: number): void {
     while (this.count > count) {
       const hash = this.#hashOf(--this.count);
       const slots = this.#hashTables[hash & (HASH_TABLE_COUNT - 1)]!;
@@ -91,7 +91,7 @@ export class PackedKeys {
       this.#currentBlock = this.#blocks.at(-1)!;
       this.#fullBlocksBytes -= this.#currentBlock.memoryBytes;
     }
-    this.#currentBlock.cut(count & BLOCK_OFFSET_MASK);
+    this.#currentBlock.truncate(count & BLOCK_OFFSET_MASK);
   }
 
   /**

@@ -161,7 +161,7 @@ export class PackedWrites {
       keys.setTag(key[at]!, older[at]!);
       if (older[at] === 0) keyCount--;
     }
-    keys.cut(keyCount);
+    keys.truncate(keyCount);
   }
 
   /** Returns a snapshot iterator in key order; it does not see later writes. */

@@ -65,7 +65,7 @@ export class PrefetchedReads implements Prefetcher {
     return cached !== undefined && cached.end === end && cached.reverse === reverse ? cached.page : undefined;
   }
 
-  async keys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>> {
+  async prefetchKeys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>> {
     const found = await this.#source.batchGet(keys, maxBytes);
     for (const key of keys) this.#cacheValue(key, found.get(key));
     return found;
@@ -143,7 +143,7 @@ export class PrefetchedReads implements Prefetcher {
         for (const { key, value } of read.records) this.#cacheValue(key, value);
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
-        context.router.failed(region, error);
+        context.router.onRequestFailed(region, error);
       }
     });
     return pages;

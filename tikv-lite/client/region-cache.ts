@@ -93,7 +93,7 @@ export class RegionCache implements KnownRegions {
     return this.#suspectStores.has(storeId);
   }
 
-  isNear(storeId: StoreId): boolean {
+  isInSameZone(storeId: StoreId): boolean {
     return this.#options.isNear?.(storeId) === true;
   }
 
@@ -106,7 +106,7 @@ export class RegionCache implements KnownRegions {
     return this.#cached(key) ?? suppressUnhandled(this.#locateViaPd(key));
   }
 
-  failed(region: RegionService, error: unknown): void {
+  onRequestFailed(region: RegionService, error: unknown): void {
     if (!(region instanceof RemoteRegion)) return;
     this.#options.causes?.regionFailed(region.region, error);
     if (error instanceof StoreUnreachableError) {
@@ -122,7 +122,7 @@ export class RegionCache implements KnownRegions {
     const { leader, currentRegions = [] } = error.details;
     switch (error.kind) {
       case 'not-leader': {
-        const isKnown = leader === undefined ? region.tryNextPeer() : region.led(leader);
+        const isKnown = leader === undefined ? region.tryNextPeer() : region.followLeaderHint(leader);
         if (!isKnown) this.#invalidate(region);
         return;
       }

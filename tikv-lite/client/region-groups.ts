@@ -70,7 +70,7 @@ export async function forEachRegion(
         await step(region, group);
       } catch (error) {
         if (!isRetryable(error)) throw error;
-        context.router.failed(region, error);
+        context.router.onRequestFailed(region, error);
         worst = error;
         failed.push(...group);
       }
@@ -149,7 +149,7 @@ export async function withRegionOf<T>(
       return await step(region);
     } catch (error) {
       if (!isRetryable(error)) throw error;
-      router.failed(region, error);
+      router.onRequestFailed(region, error);
       if (!(await mayTryAgain(error, backOff))) throw error;
     }
   }

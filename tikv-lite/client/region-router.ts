@@ -21,7 +21,7 @@ export interface RegionRouter {
    */
   locate(key: Key): ValueOrPromise<RegionService>;
   /** Reports a failed call. The error may contain the new location of the region. */
-  failed(region: RegionService, error: unknown): void;
+  onRequestFailed(region: RegionService, error: unknown): void;
   /** Returns a router for the replica reads of one snapshot. Absent if all leaders are in this process. */
   replicaReadRouter?(reads: ReadOptions): RegionRouter;
 }
@@ -39,24 +39,24 @@ export class LocalRouter implements RegionRouter {
   }
 
   get hasShortcuts(): boolean {
-    return this.#host.hasShortcuts;
+    return this.#host.hasFastPaths;
   }
 
   get trustsHints(): boolean {
-    return this.#host.hasShortcuts;
+    return this.#host.hasFastPaths;
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return this.#host.floor(key) ?? suppressUnhandled(this.#locateLater(key));
+    return this.#host.regionAtOrBefore(key) ?? suppressUnhandled(this.#locateLater(key));
   }
 
-  failed(): void {}
+  onRequestFailed(): void {}
 
   async #locateLater(key: Key): Promise<RegionService> {
     const backOff = new BackOff({ timers: this.#timers });
     for (;;) {
       await backOff.wait('region-miss', 'a region of this process');
-      const region = this.#host.floor(key);
+      const region = this.#host.regionAtOrBefore(key);
       if (region !== undefined) return region;
     }
   }

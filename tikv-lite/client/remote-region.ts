@@ -48,7 +48,7 @@ export class RemoteRegion implements RegionService {
   }
 
   /** Follows a store's leader hint. Returns false if the replica is unknown or too many were tried. */
-  led(leader: PeerDescriptor): boolean {
+  followLeaderHint(leader: PeerDescriptor): boolean {
     const known = this.#candidates.find(({ peerId }) => peerId === leader.peerId);
     if (known === undefined) return false;
     if (known === this.#leader) return this.tryNextPeer();

@@ -26,7 +26,7 @@ export interface KnownRegions extends RegionRouter {
   /** Returns whether the store recently failed to respond. */
   isSuspect(storeId: StoreId): boolean;
   /** Returns whether the store is in the zone of this process. */
-  isNear(storeId: StoreId): boolean;
+  isInSameZone(storeId: StoreId): boolean;
 }
 
 export interface ReplicaRouterOptions {
@@ -57,15 +57,16 @@ export class ReplicaRouter implements RegionRouter {
     return suppressUnhandled(chain(this.#options.known.locate(key), (region) => this.#replicaServiceFor(region)));
   }
 
-  failed(view: RegionService, error: unknown): void {
+  onRequestFailed(view: RegionService, error: unknown): void {
     const { known } = this.#options;
     const region = this.#regionByReplicaService.get(view);
     if (region === undefined) {
-      known.failed(view, error);
+      known.onRequestFailed(view, error);
       return;
     }
     this.#leaderFallbacks.add(region.region.regionId);
-    if (error instanceof StoreUnreachableError || hasNewerRegionInfo(error, region)) known.failed(region, error);
+    if (error instanceof StoreUnreachableError || hasNewerRegionInfo(error, region))
+      known.onRequestFailed(region, error);
   }
 
   #replicaServiceFor(region: RegionService): RegionService {
@@ -111,7 +112,7 @@ export class ReplicaRouter implements RegionRouter {
         case 'leader-and-follower':
           return full;
         case 'closest-replicas':
-          return full.filter(({ storeId }) => known.isNear(storeId));
+          return full.filter(({ storeId }) => known.isInSameZone(storeId));
         case 'learner':
           return answering.filter(({ role }) => role === 'learner');
       }

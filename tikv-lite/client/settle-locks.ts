@@ -102,7 +102,7 @@ export async function scanAndResolveLocksIn(
         await scanAndResolveLocks(region, resolver, lasting, { within: part, push });
     } catch (error) {
       if (!isRetryable(error)) throw error;
-      router.failed(region, error);
+      router.onRequestFailed(region, error);
       break;
     }
     start = part.end === range.end ? undefined : part.end;

@@ -73,7 +73,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   hold(): () => void {
-    return this.#context.active.hold(this.#at.ts);
+    return this.#context.active.pinTs(this.#at.ts);
   }
 
   /** Makes this reader ignore the locks of a transaction, which is the caller's own. */
@@ -188,7 +188,7 @@ export class SnapshotReader implements Snapshot {
           again.push(...unread);
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
-          router.failed(region, error);
+          router.onRequestFailed(region, error);
           failure = error;
           again.push(...unread);
         }
@@ -422,7 +422,7 @@ export class SnapshotReader implements Snapshot {
 
   /** Waits for `work`, but ends early if the read is interrupted. */
   #interruptible<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#context.waits.until(work, this.#checkInterrupted);
+    return this.#context.waits.waitFor(work, this.#checkInterrupted);
   }
 
   /** Returns true if the read bypasses one more transaction from now on. */
@@ -467,7 +467,7 @@ async function readWithRetries<T>(
   first: FirstReadAttempt<T | LockedRead> | undefined,
 ): Promise<T> {
   const backOff = newBackOff(context);
-  const until = <V>(work: ValueOrPromise<V>): ValueOrPromise<V> => context.waits.until(work, checkInterrupted);
+  const until = <V>(work: ValueOrPromise<V>): ValueOrPromise<V> => context.waits.waitFor(work, checkInterrupted);
   let made = first;
   for (;;) {
     const region = made?.region ?? (await until(locate()));

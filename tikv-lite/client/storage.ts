@@ -243,7 +243,7 @@ export interface CommitTsUpperBound {
  */
 export interface Prefetcher {
   /** Returns the keys that exist. `maxBytes` is as in `Reader.batchGet`. */
-  keys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>>;
+  prefetchKeys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>>;
   /** Whether the stores support `ranges`. */
   readonly hasRanges: boolean;
   /**

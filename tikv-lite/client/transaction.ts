@@ -87,7 +87,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     this.#predecessors = options.behind ?? NO_TRANSACTIONS;
     this.#checkInterrupted = options.checkInterrupted;
     this.#locks = new TransactionLocks(context, this, this.buffer, options);
-    this.#release = context.active.hold(startTs);
+    this.#release = context.active.pinTs(startTs);
   }
 
   get isDirty(): boolean {
@@ -344,7 +344,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,
       references: this.#foreignKeyChecks?.needsValidation === true ? this.#foreignKeyChecks : undefined,
-      untilWritable: (key) => this.#locks.announce([key]),
+      untilWritable: (key) => this.#locks.registerWriteIntents([key]),
     };
   }
 

@@ -58,7 +58,13 @@ export function runCoprocessor(
   if (Number.isFinite(request.pageRows)) source.isFull = () => bytes >= TARGET_REPLY_BYTES || evaluation.isFull;
   const reply = (): CoprocessorReply | LockedRead => {
     if (source.locked !== undefined) return source.locked;
-    return { kind: 'rows', batches, warnings: evaluation.warnings, rest: source.rest, examined: source.examined };
+    return {
+      kind: 'rows',
+      batches,
+      warnings: evaluation.warnings,
+      rest: source.remainingRanges,
+      examined: source.examined,
+    };
   };
   const failed = (error: unknown): CoprocessorReply => {
     if (!(error instanceof SqlError)) throw error;
@@ -98,7 +104,7 @@ class RegionSource implements PairSource {
   }
 
   /** Ascending, as in the request. */
-  get rest(): readonly KeyRange[] {
+  get remainingRanges(): readonly KeyRange[] {
     return this.#reverse ? this.#remainingRanges : this.#remainingRanges.toReversed();
   }
 

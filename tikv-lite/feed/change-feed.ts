@@ -76,7 +76,7 @@ export interface FeedSubscription {
    * Resolves when the resolved timestamp reaches `ts`, and asks the stores to advance it promptly. Rejects if the
    * subscription ends first.
    */
-  reach(ts: Ts): Promise<void>;
+  waitForResolvedTs(ts: Ts): Promise<void>;
   close(): void;
 }
 

@@ -23,7 +23,7 @@ export class DeliveredVersions {
   }
 
   /** Drops the versions at or below `resolvedTs`, which are never sent again. */
-  forget(resolvedTs: Ts): void {
+  pruneUpTo(resolvedTs: Ts): void {
     if (this.#keys.length === 0) return;
     if (this.#newestTs <= resolvedTs) {
       this.#keys = [];
@@ -41,7 +41,7 @@ export class DeliveredVersions {
   }
 
   /** Returns the set of their `deduplicationKey`s. */
-  names(): Set<string> {
+  deduplicationKeys(): Set<string> {
     return new Set(this.#keys.map((key, i) => deduplicationKey({ key, commitTs: this.#timestamps[i] as Ts })));
   }
 }

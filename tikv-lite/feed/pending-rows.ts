@@ -45,7 +45,7 @@ export class PrewriteMemory {
   }
 
   /** Records that the memory use of a transaction has changed by `bytes`. */
-  changed(transaction: PendingTransaction, bytes: number): void {
+  adjustUsage(transaction: PendingTransaction, bytes: number): void {
     this.#bytes += bytes;
     if (transaction.memoryBytes > 0) this.#holders.add(transaction);
     else this.#holders.delete(transaction);
@@ -98,7 +98,7 @@ export class PendingRows {
   }
 
   /** Called at the end of the incremental scan. No prewrite arrives after its commit or rollback from now on. */
-  initialized(): void {
+  markInitialized(): void {
     this.#isInitialized = true;
     for (const transaction of this.#transactions.values()) this.#dropIfFinished(transaction);
   }
@@ -219,7 +219,7 @@ export class PendingTransaction {
   }
 
   /** Delivers each key once. `commitTs` must be known. Rejects if a commit had no prewrite. */
-  async handOver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
+  async deliver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
     const times = { startTs: this.startTs, commitTs: defined(this.commitTs, 'only committed changes are delivered') };
     let page: CommittedChange[] = [];
     let pageBytes = 0;
@@ -269,7 +269,7 @@ export class PendingTransaction {
 
   #addMemoryUsage(bytes: number): void {
     this.memoryBytes += bytes;
-    this.#memory.changed(this, bytes);
+    this.#memory.adjustUsage(this, bytes);
   }
 }
 

@@ -36,7 +36,7 @@ export function encodePersistedWrites(all: readonly PersistedWrites[]): Uint8Arr
     for (const entry of entries) writer.sizedBytes(entry);
   }
   for (const { wholeAbove, summary } of all) writeSummary(writer, summary ?? { wholeAbove, spans: [] });
-  return Uint8Array.from(writer.written);
+  return Uint8Array.from(writer.writtenView);
 }
 
 function writeSummary(writer: ByteWriter, { wholeAbove, spans }: SpanSummary): void {

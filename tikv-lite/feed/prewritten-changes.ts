@@ -53,7 +53,7 @@ export class PrewrittenChanges {
   }
 
   /** Delivers all changes. `commitTs` must be known. */
-  async handOver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
+  async deliver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
     const { startTs, commitTs } = this;
     assert(commitTs !== undefined, 'only committed changes are delivered');
     for (const { offset, length } of this.#pages) {

@@ -115,7 +115,7 @@ export class RecentWrites {
   }
 
   /** Records that a snapshot replaced a region's data, whose commits are therefore not in the buffer. */
-  replaced(regionId: RegionId): void {
+  onSnapshotApplied(regionId: RegionId): void {
     this.#replacedAt.set(regionId, MAX_TS);
     this.#hasSnapshotSinceTsRequest = true;
   }
@@ -141,7 +141,7 @@ export class RecentWrites {
   /**
    * Returns the state for `restore`, with at most `maxBytes` of the newest entries, or undefined while it is unknown.
    */
-  keep(maxBytes: number): Omit<PersistedWrites, 'checkpoint'> | undefined {
+  toPersisted(maxBytes: number): Omit<PersistedWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
     const replacedTs = [...this.#replacedAt.values()].reduce(maxOfTs, NO_TS);
     let wholeAbove = maxOfTs(maxOfTs(this.#maxTsBeforeFirstEntry, this.#maxEvictedCommitTs), replacedTs);
@@ -168,7 +168,7 @@ export class RecentWrites {
   }
 
   /** All entries that may hold something of the region committed above `after`; undefined when some are missing. */
-  since(regionId: RegionId, after: Ts): readonly Uint8Array[] | undefined {
+  entriesSince(regionId: RegionId, after: Ts): readonly Uint8Array[] | undefined {
     if (after < this.#maxTsBeforeFirstEntry || after < this.#maxEvictedCommitTs) return undefined;
     if (after < (this.#replacedAt.get(regionId) ?? NO_TS)) return undefined;
     const high = tsHigh(after);

@@ -68,23 +68,23 @@ export interface FeedSubscriber {
   /** Receives events in order. If it returns a promise, no more are sent until that resolves. */
   take(events: readonly FeedEvent[]): ValueOrPromise<void>;
   /** The connection is gone, and all registrations with it. */
-  lost(error: unknown): void;
+  onStreamLost(error: unknown): void;
 }
 
-/** `hurry`, `pushed` and `decided` have no effect on TiKV, which has no such notifications. */
+/** `requestResolvedTs`, `pushed` and `decided` have no effect on TiKV, which has no such notifications. */
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;
   /** Asks the store to advance the resolved ts immediately. */
-  hurry(): void;
+  requestResolvedTs(): void;
   /**
    * Reports pushed min_commit_ts values, up to which the locks of these transactions no longer hold back the resolved
    * ts.
    */
-  pushed(transactions: readonly PushedTransaction[]): void;
+  notifyMinCommitTsPushed(transactions: readonly PushedTransaction[]): void;
   /**
    * Reports a committed primary. The remaining locks no longer hold back subscribers that have received the prewrites.
    */
-  decided(transaction: DecidedTransaction): void;
+  notifyTxnDecided(transaction: DecidedTransaction): void;
   close(): void;
 }

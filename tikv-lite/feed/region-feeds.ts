@@ -131,7 +131,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   connect(subscriber: FeedSubscriber): FeedStream {
-    const decided: FeedStream['decided'] = (transaction) => {
+    const decided: FeedStream['notifyTxnDecided'] = (transaction) => {
       if (this.#transactionOutcomes.note(transaction)) this.#advanceResolvedTsSoon();
     };
     const stream = new StoreStream(
@@ -156,15 +156,15 @@ export class RegionFeeds implements RegionObserver {
     return {
       register: (request) => this.#queueRegistration({ stream, request }),
       deregister: (requestId) => stream.deregister(requestId),
-      hurry: () => {
+      requestResolvedTs: () => {
         this.#isAdvanceUrgent = true;
         this.#advanceResolvedTs(stream);
       },
-      pushed: (transactions) => {
+      notifyMinCommitTsPushed: (transactions) => {
         for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
         this.#advanceResolvedTs();
       },
-      decided,
+      notifyTxnDecided: decided,
       close: () => stream.close(),
     };
   }
@@ -189,7 +189,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   #recentWritesToPersist(checkpoint: string, maxBytes: number): PersistedWrites | undefined {
-    const recent = this.#recentWrites.keep(maxBytes);
+    const recent = this.#recentWrites.toPersisted(maxBytes);
     return recent && { checkpoint, ...recent };
   }
 
@@ -234,7 +234,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   restored({ regionId }: RegionKv): void {
-    this.#recentWrites.replaced(regionId);
+    this.#recentWrites.onSnapshotApplied(regionId);
   }
 
   removed(regionId: RegionId): void {
@@ -289,7 +289,7 @@ export class RegionFeeds implements RegionObserver {
       return states.get(regionId);
     };
     for (const stream of only === undefined ? this.#streams : [only]) {
-      stream.resolve(stateOf);
+      stream.enqueueResolvedTs(stateOf);
       stream.flush();
     }
     if (this.#isAdvanceUrgent && this.#regionsWithoutLease.length > 0) this.#confirmLeaders();
@@ -321,7 +321,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   /** Called when the leadership of hibernated regions was confirmed up to a later timestamp. */
-  proved(): void {
+  onLeadershipConfirmed(): void {
     if (this.#streams.size > 0) this.#advanceResolvedTsSoon();
   }
 
@@ -350,7 +350,7 @@ export class RegionFeeds implements RegionObserver {
     if (!replica.hasLease) this.#regionsWithoutLease.push(regionId);
     const ts = replica.hasLease
       ? host.resolvedTs(regionId, freshTs, except)
-      : (this.#hibernated?.safe.of(replica) ?? NO_TS);
+      : (this.#hibernated?.safe.safeTsOf(replica) ?? NO_TS);
     if (ts === NO_TS) return undefined;
     const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= REPORT_STALL_AFTER_MS;
     return { ts, holder: isHeldUp ? host.region(regionId)?.pending.oldestTransaction(except) : undefined };
@@ -387,7 +387,7 @@ export class RegionFeeds implements RegionObserver {
       this.#rejectRegistration(joining, registrationError(replica, request));
       return;
     }
-    const recent = this.#recentWrites.since(regionId, after);
+    const recent = this.#recentWrites.entriesSince(regionId, after);
     if (recent === undefined && this.#scanningRegistrations.size >= MAX_CONCURRENT_SCANS) {
       this.#pending.push(joining);
       return;

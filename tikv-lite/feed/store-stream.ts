@@ -63,12 +63,12 @@ export class Registration {
   }
 
   /** Backlog changes (`isEarlier`) may belong to other regions, so their range is always checked. */
-  wants(change: CommittedChange, isEarlier: boolean): boolean {
+  matchesChange(change: CommittedChange, isEarlier: boolean): boolean {
     const { after } = this.request;
-    return this.follows(change.key, isEarlier) && (this.resolvedTs > after || change.commitTs > after);
+    return this.matchesKey(change.key, isEarlier) && (this.resolvedTs > after || change.commitTs > after);
   }
 
-  follows(key: Key, isEarlier = false): boolean {
+  matchesKey(key: Key, isEarlier = false): boolean {
     const { range, withoutIndexes } = this.request;
     if ((isEarlier || !this.isWhole) && !rangeContains(range, key)) return false;
     return !withoutIndexes || !isIndexKey(key);
@@ -152,7 +152,7 @@ export class StoreStream {
   }
 
   /** Queues the resolved ts of its regions from `stateOf`, unless earlier ones are still queued. */
-  resolve(stateOf: (registration: Registration) => ResolvedState | undefined): void {
+  enqueueResolvedTs(stateOf: (registration: Registration) => ResolvedState | undefined): void {
     if (this.#isClosed || this.#queuedResolvedEvents > 0) return;
     const byTs = new Map<Ts, number[]>();
     for (const [requestId, registration] of this.registrations) {
@@ -209,7 +209,7 @@ export class StoreStream {
       },
       (error: unknown) => {
         this.close();
-        this.#subscriber.lost(error);
+        this.#subscriber.onStreamLost(error);
       },
     );
   }
@@ -255,7 +255,7 @@ export class StoreStream {
         if (registration.large?.begin(prewritten) !== true) continue;
         if (registration.request.withoutIndexes && prewritten.areOfIndexes) continue;
         count += PREWRITE_COST_FACTOR * prewritten.count;
-        const wants = (key: Key): boolean => key !== prewritten.primary && registration.follows(key);
+        const wants = (key: Key): boolean => key !== prewritten.primary && registration.matchesKey(key);
         const wanted = await prewritten.changes(this.#host.reader(), wants);
         if (wanted.length > 0) events.push({ kind: 'prewritten', requestId, changes: wanted });
         continue;
@@ -274,7 +274,7 @@ export class StoreStream {
       }
       const found = registration.request.withoutIndexes ? write.changesOfRows : write.changes;
       for (const change of found) {
-        if (!registration.wants(change, false) || registration.large?.wasDelivered(change) === true) continue;
+        if (!registration.matchesChange(change, false) || registration.large?.wasDelivered(change) === true) continue;
         changes.push(change);
         if (change.needsOldValue) unread.push(change);
       }
@@ -301,7 +301,7 @@ export class StoreStream {
     if (registration.backlog !== backlog) return [];
     if (done !== true) {
       this.#registrationsWithBacklog.push(registration);
-      const changes = (value as readonly CapturedChange[]).filter((change) => registration.wants(change, true));
+      const changes = (value as readonly CapturedChange[]).filter((change) => registration.matchesChange(change, true));
       const unread = changes.filter(({ needsOldValue }) => needsOldValue);
       if (unread.length > 0) await this.#findOldValues(unread);
       return changes.length > 0 ? [{ kind: 'changes', requestId, changes }] : [];

@@ -22,7 +22,7 @@ import type { PrewrittenChange } from './prewritten-versions.ts';
 import type { DecidedTransaction, FeedStream, OpenTransaction } from './region-feed.ts';
 
 /** The buffered changes of a committed transaction in one region. */
-export type BufferedChanges = Pick<PrewrittenChanges, 'handOver' | 'close'>;
+export type BufferedChanges = Pick<PrewrittenChanges, 'deliver' | 'close'>;
 
 export class SubscribedRange {
   readonly range: KeyRange;
@@ -46,7 +46,7 @@ export class SubscribedRange {
   }
 
   /** Returns its intersection with `range`. */
-  within(range: KeyRange): SubscribedRange | undefined {
+  intersect(range: KeyRange): SubscribedRange | undefined {
     const own = clipRange(this.range, range);
     const { start, end } = own;
     if (end !== undefined && start >= end) return undefined;
@@ -58,10 +58,11 @@ export class SubscribedRange {
     return part;
   }
 
-  registered(regionId: RegionId, mayRepeat: boolean): void {
+  onRegistered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
     this.#mayReceiveDuplicates = mayRepeat;
-    this.#alreadyDeliveredVersions = mayRepeat || this.delivered.size > 0 ? this.delivered.names() : undefined;
+    this.#alreadyDeliveredVersions =
+      mayRepeat || this.delivered.size > 0 ? this.delivered.deduplicationKeys() : undefined;
   }
 
   /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
@@ -91,9 +92,9 @@ export class SubscribedRange {
   resolve(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
-    this.delivered.forget(ts);
+    this.delivered.pruneUpTo(ts);
     if (this.#mayReceiveDuplicates && this.delivered.size !== this.#alreadyDeliveredVersions?.size)
-      this.#alreadyDeliveredVersions = this.delivered.names();
+      this.#alreadyDeliveredVersions = this.delivered.deduplicationKeys();
   }
 }
 
@@ -138,7 +139,7 @@ export class RegionSubscription {
 
   initialized(): void {
     this.isInitialized = true;
-    this.pending?.initialized();
+    this.pending?.markInitialized();
     for (const part of this.parts) part.initialized();
   }
 
@@ -167,7 +168,7 @@ export class RegionSubscription {
   }
 
   /** Returns a promise while the spill file applies backpressure. */
-  prewritten(changes: readonly PrewrittenChange[], files: TemporaryFiles): Promise<void> | undefined {
+  onPrewritten(changes: readonly PrewrittenChange[], files: TemporaryFiles): Promise<void> | undefined {
     const { startTs } = changes[0] as PrewrittenChange;
     let own = this.#prewritten.get(startTs);
     if (own === undefined) {
@@ -177,13 +178,13 @@ export class RegionSubscription {
     return own.add(changes);
   }
 
-  decided({ startTs, commitTs }: DecidedTransaction): void {
+  onTxnDecided({ startTs, commitTs }: DecidedTransaction): void {
     const own = this.#prewritten.get(startTs);
     if (own !== undefined) own.commitTs = commitTs;
   }
 
   /** A transaction that is unlocked without a commit_ts has rolled back. */
-  unlocked(startTs: Ts): void {
+  onTxnUnlocked(startTs: Ts): void {
     const own = this.#prewritten.get(startTs);
     if (own === undefined || own.commitTs !== undefined) return;
     own.close();
@@ -201,7 +202,7 @@ export class RegionSubscription {
       const tests = this.parts.map((part) => part.undeliveredFilter());
       const isNew = (change: CommittedChange): boolean => tests.some((test) => test(change));
       yield {
-        handOver: (take, timers) => own.handOver((changes) => take(changes.filter(isNew)), timers),
+        deliver: (take, timers) => own.deliver((changes) => take(changes.filter(isNew)), timers),
         close: () => own.close(),
       };
     }
@@ -222,7 +223,7 @@ export class RegionSubscription {
     if (this.parts.some(({ resolvedTs }) => resolvedTs !== first.resolvedTs) || !this.isInitialized) return;
     const whole = new SubscribedRange(joinedRange(this.parts), first.regionId, first.resolvedTs);
     for (const { delivered } of this.parts) delivered.copyInto(whole.delivered);
-    if (this.pending !== undefined) whole.registered(first.regionId, true);
+    if (this.pending !== undefined) whole.onRegistered(first.regionId, true);
     this.parts = [whole];
   }
 }

@@ -152,7 +152,7 @@ export class Subscription implements FeedSubscription {
     return findResolvedTsStall(this.#resolvedTs, this.#unregisteredRanges, this.#subscriptionsByRequestId.values());
   }
 
-  reach(ts: Ts): Promise<void> {
+  waitForResolvedTs(ts: Ts): Promise<void> {
     if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason);
     if (this.#resolvedTs >= ts) return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -236,7 +236,7 @@ export class Subscription implements FeedSubscription {
     let { start } = whole;
     for (const region of regions) {
       this.#retryLeaderlessRange(parts, { start, end: region.range.start });
-      const own = parts.flatMap((part) => part.within(region.range) ?? []);
+      const own = parts.flatMap((part) => part.intersect(region.range) ?? []);
       if (own.length > 0) this.#register(region, own);
       start = region.range.end as typeof start;
       if (start === undefined) return;
@@ -246,7 +246,7 @@ export class Subscription implements FeedSubscription {
 
   #retryLeaderlessRange(parts: readonly SubscribedRange[], range: KeyRange): void {
     for (const part of parts) {
-      const rest = part.within(range);
+      const rest = part.intersect(range);
       if (rest !== undefined) this.#retry(rest, 'PD knows no leader');
     }
   }
@@ -280,7 +280,7 @@ export class Subscription implements FeedSubscription {
     const requestId = ++this.#lastRequestId;
     const { regionId, epoch } = region;
     const pending = this.#prewriteMemory && new PendingRows(this.#prewriteMemory);
-    for (const part of parts) part.registered(regionId, pending !== undefined);
+    for (const part of parts) part.onRegistered(regionId, pending !== undefined);
     this.#subscriptionsByRequestId.set(
       requestId,
       new RegionSubscription(requestId, { storeId, stream, regionRange }, parts, pending),
@@ -299,7 +299,7 @@ export class Subscription implements FeedSubscription {
   #connect(storeId: StoreId): FeedStream {
     const stream = this.#stores.connect(storeId, {
       take: (events) => this.#handleEvents(events),
-      lost: (error) => {
+      onStreamLost: (error) => {
         if (this.#streams.get(storeId) !== stream) return;
         this.#streams.delete(storeId);
         const reason = `store ${storeId}: ${messageOf(error)}`;
@@ -351,7 +351,7 @@ export class Subscription implements FeedSubscription {
       await Promise.all(before);
       const { listener } = this.#request;
       for (const prewritten of committed)
-        await prewritten.handOver((changes) => {
+        await prewritten.deliver((changes) => {
           if (this.#closeReason === undefined && changes.length > 0) return listener.changes(changes);
         }, this.#timers);
     } finally {
@@ -390,12 +390,12 @@ export class Subscription implements FeedSubscription {
       } else if (event.kind === 'rows') this.#handleFeedRows(registered, event.rows, changes);
       else if (event.kind === 'prewritten') {
         const waits =
-          this.#request.temporaryFiles && registered.prewritten(event.changes, this.#request.temporaryFiles);
+          this.#request.temporaryFiles && registered.onPrewritten(event.changes, this.#request.temporaryFiles);
         if (waits !== undefined) written.push(waits);
       } else if (event.kind === 'decided') {
-        registered.decided(event.transaction);
+        registered.onTxnDecided(event.transaction);
         this.#broadcastTxnOutcome(event.transaction);
-      } else if (event.kind === 'unlocked') registered.unlocked(event.startTs);
+      } else if (event.kind === 'unlocked') registered.onTxnUnlocked(event.startTs);
       else if (event.kind === 'initialized') {
         registered.initialized();
         scanned.push(registered);
@@ -442,7 +442,7 @@ export class Subscription implements FeedSubscription {
   #broadcastTxnOutcome(transaction: DecidedTransaction): void {
     if (transaction.commitTs > this.#deliveredTs) this.#deliveredTs = transaction.commitTs;
     if (this.#transactionOutcomes.note(transaction))
-      for (const stream of this.#streams.values()) stream.decided(transaction);
+      for (const stream of this.#streams.values()) stream.notifyTxnDecided(transaction);
   }
 
   /**
@@ -466,7 +466,7 @@ export class Subscription implements FeedSubscription {
     const isWanted = (): boolean =>
       registered.holder?.startTs === holder.startTs && this.#subscriptionsByRequestId.has(requestId);
     this.#stores.settleLocks(regionRange, holder.startTs, isWanted).then((pushed) => {
-      if (pushed.length > 0) for (const stream of this.#streams.values()) stream.pushed(pushed);
+      if (pushed.length > 0) for (const stream of this.#streams.values()) stream.notifyMinCommitTsPushed(pushed);
       again();
     }, again);
   }
@@ -523,7 +523,7 @@ export class Subscription implements FeedSubscription {
 
   #requestResolvedTs(): void {
     if (this.#stores.tikv !== undefined) return;
-    for (const stream of this.#streams.values()) stream.hurry();
+    for (const stream of this.#streams.values()) stream.requestResolvedTs();
     this.#scheduleTsRequest();
   }
 }

@@ -100,7 +100,7 @@ class TikvOnlyStream implements FeedStream {
       take: (events) => {
         for (const event of events) this.#onInnerStreamEvent(event);
       },
-      lost: (error) => this.#failStream(error),
+      onStreamLost: (error) => this.#failStream(error),
     });
     this.#timer = this.#scheduleResolvedTs();
   }
@@ -127,16 +127,16 @@ class TikvOnlyStream implements FeedStream {
   }
 
   /** TiKV panics when it receives a NotifyTxnStatus request. This store only ends the stream. */
-  hurry(): void {
+  requestResolvedTs(): void {
     this.#failStream(new Error('a store in the TiKV-only mode accepts no NotifyTxnStatus request'));
   }
 
-  pushed(): void {
-    this.hurry();
+  notifyMinCommitTsPushed(): void {
+    this.requestResolvedTs();
   }
 
-  decided(): void {
-    this.hurry();
+  notifyTxnDecided(): void {
+    this.requestResolvedTs();
   }
 
   close(): void {
@@ -168,7 +168,7 @@ class TikvOnlyStream implements FeedStream {
   #failStream(error: unknown): void {
     if (this.#isClosed) return;
     this.close();
-    this.#subscriber.lost(error);
+    this.#subscriber.onStreamLost(error);
   }
 
   #onInnerStreamEvent(event: FeedEvent): void {
@@ -239,7 +239,7 @@ class TikvOnlyStream implements FeedStream {
   #scheduleResolvedTs(): TimerHandle {
     const { timers } = this.#options;
     return timers.after(RESOLVED_TS_INTERVAL_MS - RESOLVED_TS_ADVANCE_MS, () => {
-      this.#innerStream.hurry();
+      this.#innerStream.requestResolvedTs();
       this.#timer = timers.after(RESOLVED_TS_ADVANCE_MS, () => {
         this.#enqueueProducer(() => this.#resolvedEvents());
         this.#timer = this.#scheduleResolvedTs();

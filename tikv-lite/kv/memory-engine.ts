@@ -75,7 +75,7 @@ export class MemoryEngine implements KvEngine {
       if (operation.kind === 'put') this.#tree.set(operation.key, operation.value);
       else this.#tree.delete(operation.key);
     }
-    this.tombstones?.written(operations);
+    this.tombstones?.invalidateForWrites(operations);
   }
 
   write(operations: readonly WriteOperation[], _options: WriteOptions): Promise<void> {

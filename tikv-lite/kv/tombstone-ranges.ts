@@ -51,7 +51,7 @@ export class TombstoneRanges {
   #lruClock = 0;
 
   /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
-  beyond(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
+  skipCached(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
     const all = this.#ranges;
     if (all.length === 0 || range.end === undefined) return range;
     let { start, end } = range;
@@ -67,7 +67,7 @@ export class TombstoneRanges {
   }
 
   /** Must be called synchronously with the start of the scan. */
-  survey({ start, end }: KeyRange, reverse: boolean): TombstoneScan {
+  beginScan({ start, end }: KeyRange, reverse: boolean): TombstoneScan {
     const span = { start, end: defined(end, 'a tombstone range has an end'), reverse };
     this.#activeScans.add(span);
     return {
@@ -82,7 +82,7 @@ export class TombstoneRanges {
     };
   }
 
-  written(operations: readonly WriteOperation[]): void {
+  invalidateForWrites(operations: readonly WriteOperation[]): void {
     if (this.#ranges.length === 0 && this.#activeScans.size === 0) return;
     for (const operation of operations) {
       if (operation.kind === 'put') this.#invalidateKey(operation.key);
@@ -90,7 +90,7 @@ export class TombstoneRanges {
         operation.kind === 'run' &&
         [...this.#ranges, ...this.#activeScans].some((span) => operation.overlaps(span))
       )
-        this.written(operation.puts());
+        this.invalidateForWrites(operation.puts());
     }
   }
 

@@ -301,7 +301,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     const { memtables } = this;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
     if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush().catch(reportIfBug);
-    const { waiting } = this.#queue;
+    const { nextBatch: waiting } = this.#queue;
     if (waiting === undefined) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.memtables[0];
     if (waiting.sync || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
@@ -315,12 +315,12 @@ export class LevelEngine extends LevelReader implements KvEngine {
   }
 
   #writeNextBatch(): void {
-    const { waiting } = this.#queue;
+    const { nextBatch: waiting } = this.#queue;
     if (waiting === undefined || this.#state !== 'open' || this.#isStalled(waiting)) return;
     this.#unlinks.written(waiting.sizeBytes);
     this.#writeBatch(this.#queue.send()).then(
       () => {
-        this.#queue.written();
+        this.#queue.completeBatch();
         if (this.#state !== 'open') this.#queue.fail(this.#unavailableError());
         this.#compactSoon();
         this.#scheduleNextBatch();

@@ -87,13 +87,13 @@ export abstract class LevelReader {
 
   /** `verified` names the tables that the first scrub may skip. */
   protected start(verified: readonly string[]): void {
-    this.#tables.watch();
+    this.#tables.restartPolling();
     this.#scrub.start(verified);
   }
 
   /** Moves to the tables of a flush or a compaction. Rejects only if it finds damage, and otherwise retries by itself. */
   protected async refresh(): Promise<void> {
-    this.#tables.watch();
+    this.#tables.restartPolling();
     await this.#tables.refresh().catch((error: unknown) => this.#onBackgroundError(error));
     if (this.#corruptionError !== undefined) throw this.#corruptionError;
   }

@@ -51,7 +51,7 @@ export class WriteQueue {
   }
 
   /** The next batch to write, unless one is in flight. */
-  get waiting(): QueuedBatch | undefined {
+  get nextBatch(): QueuedBatch | undefined {
     return this.#isInFlight ? undefined : this.#batches[0];
   }
 
@@ -82,7 +82,7 @@ export class WriteQueue {
     return defined(this.#batches[0], 'a batch is waiting');
   }
 
-  written(): void {
+  completeBatch(): void {
     this.#isInFlight = false;
     const batch = defined(this.#batches.shift(), 'a batch is in flight');
     this.#sizeBytes -= batch.sizeBytes;

@@ -37,7 +37,7 @@ export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
 
 /** Removes the cached tombstone range from the near end of a `d` range. */
 export function skipCachedTombstones(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
-  return kv.tombstones?.beyond(range, at.ts, reverse) ?? range;
+  return kv.tombstones?.skipCached(range, at.ts, reverse) ?? range;
 }
 
 /** Like `skipCachedTombstones`, but scans over the tombstones. Returns undefined if nothing is left. */
@@ -54,7 +54,7 @@ export function skipDeleted(
   if (steps === MAX_SCAN_PAGES) return range;
   const limit = steps === 0 ? FIRST_SCAN_PAGE_SIZE : SCAN_PAGE_SIZE;
   const scanned = kv.scan(range, limit, reverse);
-  const survey = kv.tombstones?.survey(range, reverse);
+  const survey = kv.tombstones?.beginScan(range, reverse);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (records) => {
     let since = NO_TS;

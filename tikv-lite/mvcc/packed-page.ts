@@ -28,7 +28,7 @@ export function readPackedPage(
   const unknown = skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), at, false);
   const scanned = kv.scanPacked?.(unknown, limit);
   if (scanned === undefined) return undefined;
-  const survey = kv.tombstones?.survey(unknown, false);
+  const survey = kv.tombstones?.beginScan(unknown, false);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (page) => {
     survey?.end(page && leadingTombstones(page, at));

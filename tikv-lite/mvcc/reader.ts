@@ -189,7 +189,7 @@ export class MvccReader {
    * Runs independent `work` for each item and fetches all missing pages together, so that the command is not rerun once
    * per page.
    */
-  each<Item>(items: readonly Item[], work: (item: Item) => void): void {
+  forEachWithBatchedFetch<Item>(items: readonly Item[], work: (item: Item) => void): void {
     const pages: ValueOrPromise<unknown>[] = [];
     for (const item of items) {
       try {

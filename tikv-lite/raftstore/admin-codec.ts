@@ -103,7 +103,7 @@ export function encodeAdminCommand(formatVersion: number, command: AdminCommand)
   writer.uvarint(command.epochVersion);
   writer.uvarint(command.confVer);
   writeBody(writer, command);
-  return Uint8Array.prototype.slice.call(writer.written);
+  return Uint8Array.prototype.slice.call(writer.writtenView);
 }
 
 function writeBody(writer: ByteWriter, command: AdminCommand): void {

@@ -60,7 +60,7 @@ export class ProposalAdmission {
     const full = this.#dependencies.loop.spaceProblem ?? this.#dependencies.health.fullFollowersProblem(region);
     const isHelp =
       freesSpace(command, this.#dependencies.engine.state) && entryBytes <= this.#dependencies.log.availableBytes / 8;
-    if (full === undefined || isHelp) return this.#dependencies.flow.refusal(entryBytes, load);
+    if (full === undefined || isHelp) return this.#dependencies.flow.proposalRejection(entryBytes, load);
     if (!this.#dependencies.health.hasMajorityWithSpace(region)) return { kind: 'disk-full', message: full };
     // The client retries while another replica takes over.
     return { kind: 'server-is-busy', message: full, details: { backOffMs: TICK_MS } };

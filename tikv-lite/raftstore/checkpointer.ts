@@ -48,7 +48,7 @@ export class Checkpointer {
   }
 
   /** Resolves when no checkpoint is running or queued. */
-  async settled(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     while (this.isRunning) await (this.#queuedCheckpoint ?? this.#runningCheckpoint)?.catch(reportIfBug);
   }
 

@@ -106,7 +106,7 @@ export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buf
     return write.subarray(reader.position);
   });
   const header = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_WRITE).uvarint(epochVersion).uvarint(count);
-  return Buffer.concat([header.written, ...bodies]);
+  return Buffer.concat([header.writtenView, ...bodies]);
 }
 
 /** Calls `visit` with the offsets of the key and the value of each put in a result of `encodeWrite`. */
@@ -139,7 +139,7 @@ export function operationsOf(write: Buffer): WriteOperation[] {
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
   const writer = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_DESTROY_RANGE).uvarint(epochVersion);
   writeRange(writer, range);
-  return Buffer.from(writer.written);
+  return Buffer.from(writer.writtenView);
 }
 
 export function encodeAdmin(command: AdminCommand): Uint8Array {

@@ -181,7 +181,7 @@ export class FlowControl {
   }
 
   /** Bytes of entries from other stores that are not in the log yet. */
-  get arrivedBytes(): number {
+  get unloggedReceivedBytes(): number {
     return this.#receivedBytesInLogWrite + this.#receivedBytesSinceLogWrite;
   }
 
@@ -195,14 +195,14 @@ export class FlowControl {
     if (type !== 'MsgApp' || entries.length === 0) return true;
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;
-    const sum = this.arrivedBytes;
+    const sum = this.unloggedReceivedBytes;
     if (sum > 0 && sum + bytes > MAX_RECEIVED_ENTRY_BYTES) return false;
     this.#receivedBytesSinceLogWrite += bytes;
     return true;
   }
 
   /** Returns a refusal if `bytes` more would exceed the limit of the store, or of a region with the load `region`. */
-  refusal(bytes: number, region: ProposalLoad): ProposalRejection | undefined {
+  proposalRejection(bytes: number, region: ProposalLoad): ProposalRejection | undefined {
     const { underWay } = this;
     if (underWay.count === 0) return undefined;
     const { level, reason } = this.pressure;

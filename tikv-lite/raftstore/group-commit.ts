@@ -59,7 +59,7 @@ export class ProposalGate {
   }
 
   /** Returns whether the waiting proposals may be passed to Raft now. If not, `opened` is called later. */
-  admits(): boolean {
+  mayProposeNow(): boolean {
     if (this.#state === 'delaying') return false;
     const waiting = this.#state === 'open' ? 0 : this.#host.waiting();
     this.#state = 'closed';

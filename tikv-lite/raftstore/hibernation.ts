@@ -28,7 +28,7 @@ export class Hibernation<P> {
   }
 
   /** Records that a message arrived from a store. */
-  heard(storeId: StoreId, nowMs: number): void {
+  recordReceived(storeId: StoreId, nowMs: number): void {
     this.#heardAtMs.set(storeId, nowMs);
   }
 
@@ -47,7 +47,7 @@ export class Hibernation<P> {
   }
 
   /** Wakes a replica. Returns false if it was not hibernated. */
-  rouse(peer: P): boolean {
+  wake(peer: P): boolean {
     const stores = this.#hibernated.get(peer);
     if (stores === undefined) return false;
     this.#hibernated.delete(peer);
@@ -76,7 +76,7 @@ export class Hibernation<P> {
   }
 
   /** The sleeping followers whose leader's store was silent for `silenceMs`. */
-  orphans(nowMs: number, silenceMs: number): readonly P[] {
+  followersOfSilentStores(nowMs: number, silenceMs: number): readonly P[] {
     const found: P[] = [];
     for (const [storeId, group] of this.#followersByLeaderStore) {
       const heardAtMs = this.#heardAtMs.get(storeId);
@@ -99,7 +99,7 @@ export class Hibernation<P> {
   }
 
   #hibernate(peer: P, stores: readonly StoreId[], index: Map<StoreId, Set<P>>): void {
-    this.rouse(peer);
+    this.wake(peer);
     this.#hibernated.set(peer, stores);
     for (const storeId of stores) {
       const group = index.get(storeId);

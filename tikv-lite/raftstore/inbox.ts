@@ -28,14 +28,15 @@ export class Inbox {
   receive(message: RegionMessage, responses: RegionMessage[]): void {
     const { regionId, to } = message;
     if (to.storeId !== this.#dependencies.storeId) return;
-    this.#dependencies.clock.heard(message.from.storeId);
-    if (message.health !== undefined) this.#dependencies.health.heard(message.from.storeId, message.health);
+    this.#dependencies.clock.recordReceived(message.from.storeId);
+    if (message.health !== undefined)
+      this.#dependencies.health.recordPeerStoreReport(message.from.storeId, message.health);
     const resident = this.#dependencies.peers.get(regionId);
     const tombstone = this.#dependencies.destruction.tombstones.entries.get(regionId);
     const verdict = routeMessage(message, {
       resident,
       tombstone,
-      isLeaving: this.#dependencies.destruction.isLeaving(regionId),
+      isLeaving: this.#dependencies.destruction.isBeingDestroyed(regionId),
       hasLog: this.#dependencies.log.isInitialized(regionId),
       isCovered: () =>
         this.#dependencies.peers
@@ -88,7 +89,7 @@ export class Inbox {
     if (type !== 'MsgApp' || this.#dependencies.log.spareFailure === undefined) return false;
     return (
       entries.some(({ data }) => data.length > 0) &&
-      entriesSize(entries) + this.#dependencies.flow.arrivedBytes > this.#dependencies.log.availableBytes
+      entriesSize(entries) + this.#dependencies.flow.unloggedReceivedBytes > this.#dependencies.log.availableBytes
     );
   }
 

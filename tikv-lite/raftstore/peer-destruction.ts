@@ -42,7 +42,7 @@ export class PeerDestruction {
   }
 
   /** Whether log and data of a replica that was removed are not gone yet. */
-  isLeaving(regionId: RegionId): boolean {
+  isBeingDestroyed(regionId: RegionId): boolean {
     return this.#rangesBeingDestroyed.has(regionId);
   }
 
@@ -78,7 +78,7 @@ export class PeerDestruction {
   }
 
   /** Stops the replica and schedules the cleanup of its log and data. */
-  end(peer: Peer, { clearsData, committed, ...rest }: ReplicaRemoval): void {
+  destroyPeer(peer: Peer, { clearsData, committed, ...rest }: ReplicaRemoval): void {
     const { regionId, peerId } = peer;
     const installedVersion = peer.installation.version;
     const own = peer.applier.last;

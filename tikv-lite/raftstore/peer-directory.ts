@@ -51,9 +51,9 @@ export class PeerDirectory {
   }
 
   /** Publishes the peer's new region, whose range may differ, and reindexes it. */
-  publish(peer: Peer, region: Region): void {
+  updateRegion(peer: Peer, region: Region): void {
     this.#removeByKey(peer);
-    peer.publish(region);
+    peer.publishRegion(region);
     if (this.#byId.get(peer.regionId) === peer && peer.isInitialised) this.#insertByKey(peer);
   }
 

@@ -110,12 +110,12 @@ export class PeerRegistry {
   remove(peer: Peer, region: Region, committed?: EntryId): void {
     if (peer.isRemoved) return;
     const { regionId, isInitialised } = peer;
-    this.#dependencies.destruction.end(peer, { region, committed, clearsData: isInitialised });
+    this.#dependencies.destruction.destroyPeer(peer, { region, committed, clearsData: isInitialised });
     if (isInitialised) for (const observer of this.#dependencies.observers) observer.removed?.(regionId);
   }
 
   removeMerged(peer: Peer, mergedInto: Region): void {
-    this.#dependencies.destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
+    this.#dependencies.destruction.destroyPeer(peer, { region: peer.region, mergedInto, clearsData: true });
     for (const observer of this.#dependencies.observers) observer.removed?.(peer.regionId);
   }
 

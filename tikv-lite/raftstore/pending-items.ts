@@ -32,7 +32,7 @@ export class PendingLogItems {
   }
 
   /** The replica's hard state goes into the next group, whatever else does. */
-  remember(owner: HardStateOwner): void {
+  queueHardState(owner: HardStateOwner): void {
     this.#hardStateOwners.add(owner);
   }
 

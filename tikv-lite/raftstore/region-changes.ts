@@ -26,21 +26,21 @@ export class RegionChanges {
   }
 
   membersChanged(peer: Peer, region: Region): void {
-    peer.publish(region);
+    peer.publishRegion(region);
     // This persists the commit index. A replica that forgot a membership change in a crash would need the votes of
     // removed members.
-    this.#dependencies.loop.remember(peer);
+    this.#dependencies.loop.persistHardState(peer);
     this.#dependencies.clock.note(peer);
     for (const observer of this.#dependencies.observers) observer.changed?.(peer);
   }
 
   regionSplit(parent: Peer, parts: readonly Region[]): void {
     const own = defined(parts.at(-1), 'a split has parts');
-    this.#dependencies.peers.publish(parent, own);
+    this.#dependencies.peers.updateRegion(parent, own);
     const children = parts.slice(0, -1).flatMap((part) => this.#dependencies.registry.createChild(part) ?? []);
     const peers = [...children, parent];
     for (const peer of peers) this.#dependencies.diverged.inherit(parent, peer);
-    this.#dependencies.loop.remember(parent);
+    this.#dependencies.loop.persistHardState(parent);
     for (const observer of this.#dependencies.observers) {
       observer.split?.(parent, peers);
       observer.changed?.(parent);
@@ -90,7 +90,7 @@ export class RegionChanges {
         : { epoch: target.epoch, installedVersion: target.installation.version };
     if (witness !== undefined && isPastMergeEpoch(expected.epoch, source.epoch, witness)) source.merging.rollBack();
     else if (this.#dependencies.clock.ticks % MERGE_LEADER_TRANSFER_TICKS === 0) {
-      this.#dependencies.stale.ask(source);
+      this.#dependencies.stale.probeMembership(source);
       source.leadership.transferToAny();
     }
   }
@@ -109,8 +109,12 @@ export class RegionChanges {
 
   regionMerged(source: Peer, target: Peer, region: Region): void {
     const { regionId } = source;
-    this.#dependencies.destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
-    this.#dependencies.peers.publish(target, region);
+    this.#dependencies.destruction.destroyPeer(source, {
+      region: source.region,
+      mergedInto: region,
+      clearsData: false,
+    });
+    this.#dependencies.peers.updateRegion(target, region);
     this.#dependencies.diverged.inherit(source, target);
     for (const observer of this.#dependencies.observers) {
       observer.merged?.(regionId, target);
@@ -125,7 +129,7 @@ export class RegionChanges {
     for (const [other, mergedInto] of replacing) {
       const { region, regionId } = other;
       replaced.push({ ...other.checkpoint, state: 'tombstone', merge: undefined, region, mergedInto });
-      this.#dependencies.destruction.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
+      this.#dependencies.destruction.destroyPeer(other, { region, mergedInto, isReplaced: true, clearsData: true });
       for (const observer of this.#dependencies.observers) observer.removed?.(regionId);
     }
     peer.installation.begin(replica);
@@ -135,8 +139,8 @@ export class RegionChanges {
   install(peer: Peer, held: readonly Message[]): void {
     const { region } = peer.checkpoint;
     const formerRange = peer.isInitialised ? peer.region.range : undefined;
-    this.#dependencies.peers.publish(peer, region);
-    peer.installation.hold(held);
+    this.#dependencies.peers.updateRegion(peer, region);
+    peer.installation.deferReplies(held);
     this.#dependencies.receiver.install(peer, formerRange);
   }
 

@@ -68,9 +68,9 @@ export class ReplicaClock {
     env.timers.after(TICK_MS, () => {
       if (loop.failure !== undefined) return;
       let goesOn = true;
-      loop.guard(() => {
+      loop.runOrFailStore(() => {
         goesOn = this.#tick();
-        stale.settle();
+        stale.removeMergedReplicas();
       });
       if (this.#host.isClosed()) loop.schedule();
       else loop.scheduleIfNeeded();
@@ -80,18 +80,18 @@ export class ReplicaClock {
 
   forget(peer: Peer): void {
     this.#tickingPeers.delete(peer);
-    this.#hibernation.rouse(peer);
+    this.#hibernation.wake(peer);
   }
 
   /** Resumes ticks for a replica that was hibernated. */
-  rouse(peer: Peer): void {
-    if (!this.#hibernation.rouse(peer)) return;
+  wakeFromHibernation(peer: Peer): void {
+    if (!this.#hibernation.wake(peer)) return;
     this.#host.loop.enqueueIfReady(peer);
     this.note(peer);
   }
 
-  heard(storeId: StoreId): void {
-    this.#hibernation.heard(storeId, this.attentiveMs);
+  recordReceived(storeId: StoreId): void {
+    this.#hibernation.recordReceived(storeId, this.attentiveMs);
   }
 
   sent(storeId: StoreId): void {
@@ -129,7 +129,7 @@ export class ReplicaClock {
     peer.raft.tick();
     this.#host.loop.enqueueIfReady(peer);
     if (peer.merging.state !== undefined) this.#host.changes.driveMerge(peer);
-    if (peer.sleep.needsStalePeerCheck) this.#host.stale.ask(peer);
+    if (peer.sleep.needsStalePeerCheck) this.#host.stale.probeMembership(peer);
     if (peer.sleep.shouldRequestHibernation) signalOtherPeers(peer, 'hibernate-request', signals);
     const { leader, region } = peer;
     if (peer.sleep.shouldWakeLeader && leader !== undefined)
@@ -138,10 +138,11 @@ export class ReplicaClock {
 
   #checkHibernated(): void {
     if (this.#hibernation.size === 0) return;
-    const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
+    const orphans = this.#hibernation.followersOfSilentStores(this.attentiveMs, ELECTION_TICKS * TICK_MS);
     for (const peer of orphans) peer.raft.advanceElectionTimeout();
     if (this.#ticks % ELECTION_TICKS === 0) {
-      for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS)) peer.stir();
+      for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS))
+        peer.recordActivity();
     }
     for (const peer of this.#hibernation.leadersDueForHeartbeat(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.node.ping();
@@ -161,23 +162,23 @@ export class ReplicaClock {
         this.#stalePeerCheckCursor = undefined;
         return;
       }
-      if (this.#hibernation.isAsleep(peer)) this.#host.stale.ask(peer);
+      if (this.#hibernation.isAsleep(peer)) this.#host.stale.probeMembership(peer);
     }
   }
 
   /** Handles the hibernation signals of other replicas. */
   handleHibernationSignal(peer: Peer, { from, signal }: RegionMessage): void {
-    if (signal === 'wake-up') peer.stir();
+    if (signal === 'wake-up') peer.recordActivity();
     else if (signal === 'hibernate-request' && peer.sleep.canHibernateUnder(from.peerId)) {
       this.#host.transport.send([newSignalMessage(peer.region, peer.peer, from, 'hibernate-response')]);
       this.#tickingPeers.delete(peer);
-      peer.sleep.begin();
+      peer.sleep.hibernate();
       this.#hibernation.hibernateFollower(peer, from.storeId);
     } else if (signal === 'hibernate-response' && peer.sleep.recordHibernateVote(from.peerId)) {
       const followers = peer.region.peers.filter(({ peerId }) => peerId !== peer.peerId);
       const stores = followers.map(({ storeId }) => storeId);
       this.#tickingPeers.delete(peer);
-      peer.sleep.begin();
+      peer.sleep.hibernate();
       this.#hibernation.hibernateLeader(peer, stores);
     }
   }

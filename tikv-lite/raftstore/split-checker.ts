@@ -135,7 +135,7 @@ export class SplitChecker {
     // Deleted data counts towards the estimate until it is compacted, which must not keep an empty region from merging.
     if (keys === 0) bytes = 0;
     const wasMeasured = flow.isMeasured;
-    flow.measured(bytes, keys);
+    flow.setMeasuredSize(bytes, keys);
     if (!wasMeasured) this.#requests?.measured?.(region.regionId);
     if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return [];
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));

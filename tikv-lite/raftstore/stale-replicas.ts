@@ -50,7 +50,7 @@ export class StaleReplicas {
   }
 
   /** Asks the other members whether the replica is still one of them. The requests are rate-limited. */
-  ask(peer: Peer): void {
+  probeMembership(peer: Peer): void {
     // Even a leader may be stale if it is stopped for a merge.
     if (peer.isLeader && !peer.isMerging) return;
     const nowMs = this.#host.monotonicMs();
@@ -62,7 +62,7 @@ export class StaleReplicas {
   /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
   checkOverlapping(range: KeyRange, regionId: RegionId, { version }: RegionEpoch): void {
     for (const peer of this.#host.peers.overlapping(range)) {
-      if (peer.regionId !== regionId && peer.epoch.version < version) this.ask(peer);
+      if (peer.regionId !== regionId && peer.epoch.version < version) this.probeMembership(peer);
     }
   }
 
@@ -93,7 +93,7 @@ export class StaleReplicas {
     const peerId = (signal === 'tombstone' ? to.peerId : to.peerId - 1) as PeerId;
     if (!isAwaited || peerId <= (this.#maxRemovedPeerId.get(regionId) ?? 0)) return;
     this.#maxRemovedPeerId.set(regionId, peerId);
-    this.settle();
+    this.removeMergedReplicas();
   }
 
   /** Records a newer membership than the replica knows, and asks those members. */
@@ -118,11 +118,11 @@ export class StaleReplicas {
 
   noteMerged({ regionId }: Peer, mergedInto: Region): void {
     this.#mergedInto.set(regionId, mergedInto);
-    this.settle();
+    this.removeMergedReplicas();
   }
 
   /** Removes the replicas of merged regions that are no longer needed. */
-  settle(): void {
+  removeMergedReplicas(): void {
     for (const [regionId, mergedInto] of this.#mergedInto) {
       const peer = this.#host.peers.get(regionId);
       if (peer !== undefined && !(peer.isReplayed && this.#willNeverCommitMerge(mergedInto))) continue;

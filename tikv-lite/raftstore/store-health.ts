@@ -66,7 +66,7 @@ export class StoreHealth {
   }
 
   /** The current troubles of this store, the worst first. */
-  get troubles(): readonly StoreFault[] {
+  get faults(): readonly StoreFault[] {
     const troubles: StoreFault[] = [];
     const failure = this.#host.failure();
     if (failure !== undefined) troubles.push({ kind: 'failed', reason: firstLineOf(failure.message) });
@@ -123,7 +123,7 @@ export class StoreHealth {
       this.#diskSlowReason = `a sync of the Raft log takes ${own} ms, and ${typical} ms on the other stores`;
     }
     this.#isDiskSlow.observe(isSlow, nowMs);
-    const { troubles } = this;
+    const { faults: troubles } = this;
     const lasting = troubles.filter(({ kind }) => kind !== 'disk-full' || this.#isDiskFull.isOn);
     const trouble = LEADER_HEALTH_PROBLEMS.findLast((kind) => lasting.some((one) => one.kind === kind));
     this.#report = { trouble, hasPd, isFull: full !== undefined, syncMs };
@@ -138,7 +138,7 @@ export class StoreHealth {
     return this.#report;
   }
 
-  heard(storeId: StoreId, report: HealthReport): void {
+  recordPeerStoreReport(storeId: StoreId, report: HealthReport): void {
     this.#peerStoreReports.set(storeId, report);
     this.#isAnyPeerStoreFull ||= report.isFull;
   }

@@ -96,13 +96,13 @@ export class StoreLoop {
   constructor(host: LoopHost) {
     this.#host = host;
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
-    this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
+    this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.runOrFailStore(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#groupCommitGate = new ProposalGate({
       clock: host.env.clock,
       timers: host.env.timers,
       waiting: () => [...this.#peersToProcess].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
-      opened: () => this.guard(() => this.#runIteration()),
+      opened: () => this.runOrFailStore(() => this.#runIteration()),
     });
     this.#space = new DiskSpace(host, {
       unwrittenBytes: () => this.#unwrittenBytes,
@@ -190,8 +190,8 @@ export class StoreLoop {
   }
 
   /** The replica's hard state goes into the next group. */
-  remember(peer: Peer): void {
-    this.#pending.remember(peer);
+  persistHardState(peer: Peer): void {
+    this.#pending.queueHardState(peer);
     this.schedule();
   }
 
@@ -237,11 +237,11 @@ export class StoreLoop {
 
   readonly #onScheduledIteration = (): void => {
     this.#isScheduled = false;
-    this.guard(() => this.#runIteration());
+    this.runOrFailStore(() => this.#runIteration());
   };
 
   /** Runs a step, and stops the store if it throws. */
-  guard(step: () => void): void {
+  runOrFailStore(step: () => void): void {
     try {
       step();
     } catch (error) {
@@ -254,7 +254,7 @@ export class StoreLoop {
     let rounds = 0;
     this.#host.sender.prepare();
     const admitsProposals =
-      this.#host.transport === noTransport || (this.#canProceed() && this.#groupCommitGate.admits());
+      this.#host.transport === noTransport || (this.#canProceed() && this.#groupCommitGate.mayProposeNow());
     while (this.#canProceed() && this.#processReadyPeers({ admitsProposals })) {
       if (++rounds < MAX_ROUNDS_PER_ITERATION) continue;
       this.schedule();
@@ -303,7 +303,7 @@ export class StoreLoop {
       if (ready.entries.length > 0) items.push({ kind: 'entries', regionId: peer.regionId, entries: ready.entries });
       if (hasLargeEntry(ready.entries))
         this.#largeEntryDeadlineMs = this.#host.env.clock.monotonicMs() + LARGE_ENTRY_MS;
-      if (mustSync) this.#pending.remember(peer);
+      if (mustSync) this.#pending.queueHardState(peer);
     }
     const hardStates = this.#pending.takeHardStates();
     items.push(...hardStates);
@@ -316,7 +316,7 @@ export class StoreLoop {
 
   #admitProposals(peer: Peer): void {
     if (!peer.proposals.areWaiting) return;
-    peer.proposals.admit((entryBytes) => {
+    peer.proposals.submitWaiting((entryBytes) => {
       if (this.#unwrittenBytes + maxLogBytesForEntry(entryBytes) > this.#host.log.availableBytes) return false;
       this.#unwrittenBytes += maxLogBytesForEntry(entryBytes);
       return true;
@@ -405,7 +405,7 @@ export class StoreLoop {
         this.#isWriting = false;
         this.#host.flow.logWriteEnded();
         this.#host.health.latency.end();
-        this.guard(() => {
+        this.runOrFailStore(() => {
           for (const part of parts) part.written();
           this.#onRaftLogWritten(rounds);
         });
@@ -457,7 +457,7 @@ export class StoreLoop {
   #addressMessages(peer: Peer, messages: Ready['messages'], into: RegionMessage[]): void {
     const { regionId, epoch, region } = peer;
     for (const message of messages) {
-      const to = peer.published.describe(message.to);
+      const to = peer.published.findPeer(message.to);
       if (to === undefined) continue;
       const outgoing = { regionId, epoch, range: region.range, from: peer.peer, to, message };
       if (message.type === 'MsgSnap') this.#host.sender.dispatch(peer, outgoing);
@@ -487,7 +487,7 @@ export class StoreLoop {
   #resume(): void {
     const rounds = this.#suspendedReadies;
     this.#suspendedReadies = undefined;
-    if (rounds !== undefined) this.guard(() => this.#finishReadies(rounds));
+    if (rounds !== undefined) this.runOrFailStore(() => this.#finishReadies(rounds));
     for (const peer of this.#host.peers.all()) this.#peersToProcess.add(peer);
     this.schedule();
   }
@@ -553,6 +553,6 @@ export class StoreLoop {
 
   #failPendingWork(message: string): void {
     for (const part of this.#atomicLogWrites.splice(0)) part.failed(new Error(message));
-    for (const peer of this.#host.peers.all()) peer.abandon(message);
+    for (const peer of this.#host.peers.all()) peer.failPendingRequests(message);
   }
 }

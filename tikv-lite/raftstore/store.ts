@@ -196,7 +196,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
       enginePendingBytes: this.engine.pendingBytes,
       proposals: { count: this.flow.underWay.count, bytes: this.flow.underWay.bytes },
       refusedProposals: this.flow.refusals,
-      arrivedBytes: this.flow.arrivedBytes,
+      arrivedBytes: this.flow.unloggedReceivedBytes,
       logWrites: this.loop.logWrites,
       appliedEntries: this.loop.appliedEntries,
     };
@@ -229,7 +229,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
   receive(messages: readonly RegionMessage[]): void {
     if (this.isStopped()) return;
     const responses: RegionMessage[] = [];
-    for (const message of messages) this.loop.guard(() => this.inbox.receive(message, responses));
+    for (const message of messages) this.loop.runOrFailStore(() => this.inbox.receive(message, responses));
     if (responses.length > 0) this.transport.send(responses);
     this.loop.scheduleIfNeeded();
   }
@@ -274,7 +274,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     this.consistency.close();
     this.loop.schedule();
     while (this.loop.failure === undefined && this.#isBusy()) await this.loop.nextIdle();
-    await this.gradualWrites.whenApplied(() => this.checkpointer.settled());
+    await this.gradualWrites.whenApplied(() => this.checkpointer.waitUntilIdle());
     if (this.loop.failure === undefined && this.engine.state === 'open') await this.checkpointer.runAtShutdown();
     this.sender.close();
     this.loop.close();
@@ -307,8 +307,8 @@ export class Store implements StoreContext, PeerHost<Peer> {
     return this.env.random.below(bound);
   }
 
-  rouse(peer: Peer): void {
-    this.clock.rouse(peer);
+  wakeFromHibernation(peer: Peer): void {
+    this.clock.wakeFromHibernation(peer);
     this.loop.schedule();
   }
 }

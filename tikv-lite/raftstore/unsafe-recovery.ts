@@ -61,7 +61,7 @@ export class StoreRecovery {
 
   async #forceLeader(peer: Peer, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
     this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'unsafe recovery: forcing a leader');
-    peer.stir();
+    peer.recordActivity();
     peer.forceLeader.campaignWithoutStores(lost);
     this.#store.wake(peer);
     await this.#pollUntil(() => peer.isServing || peer.isRemoved, untilMs);

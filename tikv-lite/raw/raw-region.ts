@@ -98,7 +98,7 @@ export class RawRegion {
   }
 
   /** Exclusive or of the checksums of all pairs. */
-  async sum(ranges: readonly KeyRange[]): Promise<RawChecksum> {
+  async checksum(ranges: readonly KeyRange[]): Promise<RawChecksum> {
     let checksum = 0n;
     let keys = 0;
     let bytes = 0;
@@ -139,7 +139,7 @@ export class RawRegion {
     const ticket = this.#latches.acquire([...new Set(keys)]);
     try {
       if (!ticket.isHeld) {
-        await ticket.held();
+        await ticket.waitUntilHeld();
         for (const key of keys) this.#checkKey(key);
       }
       return await work();

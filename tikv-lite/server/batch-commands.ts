@@ -59,7 +59,7 @@ class BatchConnection {
   constructor(stream: Stream, commands: CommandTable, timers: Timers, { owners, guard }: BatchOptions) {
     this.#guard = guard;
     this.#owners = owners;
-    stream.onClose(() => this.#owner.closed());
+    stream.onClose(() => this.#owner.markClosed());
     this.#stream = stream;
     this.#commands = commands;
     this.#timers = timers;
@@ -76,7 +76,7 @@ class BatchConnection {
   }
 
   #handleRequests({ requests, requestIds }: tikvpb.BatchCommandsRequest): void {
-    this.#owner.heard();
+    this.#owner.recordActivity();
     for (const [at, request] of requests.entries()) {
       const id = requestIds[at];
       if (id === undefined) break;
@@ -101,7 +101,8 @@ class BatchConnection {
       this.#owners.assignOwner(value.startVersion as Ts, this.#owner);
     } else if ($case === 'commit' || $case === 'batchRollback') {
       this.#owners.ended(value.startVersion as Ts);
-    } else if ($case === 'empty' && value.keepsTransactions) this.#owner.promises(value.endsStreams, value.saysGoodbye);
+    } else if ($case === 'empty' && value.keepsTransactions)
+      this.#owner.enableLivenessTracking(value.endsStreams, value.saysGoodbye);
   }
 
   async #runCommand(

@@ -63,7 +63,7 @@ class FeedConnection implements FeedSubscriber {
     });
   }
 
-  lost(): void {
+  onStreamLost(): void {
     this.#stream.end();
   }
 
@@ -97,9 +97,9 @@ class FeedConnection implements FeedSubscriber {
       minCommitTs > NO_TS ? [{ startTs: startTs as Ts, minCommitTs: minCommitTs as Ts }] : [],
     );
     for (const { startTs, commitTs } of txnStatus)
-      if (commitTs > NO_TS) this.#feed.decided({ startTs: startTs as Ts, commitTs: commitTs as Ts });
-    if (pushed.length > 0) this.#feed.pushed(pushed);
-    else if (hurry) this.#feed.hurry();
+      if (commitTs > NO_TS) this.#feed.notifyTxnDecided({ startTs: startTs as Ts, commitTs: commitTs as Ts });
+    if (pushed.length > 0) this.#feed.notifyMinCommitTsPushed(pushed);
+    else if (hurry) this.#feed.requestResolvedTs();
   }
 
   #register(request: cdcpb.ChangeDataRequest, name: string): void {

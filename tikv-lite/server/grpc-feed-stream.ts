@@ -29,7 +29,7 @@ import type { StoreNode } from './store-node.ts';
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
   /** The storage of the same cluster. */
-  readonly storage: Pick<ClusterStorage, 'settleLocks' | 'isTikv'>;
+  readonly storage: Pick<ClusterStorage, 'resolveLocks' | 'isTikv'>;
   /** The store in this process, which is called directly. */
   readonly ownStore?: Pick<StoreNode, 'storeId' | 'feeds'> | undefined;
 }
@@ -46,7 +46,7 @@ export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
     timers,
     connect,
     logger,
-    settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
+    settleLocks: (range, upTo, isWanted) => storage.resolveLocks(range, upTo, isWanted),
     tikv: storage.isTikv ? { pendingBytes: MAX_PREWRITE_MEMORY_BYTES } : undefined,
   });
 }
@@ -119,15 +119,15 @@ class GrpcFeedStream implements FeedStream {
     }
   }
 
-  hurry(): void {
+  requestResolvedTs(): void {
     this.#notifyTxnStatus([]);
   }
 
-  pushed(transactions: readonly PushedTransaction[]): void {
+  notifyMinCommitTsPushed(transactions: readonly PushedTransaction[]): void {
     this.#notifyTxnStatus(transactions.map((transaction) => cdcpb.TxnStatus.create(transaction)));
   }
 
-  decided(transaction: DecidedTransaction): void {
+  notifyTxnDecided(transaction: DecidedTransaction): void {
     this.#notifyTxnStatus([cdcpb.TxnStatus.create(transaction)]);
   }
 
@@ -173,7 +173,7 @@ class GrpcFeedStream implements FeedStream {
         { storeId: this.#storeId },
         'the store does not serve the change feed, which requires TiKV 7.5 or later; will retry',
       );
-    this.#subscriber.lost(error);
+    this.#subscriber.onStreamLost(error);
   }
 
   #receive(stream: Stream, message: cdcpb.ChangeDataEvent): void {

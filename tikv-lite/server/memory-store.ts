@@ -109,7 +109,7 @@ export class MemoryStore {
     this.oracle = { getTs };
     this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
     this.#region = new MemoryRegion(options);
-    this.host.adopt([this.#region]);
+    this.host.adoptLeaderRegions([this.#region]);
     this.cluster = singleStoreClusterView(clock);
     this.feed = feedOfStandaloneStore({
       store: { storeId: STORE_ID, regions: [this.#region] },

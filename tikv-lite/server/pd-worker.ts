@@ -41,7 +41,7 @@ export interface ReportedStore {
   readonly storeId: StoreId;
   readonly regions: readonly RegionKv[];
   region(regionId: RegionId): RegionAdmin | undefined;
-  readonly health?: Pick<StoreHealth, 'troubles' | 'syncMs' | 'neighboursWithoutPd'>;
+  readonly health?: Pick<StoreHealth, 'faults' | 'syncMs' | 'neighboursWithoutPd'>;
   /** Executes unsafe recovery orders. */
   readonly recovery: { execute(orders: RecoveryOrders): Promise<StoreReplicaInventory> };
 }
@@ -191,7 +191,7 @@ export class PdWorker implements RegionObserver {
 
   /** Returns a string that changes whenever PD must be informed at once. It is empty if there is no trouble. */
   #healthProblemSummary(): string {
-    const { troubles = [], neighboursWithoutPd = [] } = this.#store?.health ?? {};
+    const { faults: troubles = [], neighboursWithoutPd = [] } = this.#store?.health ?? {};
     const own = troubles.flatMap(({ kind, replicas = [] }) => [kind, ...replicas.map(({ peerId }) => peerId)]);
     return [...own, ...neighboursWithoutPd].join();
   }
@@ -241,7 +241,7 @@ export class PdWorker implements RegionObserver {
       const figures = await this.#options.figures();
       const leaderCount = store.regions.reduce((count, { isLeader }) => count + (isLeader ? 1 : 0), 0);
       const admins = store.regions.flatMap(({ regionId }) => store.region(regionId) ?? []);
-      const { troubles = [], neighboursWithoutPd = [], syncMs } = store.health ?? {};
+      const { faults: troubles = [], neighboursWithoutPd = [], syncMs } = store.health ?? {};
       this.#reportedHealthProblems = this.#healthProblemSummary();
       const heartbeat = {
         storeId: store.storeId,

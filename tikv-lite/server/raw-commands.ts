@@ -43,7 +43,7 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
       throw new RefusedRequest('API version mismatch: this store uses v1');
     if (request.cf !== undefined && request.cf !== '' && request.cf !== 'default')
       throw new RefusedRequest(`no column family ${request.cf}`);
-    return new RawRegion(await kv.lead(contextFromProto(request.context)), latches);
+    return new RawRegion(await kv.requireLeader(contextFromProto(request.context)), latches);
   };
   /** Like `answering`, for the commands whose response has an `error` field. */
   const refusable: CommandWrapper = (type, run) =>
@@ -141,7 +141,7 @@ export function rawCommands(kv: KvService, logger: Logger | undefined) {
     rawChecksum: refusable(kvrpcpb.RawChecksumResponse, async (request: kvrpcpb.RawChecksumRequest) => {
       const region = await regionOf(request);
       const ranges = request.ranges.map(({ startKey, endKey }) => rangeFromProto(startKey, endKey));
-      const { checksum, keys, bytes } = await region.sum(ranges);
+      const { checksum, keys, bytes } = await region.checksum(ranges);
       return { error: '', checksum, totalKvs: BigInt(keys), totalBytes: BigInt(bytes) };
     }),
   };

@@ -21,8 +21,8 @@ export function storeMemoryOptions({
 /** Adds what the store's engine uses to the budget's report, unless its data is in memory. */
 export function measureStoreMemory(budget: MemoryBudget, { engine }: Store): void {
   if (engine.memory === undefined) return;
-  budget.measure('range_cache', () => engine.memory?.rangeCacheBytes ?? 0);
-  budget.measure('block_cache', () => (engine.memory?.blockCacheBytes ?? 0) + (engine.memory?.indexBytes ?? 0));
+  budget.trackUsage('range_cache', () => engine.memory?.rangeCacheBytes ?? 0);
+  budget.trackUsage('block_cache', () => (engine.memory?.blockCacheBytes ?? 0) + (engine.memory?.indexBytes ?? 0));
   // LevelDB holds a second copy of the memtables.
-  budget.measure('write_buffers', () => 2 * (engine.memory?.memtableBytes ?? 0));
+  budget.trackUsage('write_buffers', () => 2 * (engine.memory?.memtableBytes ?? 0));
 }

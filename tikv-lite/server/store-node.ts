@@ -173,11 +173,11 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const kv = options.isTikvOnly === true ? new TikvOnlyService(service) : service;
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;
-  const proved = (): void => feeds.proved();
+  const proved = (): void => feeds.onLeadershipConfirmed();
   const resolved =
     client &&
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
-  feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
+  feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.confirmLeadership(regionIds) });
   const monitor = options.transport === noTransport ? undefined : new HealthMonitor({ store, pd, timers });
   const checkIntervalMs = 1000 * (options.consistencyCheckSeconds ?? 0);
   const periodicChecks =

@@ -166,7 +166,7 @@ function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }:
   return {
     splitRegion: answering(kvrpcpb.SplitRegionResponse, async (request: kvrpcpb.SplitRegionRequest) => {
       const context = contextFromProto(request.context);
-      kv.check(context);
+      kv.requireReplica(context);
       const region = store.region(context.regionId)!;
       const keys = splitKeysOf(request, region.region.range);
       if (keys.length === 0) return { regions: [regionToProto(region.region)], errors: [] };
@@ -195,10 +195,10 @@ function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }:
 
     readIndex: answering(kvrpcpb.ReadIndexResponse, async (request: kvrpcpb.ReadIndexRequest) => {
       const context = { ...contextFromProto(request.context), replicaRead: true };
-      kv.check(context);
+      kv.requireReplica(context);
       const region = store.region(context.regionId)!;
       await region.readIndex(request.startTs as Ts);
-      kv.check(context);
+      kv.requireReplica(context);
       return { readIndex: BigInt(region.appliedIndex) };
     }),
 
@@ -209,7 +209,7 @@ function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }:
     getStoreSafeTS({ keyRange }) {
       const range = rangeFromProto(keyRange?.startKey ?? NO_BYTES, keyRange?.endKey ?? NO_BYTES);
       safe.noteStaleRead();
-      return { safeTs: safe.least(store.regions, range) };
+      return { safeTs: safe.minSafeTs(store.regions, range) };
     },
     broadcastTxnStatus: () => ({}),
     getLockWaitInfo: () => ({ error: '', entries: lockWaits?.().map(waitToProto) ?? [] }),

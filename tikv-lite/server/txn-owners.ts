@@ -37,7 +37,7 @@ export class TxnOwner {
   quietChecks = 0;
   transactions = 0;
 
-  heard(): void {
+  recordActivity(): void {
     this.quietChecks = 0;
   }
 
@@ -45,7 +45,7 @@ export class TxnOwner {
    * The client opts in. With `endsStreams` it promises to end the stream before it drops a connection; with
    * `saysGoodbye` it also withdraws that promise explicitly first.
    */
-  promises(endsStreams: boolean, saysGoodbye = false): void {
+  enableLivenessTracking(endsStreams: boolean, saysGoodbye = false): void {
     this.#closesGracefully = saysGoodbye;
     this.isPromising = true;
     this.#awaitsGracefulClose = endsStreams;
@@ -56,7 +56,7 @@ export class TxnOwner {
     if (!this.#closesGracefully) this.#awaitsGracefulClose = false;
   }
 
-  closed(): void {
+  markClosed(): void {
     this.isClosed = true;
     this.quietChecks = 0;
   }

@@ -52,7 +52,7 @@ export class ActivityMeter {
   }
 
   /** Counts a request of this node's gateway for the leader of a region, wherever that is. */
-  noteDemand(regionId: RegionId): void {
+  countGatewayRequest(regionId: RegionId): void {
     this.#counts.gatewayRequests++;
     this.#requestsSinceTick++;
     const known = this.#requestsByRegion.get(regionId);

@@ -35,7 +35,9 @@ export class CommitReservations {
   reserve({ keys, primary, startTs, lockTtlMs }: ReserveCommitRequest, epochVersion: number): Ts {
     const { locks, rangeTable, latches, concurrency, timers } = this.#context;
     const isFree = (key: Key): boolean =>
-      latches.isFree(key) && locks.written(key) === undefined && (locks.get(key)?.startTs ?? startTs) === startTs;
+      latches.isFree(key) &&
+      locks.prewriteOrOnePhaseLock(key) === undefined &&
+      (locks.get(key)?.startTs ?? startTs) === startTs;
     if (
       keys.length > MAX_RESERVED_KEYS ||
       this.#reservationsByStartTs.size >= MAX_RESERVATIONS ||
@@ -69,7 +71,7 @@ export class CommitReservations {
   }
 
   /** Returns the reservation that `request` must `run` with. Any other one of its transaction is cancelled. */
-  claim({ startTs, tryOnePc, reads, mutations }: PrewriteRequest): Reservation | undefined {
+  reservationForPrewrite({ startTs, tryOnePc, reads, mutations }: PrewriteRequest): Reservation | undefined {
     const reservation = this.#removeReservation(startTs);
     if (reservation === undefined) return undefined;
     const { keys } = reservation.ticket;
@@ -114,8 +116,8 @@ export class CommitReservations {
   /** Returns the keys that still had the guard, which a split or a reload of the lock table removes. */
   #removeMemoryLocks({ ticket, guard }: Reservation): readonly Key[] {
     const { locks } = this.#context;
-    const guarded = ticket.keys.filter((key) => locks.written(key) === guard);
-    for (const key of guarded) locks.withdraw(key);
+    const guarded = ticket.keys.filter((key) => locks.prewriteOrOnePhaseLock(key) === guard);
+    for (const key of guarded) locks.unpublish(key);
     return guarded;
   }
 

@@ -73,11 +73,11 @@ export class DeadlockService {
     const name = `${waiter} ${key}`;
     if (!isDetector()) throw new Error('this store is not the deadlock detector');
     if (request.kind === 'done') {
-      if (this.#remoteEdges.delete(name)) detector.done(waiter, key);
+      if (this.#remoteEdges.delete(name)) detector.removeWaitEdge(waiter, key);
       return undefined;
     }
     if (this.#remoteEdges.size >= MAX_REMOTE_EDGES) return undefined;
-    const waitChain = detector.wait(waiter, holder, key);
+    const waitChain = detector.addWaitEdge(waiter, holder, key);
     if (waitChain !== undefined) return waitChain;
     this.#remoteEdges.set(name, { edge: request.edge, sweepsLeft: REMOTE_EDGE_LIFE_MS / EDGE_EXPIRY_INTERVAL_MS });
     this.#scheduleEdgeExpiry();
@@ -85,13 +85,13 @@ export class DeadlockService {
   }
 
   /** Reports a local wait to the detector. `found` is called if it closes a cycle. */
-  waits(edge: WaitForEdge, found: (waitChain: readonly Ts[]) => void): void {
+  reportWait(edge: WaitForEdge, found: (waitChain: readonly Ts[]) => void): void {
     this.#sendToDetector({ kind: 'detect', edge }).then((waitChain) => {
       if (waitChain !== undefined) found(waitChain);
     }, reportIfBug);
   }
 
-  done(edge: WaitForEdge): void {
+  removeWaitEdge(edge: WaitForEdge): void {
     this.#sendToDetector({ kind: 'done', edge }).catch(reportIfBug);
   }
 
@@ -134,7 +134,7 @@ export class DeadlockService {
       for (const [name, remote] of this.#remoteEdges) {
         if (--remote.sweepsLeft > 0) continue;
         this.#remoteEdges.delete(name);
-        this.#options.detector.done(remote.edge.waiter, remote.edge.key);
+        this.#options.detector.removeWaitEdge(remote.edge.waiter, remote.edge.key);
       }
       if (this.#remoteEdges.size > 0) this.#scheduleEdgeExpiry();
     });

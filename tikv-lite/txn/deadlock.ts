@@ -13,7 +13,7 @@ export class DeadlockDetector {
    * Records that `waiter` waits for `holder` on `key`. If that would be a deadlock, it records nothing and returns the
    * transactions of the cycle, starting with the waiter.
    */
-  wait(waiter: Ts, holder: Ts, key: Key): readonly Ts[] | undefined {
+  addWaitEdge(waiter: Ts, holder: Ts, key: Key): readonly Ts[] | undefined {
     const path = this.#pathTo(holder, waiter);
     if (path !== undefined) return [waiter, ...path];
     const keys = this.#edges.get(waiter) ?? new Map<Key, Ts>();
@@ -22,7 +22,7 @@ export class DeadlockDetector {
     return undefined;
   }
 
-  done(waiter: Ts, key: Key): void {
+  removeWaitEdge(waiter: Ts, key: Key): void {
     const keys = this.#edges.get(waiter);
     if (keys === undefined) return;
     keys.delete(key);

@@ -34,7 +34,7 @@ export class GcSchedule {
   }
 
   /** Records that versions or statuses with this timestamp have been applied. */
-  written(ts: Ts): void {
+  recordWrite(ts: Ts): void {
     if (ts === NO_TS) return;
     if (ts < this.#nextGcDueTs) this.#nextGcDueTs = ts;
     if (this.#latestGcScan !== undefined && ts < this.#latestGcScan.dueTs) this.#latestGcScan.dueTs = ts;

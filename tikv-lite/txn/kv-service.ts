@@ -38,16 +38,16 @@ export interface KvService {
    */
   handle<M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>): Promise<RegionReply<M>>;
   /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
-  check(context: RequestContext): RegionKv;
-  /** Like `check`, on a leader that regains its lease first if that ran out. Rejects with RegionError. */
-  lead(context: RequestContext): Promise<RegionKv>;
+  requireReplica(context: RequestContext): RegionKv;
+  /** Like `requireReplica`, on a leader that regains its lease first if that ran out. Rejects with RegionError. */
+  requireLeader(context: RequestContext): Promise<RegionKv>;
 }
 
 /** The service of a store, as a client in the same process sees it. */
 export interface OwnStore {
   readonly storeId: StoreId;
   /** Counts the client's requests for the store's heartbeats. */
-  readonly activity?: Pick<ActivityMeter, 'noteDemand'> | undefined;
+  readonly activity?: Pick<ActivityMeter, 'countGatewayRequest'> | undefined;
   /** Like `KvService.handle`, but returns the reply or throws the error directly if it need not wait. */
   call<M extends RegionMethod>(
     context: RequestContext,
@@ -55,7 +55,7 @@ export interface OwnStore {
     args: RegionArguments<M>,
   ): ValueOrPromise<RegionReply<M>>;
   /** Returns the region if the context is current and names a leader of this store that can serve without waiting. */
-  serving(context: RequestContext): RegionService | undefined;
+  findServingRegion(context: RequestContext): RegionService | undefined;
 }
 
 export interface CallLimits {

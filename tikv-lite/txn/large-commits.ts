@@ -74,7 +74,7 @@ export class LargeCommits {
   /** Throws RegionError unless the region serves, and returns whether it may choose a commit_ts. */
   #isMaxTsSynced(): boolean {
     this.#context.read();
-    return this.#context.lifecycle.isSynced;
+    return this.#context.lifecycle.isMaxTsSynced;
   }
 
   async #commitLatched(request: LargeCommitRequest, maxBytes: number, ticket: LatchTicket): Promise<Ts | undefined> {
@@ -136,11 +136,11 @@ export class LargeCommits {
     const { keys } = ticket;
     const commitTs = guard.minCommitTs;
     for (const batch of batches) setCommitTs(batch, commitTs);
-    locks.guard(keys, guard);
+    locks.addOnePhaseLock(keys, guard);
     const unguard = (): void => locks.removeOnePhaseLock(keys, request.startTs);
     const keysOfParts = batches.map((batch) => batch.keys);
     const onPartApplied = (index: number): void => {
-      if (index === 0) locks.guard(keys, { ...guard, isPartlyApplied: true });
+      if (index === 0) locks.addOnePhaseLock(keys, { ...guard, isPartlyApplied: true });
       locks.releasePessimistic(keysOfParts[index]!, request.startTs);
     };
     const summary = { newestTs: commitTs, growths: growths.map((growth) => ({ ...growth, commitTs })) };

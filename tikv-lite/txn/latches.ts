@@ -34,7 +34,7 @@ export class LatchTicket {
   }
 
   /** Resolves when all keys are held. Call it at most once, and only if the ticket is not held yet. */
-  held(): Promise<void> {
+  waitUntilHeld(): Promise<void> {
     return new Promise((resolve) => {
       this.resume = resolve;
     });

@@ -74,13 +74,13 @@ export class LeaderLocks {
 
   lockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
     const { keys, startTs } = request;
-    const locked = this.#context.writes.command(
+    const locked = this.#context.writes.runAndWrite(
       keys,
       (reader) =>
         this.#firstRangeLockConflict(keys, startTs) ??
         pessimisticLockAll(reader, this.#context.maxTs, request, {
           isPersisted: this.#pendingLeaderTransfers > 0,
-          areUntouched: this.#context.writes.newest.areOlder(keys, startTs),
+          areUntouched: this.#context.writes.newest.areWritesOlderThan(keys, startTs),
         }),
       toOkOrFailed,
     );
@@ -193,7 +193,7 @@ export class LeaderLocks {
 
   /** Takes a lock that outlives this leader, with the latch of its key. */
   async #lockThroughRaft(request: PessimisticLockRequest): Promise<LockAttempt> {
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       [request.key],
       (reader) => {
         const result = pessimisticLock(reader, this.#context.maxTs, request);
@@ -217,7 +217,7 @@ export class LeaderLocks {
   }
 
   #rollbackThroughRaft(request: PessimisticRollbackRequest): ValueOrPromise<void> {
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       request.keys,
       () => ({ changes: pessimisticRollback(this.#context.locks, request) }),
       () => undefined,
@@ -238,7 +238,7 @@ export class LeaderLocks {
       .map(([key]) => key);
     for (let at = 0; at < keys.length; at += CHUNK_KEYS) {
       const chunk = keys.slice(at, at + CHUNK_KEYS);
-      await this.#context.writes.command(
+      await this.#context.writes.runAndWrite(
         chunk,
         (reader) => {
           const changes = new Changes();

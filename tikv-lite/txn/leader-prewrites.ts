@@ -31,7 +31,7 @@ export class LeaderPrewrites {
   }
 
   run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
-    const reserved = this.#context.reservations.claim(request);
+    const reserved = this.#context.reservations.reservationForPrewrite(request);
     if (reserved !== undefined)
       return this.#context.reservations
         .run(reserved, (reader, maxTs) =>
@@ -40,12 +40,14 @@ export class LeaderPrewrites {
         .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
     const { reads, startTs } = request;
     if (reads === undefined) return this.#prewrite(request, undefined);
-    return this.#context.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
+    return this.#context.watches.watchDuringPrewrite(startTs, reads, (areUnchanged) =>
+      this.#prewrite(request, areUnchanged),
+    );
   }
 
   #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
-    if (promisesCommitTs && !this.#context.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
+    if (promisesCommitTs && !this.#context.lifecycle.isMaxTsSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
@@ -93,7 +95,7 @@ export class LeaderPrewrites {
       if (lock !== undefined && this.#context.locks.stored.isLargeTransactionLock(lock))
         this.#largePrewriteCleanups.set(result.changes, this.#context.locks.trackLargePrewrite({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
-      this.#context.locks.guard(keys, result.guard);
+      this.#context.locks.addOnePhaseLock(keys, result.guard);
     } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
     return result;
   }
@@ -121,7 +123,7 @@ export class LeaderPrewrites {
       if (isGuarded) locks.removeOnePhaseLock(keysOf(request), request.startTs);
       else if (!isUndetermined) {
         for (const { key, replaced } of result.changes.locks)
-          locks.withdraw(key, rangeContains(kv.regionRange, key) ? replaced : undefined);
+          locks.unpublish(key, rangeContains(kv.regionRange, key) ? replaced : undefined);
       }
     };
     const onApplied = (): void => {
@@ -135,7 +137,7 @@ export class LeaderPrewrites {
 
   committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
     if (forUpdateTs !== NO_TS) this.#context.concurrency.committed.add(startTs);
-    this.#context.rangeLocks.decided(startTs, commitTs);
+    this.#context.rangeLocks.onTxnDecided(startTs, commitTs);
   }
 }
 

@@ -80,7 +80,7 @@ export class LeaderRangeLocks {
       this.#checkRegionServesRequest(request);
       const stored = this.#mayHitStoredLock(request) ? await this.#findBlockingStoredLock(request) : undefined;
       const obstacle = earlierBlocker(this.#blockerOf(request, awaited === undefined), stored?.obstacle);
-      if (stored !== undefined) this.lifetime.drop(stored.guard);
+      if (stored !== undefined) this.lifetime.releaseInBackground(stored.guard);
       if (obstacle === undefined) {
         if (awaited !== undefined) this.#leaveQueue(request, awaited);
         return this.#grant(request, awaited !== undefined);
@@ -141,13 +141,13 @@ export class LeaderRangeLocks {
   #blockerOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Blocker | undefined {
     const { rangeTable, waits } = this.#context;
     for (const wanted of locks) {
-      const held = this.#context.locks.firstOfOthers(wanted.range, startTs);
+      const held = this.#context.locks.firstLockOfOtherTxn(wanted.range, startTs);
       const granted = earlierBlocker(
         held && { ...held, holderTs: held.lock.startTs },
         rangeTable.firstConflict(wanted, startTs),
       );
       if (granted !== undefined) return granted;
-      if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
+      if (!queues || wanted.mode === 'gap' || waits.waiterCount === 0) continue;
       const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holdsLock(key, startTs));
       if (waiter !== undefined) return { ...waiter, isWaiter: true };
     }
@@ -179,7 +179,7 @@ export class LeaderRangeLocks {
       this.#checkRegionServesRequest(request);
       return { guard, obstacle };
     } catch (error) {
-      this.lifetime.drop(guard);
+      this.lifetime.releaseInBackground(guard);
       throw error;
     }
   }
@@ -213,7 +213,7 @@ export class LeaderRangeLocks {
   }
 
   #holderOf({ startTs, expires }: RangeLockRequest): RangeLockHolder {
-    const holder = this.#context.rangeTable.enter(startTs);
+    const holder = this.#context.rangeTable.getOrCreateHolder(startTs);
     if (expires) this.lifetime.renew(holder);
     return holder;
   }
@@ -249,7 +249,7 @@ export class LeaderRangeLocks {
           return false;
         }
       },
-      close: () => this.lifetime.drop(guard),
+      close: () => this.lifetime.releaseInBackground(guard),
     };
   }
 
@@ -265,13 +265,13 @@ export class LeaderRangeLocks {
   }
 
   /** Releases the locks of a transaction whose outcome is decided. Later writers commit after it. */
-  decided(startTs: Ts, commitTs: Ts): void {
+  onTxnDecided(startTs: Ts, commitTs: Ts): void {
     const { rangeTable, concurrency } = this.#context;
     const holder = rangeTable.holder(startTs);
     if (holder === undefined) return;
     if (holder.locks.length > 0) concurrency.maxTs.advance(commitTs);
     if (holder.quietChecks !== undefined) concurrency.endedRangeHolders.add(startTs);
-    this.lifetime.drop(holder);
+    this.lifetime.releaseInBackground(holder);
   }
 }
 

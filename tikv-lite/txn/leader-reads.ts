@@ -72,7 +72,7 @@ export class LeaderReads implements CoprocessorRegion {
     this.#maxTs.advance(at.ts);
     checkKey(this.#kv, key);
     const reader = this.#getReader();
-    const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
+    const lock = this.#locks.prewriteOrOnePhaseLock(key) ?? this.#locks.stored.get(reader, key);
     if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return this.#getLockedKey(key, lock, at, bypass);
     return this.#recordRead(key, this.#recheckRegion(readValue(reader, key, at)));
   }
@@ -94,7 +94,7 @@ export class LeaderReads implements CoprocessorRegion {
   getLatest(key: Key): ValueOrPromise<PointRead> {
     checkKey(this.#kv, key);
     const reader = this.#getReader();
-    const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
+    const lock = this.#locks.prewriteOrOnePhaseLock(key) ?? this.#locks.stored.get(reader, key);
     if (lock !== undefined && blocksLatestRead(key, lock)) return this.#getLatestOfLockedKey(key, lock);
     return this.#recordRead(key, this.#recheckRegion(readNewest(reader, key)));
   }
@@ -142,7 +142,7 @@ export class LeaderReads implements CoprocessorRegion {
   }
 
   /** Returns whether everything that will ever be committed in the range at or below `ts` is applied. */
-  isSettled(range: KeyRange, ts: Ts): boolean {
+  isRangeResolvedAt(range: KeyRange, ts: Ts): boolean {
     this.#maxTs.advance(ts);
     checkRange(this.#kv, range);
     this.#getReader();

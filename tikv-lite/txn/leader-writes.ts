@@ -101,7 +101,7 @@ export class LeaderWrites implements CommitTarget {
         throw error;
       }
     };
-    return ticket.isHeld ? guarded() : ticket.held().then(guarded);
+    return ticket.isHeld ? guarded() : ticket.waitUntilHeld().then(guarded);
   }
 
   /**
@@ -163,7 +163,7 @@ export class LeaderWrites implements CommitTarget {
   }
 
   /** Runs a command and writes its changes, if it has any, before it responds. */
-  command<R extends CommandOutcome, A>(
+  runAndWrite<R extends CommandOutcome, A>(
     keys: readonly Key[],
     command: (reader: MvccReader) => R,
     answer: (result: R) => A,
@@ -207,7 +207,12 @@ export class LeaderWrites implements CommitTarget {
   /** Runs a command that handles its keys independently, with as many keys per log entry as fit. */
   inChunks(keys: readonly Key[], command: KeysCommand, options?: WriteOptions): ValueOrPromise<OkOrFailed> {
     if (keys.length > CHUNK_KEYS) return this.#writeInChunks(keys, CHUNK_KEYS, command);
-    const done = this.command(keys, (reader) => refuseOversize(keys, command(reader, keys)), toDoneOrOversize, options);
+    const done = this.runAndWrite(
+      keys,
+      (reader) => refuseOversize(keys, command(reader, keys)),
+      toDoneOrOversize,
+      options,
+    );
     return chain(done, (reply) =>
       reply.kind === 'oversize' ? this.#writeInChunks(keys, Math.ceil(keys.length / 4), command) : reply,
     );
@@ -237,7 +242,7 @@ export class LeaderWrites implements CommitTarget {
     this.#onWriteProposed(changes, ticket);
     const { concurrency, waits } = this.#context;
     const deferred = concurrency.deferredCommits;
-    if (options?.isDeferrable === true && deferred !== undefined && waits.waiting === 0 && mayDefer(changes))
+    if (options?.isDeferrable === true && deferred !== undefined && waits.waiterCount === 0 && mayDefer(changes))
       return this.#awaitProposal(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
     deferred?.flush();
     const ended =
@@ -282,7 +287,7 @@ export class LeaderWrites implements CommitTarget {
   }
 
   #onWriteApplied({ newestTs, growths }: WriteSummary): void {
-    this.garbage.written(newestTs);
+    this.garbage.recordWrite(newestTs);
     this.counts.applied(growths);
   }
 
@@ -326,7 +331,7 @@ export class LeaderWrites implements CommitTarget {
   release(ticket: LatchTicket): void {
     const { latches, waits } = this.#context;
     latches.release(ticket);
-    if (waits.waiting > 0) for (const key of ticket.keys) waits.wake(key);
+    if (waits.waiterCount > 0) for (const key of ticket.keys) waits.wake(key);
   }
 
   /** One entry, or two when the old and the new version of a long value are too much for one. */

@@ -42,24 +42,24 @@ export class LockTable implements LockView {
 
   /** Ignores the locks in `stored`. */
   get(key: Key): Lock | undefined {
-    return this.written(key) ?? this.#pessimistic.get(key);
+    return this.prewriteOrOnePhaseLock(key) ?? this.#pessimistic.get(key);
   }
 
   /** The prewrite lock or guard on the key. */
-  written(key: Key): Lock | undefined {
+  prewriteOrOnePhaseLock(key: Key): Lock | undefined {
     const lock = this.#writtenLocksByKey.size === 0 ? undefined : this.#writtenLocksByKey.get(key);
     return lock === undefined && !this.#onePhase.isEmpty ? this.#onePhase.get(key) : lock;
   }
 
   /** Puts the guard of a one-phase commit on its keys. */
-  guard(keys: readonly Key[], guard: Lock): void {
+  addOnePhaseLock(keys: readonly Key[], guard: Lock): void {
     if (keys.length >= SHARED_ENTRY_MIN_KEYS) this.#onePhase.add(keys, guard);
     else for (const key of keys) this.publish(key, guard);
   }
 
   removeOnePhaseLock(keys: readonly Key[], startTs: Ts): void {
     if (keys.length >= SHARED_ENTRY_MIN_KEYS) this.#onePhase.remove(startTs);
-    else for (const key of keys) this.withdraw(key);
+    else for (const key of keys) this.unpublish(key);
   }
 
   /** Makes a lock visible to readers ahead of the log. */
@@ -71,7 +71,7 @@ export class LockTable implements LockView {
   }
 
   /** Undoes `publish` and restores `replaced`. */
-  withdraw(key: Key, replaced?: Lock): void {
+  unpublish(key: Key, replaced?: Lock): void {
     if (replaced === undefined || replaced.kind === 'pessimistic') this.#writtenLocksByKey.delete(key);
     else this.publish(key, replaced);
   }
@@ -112,7 +112,7 @@ export class LockTable implements LockView {
 
   /** Like `mayBlock`, for one key. */
   mayBlockKey(key: Key, ts: Ts): boolean {
-    const lock = this.written(key);
+    const lock = this.prewriteOrOnePhaseLock(key);
     return this.stored.size > 0 || (lock !== undefined && blocksRead(lock, key, ts, undefined));
   }
 
@@ -143,7 +143,7 @@ export class LockTable implements LockView {
   }
 
   /** Returns the first lock of any kind in the range that is not of `ownTs`. Ignores the locks in `stored`. */
-  firstOfOthers(range: KeyRange, ownTs: Ts): LockedKey | undefined {
+  firstLockOfOtherTxn(range: KeyRange, ownTs: Ts): LockedKey | undefined {
     const written = this.firstWrittenByOthers(range, ownTs);
     const { start } = range;
     const key = isSingleKey(range)
@@ -153,7 +153,7 @@ export class LockTable implements LockView {
     return key === undefined || lock === undefined || lock.startTs === ownTs ? written : { key, lock };
   }
 
-  /** Like `firstOfOthers`, without pessimistic locks. */
+  /** Like `firstLockOfOtherTxn`, without pessimistic locks. */
   firstWrittenByOthers(range: KeyRange, ownTs: Ts): LockedKey | undefined {
     let first: LockedKey | undefined;
     if (this.#writtenLocksByKey.size > 0) {
@@ -207,7 +207,7 @@ export class LockTable implements LockView {
   }
 
   /** Drops all locks outside `range` and returns the pessimistic ones among them. */
-  retain(range: KeyRange): readonly (readonly [Key, Lock])[] {
+  retainRange(range: KeyRange): readonly (readonly [Key, Lock])[] {
     const isOutside = (key: Key): boolean => key < range.start || key >= endOf(range);
     const outside = [...this.#pessimistic.entries()].filter(([key]) => isOutside(key));
     for (const [key] of outside) this.#pessimistic.delete(key);

@@ -101,12 +101,12 @@ export class LockWaits {
     this.#concurrency = concurrency;
   }
 
-  get waiting(): number {
+  get waiterCount(): number {
     return this.#waiterCount;
   }
 
   /** Returns the current lock waits, without waits for latches. */
-  present(): LockWait[] {
+  currentWaits(): LockWait[] {
     const nowMs = this.#nowMs();
     const waits: LockWait[] = [];
     for (const [key, queue] of this.#queues) {
@@ -131,10 +131,10 @@ export class LockWaits {
     // The detector keeps one edge for each waiter and key, so each further holder needs a key of its own.
     const others = range?.holders.filter((holder) => holder !== holderTs).slice(0, MAX_EXTRA_WAIT_EDGES) ?? [];
     const otherEdges = others.map((holder) => ({ waiter: startTs, holder, key: `${key}\0${holder}` as Key }));
-    let waitChain = holderTs === NO_TS ? undefined : deadlocks.wait(startTs, holderTs, key);
-    for (const edge of otherEdges) waitChain ??= deadlocks.wait(startTs, edge.holder, edge.key);
+    let waitChain = holderTs === NO_TS ? undefined : deadlocks.addWaitEdge(startTs, holderTs, key);
+    for (const edge of otherEdges) waitChain ??= deadlocks.addWaitEdge(startTs, edge.holder, edge.key);
     if (waitChain !== undefined) {
-      for (const edge of [{ key }, ...otherEdges]) deadlocks.done(startTs, edge.key);
+      for (const edge of [{ key }, ...otherEdges]) deadlocks.removeWaitEdge(startTs, edge.key);
       if (before !== undefined) this.#removeWaiter(key, before.waiter, TIMEOUT);
       return Promise.resolve({ kind: 'deadlock', waitChain });
     }
@@ -143,7 +143,7 @@ export class LockWaits {
       const sinceMs = before?.waiter.sinceMs ?? this.#nowMs();
       const waiter: Waiter = { startTs, holderTs, isExclusive, otherEdges, sinceMs, finish: resolve, timer: undefined };
       for (const edge of otherEdges)
-        this.#concurrency.deadlockService?.waits(edge, (cycle) =>
+        this.#concurrency.deadlockService?.reportWait(edge, (cycle) =>
           this.#removeWaiter(key, waiter, { kind: 'deadlock', waitChain: cycle }),
         );
       this.#enqueue(key, waiter);
@@ -256,7 +256,7 @@ export class LockWaits {
       // The turn of a waiter between two requests is over, and it waits for the new holder like the others.
       const place = this.#reservedPositions.get(waiter.startTs);
       if (place?.waiter === waiter) place.isWoken = false;
-      this.#concurrency.deadlocks.wait(waiter.startTs, holderTs, key);
+      this.#concurrency.deadlocks.addWaitEdge(waiter.startTs, holderTs, key);
       if (waiter.holderTs === holderTs) continue;
       waiter.holderTs = holderTs;
       this.#reportToDeadlockDetector(key, waiter);
@@ -267,7 +267,7 @@ export class LockWaits {
   #reportToDeadlockDetector(key: Key, waiter: Waiter): void {
     const { startTs, holderTs } = waiter;
     if (holderTs === NO_TS) return;
-    this.#concurrency.deadlockService?.waits({ waiter: startTs, holder: holderTs, key }, (waitChain) => {
+    this.#concurrency.deadlockService?.reportWait({ waiter: startTs, holder: holderTs, key }, (waitChain) => {
       if (waiter.holderTs === holderTs) this.#removeWaiter(key, waiter, { kind: 'deadlock', waitChain });
     });
   }
@@ -314,13 +314,13 @@ export class LockWaits {
   #removeEdges(key: Key, { startTs, holderTs, otherEdges }: Waiter, successor?: Waiter): void {
     const { deadlocks, deadlockService } = this.#concurrency;
     if (successor === undefined) {
-      deadlocks.done(startTs, key);
-      if (holderTs !== NO_TS) deadlockService?.done({ waiter: startTs, holder: holderTs, key });
+      deadlocks.removeWaitEdge(startTs, key);
+      if (holderTs !== NO_TS) deadlockService?.removeWaitEdge({ waiter: startTs, holder: holderTs, key });
     }
     for (const edge of otherEdges) {
       if (successor?.otherEdges.some((other) => other.key === edge.key) === true) continue;
-      deadlocks.done(startTs, edge.key);
-      deadlockService?.done(edge);
+      deadlocks.removeWaitEdge(startTs, edge.key);
+      deadlockService?.removeWaitEdge(edge);
     }
   }
 }

@@ -68,7 +68,7 @@ export class PendingCommits {
     const { pushed } = this.#context.concurrency;
     let oldest: PendingCommit | undefined;
     const consider = (lock: Pick<Lock, 'startTs' | 'primary'>, minCommitTs: Ts): void => {
-      const atLeast = pushed.earliest(lock.startTs);
+      const atLeast = pushed.minCommitTsOf(lock.startTs);
       const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;
       if (oldest === undefined || earliestTs < oldest.earliestTs) oldest = { lock, earliestTs };
     };

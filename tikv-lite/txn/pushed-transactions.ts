@@ -24,7 +24,7 @@ export class PushedTransactions {
   }
 
   /** The least timestamp at which a transaction may commit, as far as is known. */
-  earliest(startTs: Ts): Ts {
+  minCommitTsOf(startTs: Ts): Ts {
     return this.#minCommitTs.get(startTs) ?? startTs;
   }
 }

@@ -51,7 +51,7 @@ export class RangeLockLifetime {
   }
 
   /** Like `release`, without waiting. If the records stay, the leader that loads them lets them expire. */
-  drop(holder: RangeLockHolder): void {
+  releaseInBackground(holder: RangeLockHolder): void {
     this.release(holder)?.catch(reportIfBug);
   }
 
@@ -106,7 +106,7 @@ export class RangeLockLifetime {
   #loadRecord(pair: KvPair): RangeLockHolder {
     const { kv, rangeTable, concurrency } = this.#context;
     const { startTs, locks, intents } = decodeRangeLocks(pair);
-    const holder = rangeTable.enter(startTs);
+    const holder = rangeTable.getOrCreateHolder(startTs);
     if (holder.records.includes(pair.key)) return holder;
     holder.records.push(pair.key);
     const stored = new RangeLockHolder(startTs);
@@ -173,7 +173,8 @@ export class RangeLockLifetime {
     this.#nextCheck = undefined;
     for (const holder of this.#context.rangeTable.holders()) {
       if (holder.quietChecks === undefined) continue;
-      if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs)) this.drop(holder);
+      if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs))
+        this.releaseInBackground(holder);
       else this.#scheduleExpiryCheck();
     }
   }

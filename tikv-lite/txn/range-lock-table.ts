@@ -66,7 +66,7 @@ export class RangeLockTable {
   }
 
   /** Returns the holder of a transaction, and creates it if necessary. */
-  enter(startTs: Ts): RangeLockHolder {
+  getOrCreateHolder(startTs: Ts): RangeLockHolder {
     let holder = this.#holders.get(startTs);
     if (holder === undefined) {
       holder = new RangeLockHolder(startTs);
@@ -150,7 +150,7 @@ export class RangeLockTable {
     const inside = locks.filter((lock) => lock.range.start < endOf(lock.range));
     const intents = from.intents.keys().filter((key) => rangeContains(range, key));
     if (inside.length + intents.length === 0) return undefined;
-    const holder = this.enter(from.startTs);
+    const holder = this.getOrCreateHolder(from.startTs);
     holder.quietChecks = from.quietChecks;
     for (const lock of inside) this.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);

@@ -39,7 +39,7 @@ export class RangeWatches {
   }
 
   /** Runs `prewrite`, which must call its argument in the synchronous step in which it chooses a commit_ts. */
-  async during<R>(
+  async watchDuringPrewrite<R>(
     startTs: Ts,
     reads: readonly RangeRead[],
     prewrite: (areUnchanged: () => boolean) => ValueOrPromise<R>,

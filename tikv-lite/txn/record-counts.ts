@@ -36,7 +36,7 @@ export class RecordCounts {
    * Requires that no lock of the table can commit at or below `ts`, and that nothing newer than `newestTs` has been
    * written. Returns undefined if `ts` is too old.
    */
-  at(prefix: Key, ts: Ts, newestTs: Ts): RecordCount | undefined {
+  countAt(prefix: Key, ts: Ts, newestTs: Ts): RecordCount | undefined {
     const tally = this.#countsByTable.entries.get(prefix) ?? emptyRowCount(newestTs);
     if (ts < tally.horizon) return undefined;
     this.#countsByTable.set(prefix, tally);

@@ -59,7 +59,7 @@ interface PendingRegionStart {
 
 export class RegionHost implements RegionObserver {
   readonly concurrency: ConcurrencyManager;
-  readonly #watches = new RangeWatches((key) => this.floor(key));
+  readonly #watches = new RangeWatches((key) => this.regionAtOrBefore(key));
   readonly #options: RegionHostOptions;
   readonly #regions = new Map<RegionId, TransactionRegion>();
   /** The regions sorted by start key, rebuilt lazily after a change. */
@@ -74,11 +74,11 @@ export class RegionHost implements RegionObserver {
     this.concurrency.deferredCommits = new DeferredCommits(timers);
     if (deadlocks === undefined) return;
     const detector = this.concurrency.deadlocks;
-    const isDetector = (): boolean => this.floor(MIN_KEY)?.range.start === MIN_KEY;
+    const isDetector = (): boolean => this.regionAtOrBefore(MIN_KEY)?.range.start === MIN_KEY;
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
   }
 
-  get hasShortcuts(): boolean {
+  get hasFastPaths(): boolean {
     return this.#options.shortcuts !== false;
   }
 
@@ -94,7 +94,7 @@ export class RegionHost implements RegionObserver {
 
   /** The lock waits in the regions led here. */
   get lockWaits(): readonly LockWait[] {
-    return this.regions.flatMap((region) => region.waits.present());
+    return this.regions.flatMap((region) => region.waits.currentWaits());
   }
 
   /** The region, if this store leads it or is about to. */
@@ -134,14 +134,14 @@ export class RegionHost implements RegionObserver {
   }
 
   /** The last region that begins at or before `key`; the caller checks whether it holds the key. */
-  floor(key: Key): TransactionRegion | undefined {
+  regionAtOrBefore(key: Key): TransactionRegion | undefined {
     const { regions } = this;
     if (regions.length <= 1) return regions[0];
     return regions[partitionPoint(1, regions.length, (at) => regions[at]!.range.start <= key) - 1];
   }
 
   /** Takes over regions that lead already. */
-  adopt(regions: readonly RegionKv[]): void {
+  adoptLeaderRegions(regions: readonly RegionKv[]): void {
     for (const kv of regions) if (!this.#regions.has(kv.regionId) && kv.isLeader) this.becameLeader(kv);
   }
 
@@ -168,7 +168,7 @@ export class RegionHost implements RegionObserver {
     else if (kv.term !== FIRST_TERM_AFTER_SPLIT) region.lifecycle.dropInheritedLocks();
     // The replica reads only after this callback.
     const led = region;
-    void Promise.resolve().then(() => led.lifecycle.lead());
+    void Promise.resolve().then(() => led.lifecycle.onBecameLeader());
   }
 
   lostLeadership(regionId: RegionId): void {
@@ -195,7 +195,7 @@ export class RegionHost implements RegionObserver {
     if (locks !== undefined) this.#regions.get(target.regionId)?.lifecycle.inherit(locks);
     this.#closeRegion(source, 'epoch-not-match', 'the region was merged into its neighbour');
     this.#sorted = undefined;
-    this.#regions.get(target.regionId)?.lifecycle.grow();
+    this.#regions.get(target.regionId)?.lifecycle.reloadAfterMerge();
   }
 
   changed(): void {

@@ -51,7 +51,7 @@ export class RegionLifecycle {
     return this.#areLocksLoaded && this.#failure === undefined;
   }
 
-  get isSynced(): boolean {
+  get isMaxTsSynced(): boolean {
     return this.#isMaxTsSynced;
   }
 
@@ -74,7 +74,7 @@ export class RegionLifecycle {
   }
 
   /** A term of leadership begins: loads the locks of the `l` family and fetches a timestamp; serves when both are done. */
-  lead(): void {
+  onBecameLeader(): void {
     this.#areLocksLoaded = false;
     this.#isMaxTsSynced = false;
     this.#syncMaxTs();
@@ -126,7 +126,7 @@ export class RegionLifecycle {
 
   /** Drops the state outside the new, smaller range, and returns the locks that the other parts of the split inherit. */
   shrink(): InheritedLocks {
-    const keys = this.#context.locks.retain(this.#context.kv.regionRange);
+    const keys = this.#context.locks.retainRange(this.#context.kv.regionRange);
     const ranges = this.#context.rangeLocks.lifetime.shrink();
     this.#context.writes.shrinkStoredLockSpans();
     this.#context.waits.failWaitsOutsideRange(this.#context.kv.regionRange, epochNotMatch(this.#context.kv));
@@ -151,7 +151,7 @@ export class RegionLifecycle {
   }
 
   /** After a merge, reloads the locks from the `l` family and syncs max_ts to cover the reads of the other region. */
-  grow(): void {
+  reloadAfterMerge(): void {
     this.#areLocksLoaded = false;
     this.#isMaxTsSynced = false;
     this.#syncMaxTs();
@@ -171,7 +171,7 @@ export class RegionLifecycle {
     this.#loadLocks().then(
       () => {
         if (load !== this.#lockLoadSequence) return;
-        this.#context.locks.retain(this.#context.kv.regionRange);
+        this.#context.locks.retainRange(this.#context.kv.regionRange);
         this.#context.writes.garbage.forget();
         this.#context.writes.counts.forget();
         this.#areLocksLoaded = true;

@@ -106,7 +106,7 @@ export class ResolvedTsWorker {
   }
 
   /** Confirms the leadership of hibernated regions between two rounds, for a caller that is waiting. */
-  async prove(regionIds: readonly RegionId[]): Promise<void> {
+  async confirmLeadership(regionIds: readonly RegionId[]): Promise<void> {
     const freshTs = await this.#options.oracle.getTs();
     if (this.#periodicTask.isClosed) return;
     this.#sendLeaderChecks(regionIds.flatMap((id) => this.#candidateForRegion(id, freshTs) ?? []));

@@ -53,11 +53,11 @@ export class SafeTimestamps {
     if (state.safeTs <= (last?.safeTs ?? progress.safeTs) || state.appliedIndex < (last?.appliedIndex ?? 0)) return;
     if (waiting.length >= MAX_PENDING_READ_STATES) waiting.pop();
     waiting.push(state);
-    this.of(replica);
+    this.safeTsOf(replica);
   }
 
   /** NO_TS while nothing is known. */
-  of(replica: RegionReplica): Ts {
+  safeTsOf(replica: RegionReplica): Ts {
     const progress = this.#progress.get(replica);
     if (progress === undefined || replica.isInstalling || progress.version !== replica.epoch.version) return NO_TS;
     const { appliedIndex } = replica;
@@ -69,11 +69,11 @@ export class SafeTimestamps {
   }
 
   /** Returns the smallest safe_ts of the replicas that overlap a range of region keys, or NO_TS if there are none. */
-  least(replicas: Iterable<RegionReplica>, range: KeyRange): Ts {
+  minSafeTs(replicas: Iterable<RegionReplica>, range: KeyRange): Ts {
     let least: Ts | undefined;
     for (const replica of replicas) {
       if (!rangesOverlap(replica.region.range, range)) continue;
-      const safeTs = this.of(replica);
+      const safeTs = this.safeTsOf(replica);
       if (least === undefined || safeTs < least) least = safeTs;
     }
     return least ?? NO_TS;

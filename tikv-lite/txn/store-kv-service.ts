@@ -88,12 +88,12 @@ export class StoreKvService implements KvService, OwnStore {
     method: M,
     args: RegionArguments<M>,
   ): ValueOrPromise<RegionReply<M>> {
-    const region = this.serving(context);
+    const region = this.findServingRegion(context);
     if (region === undefined) return this.#callOnSlowPath(context, method, args);
-    return this.#run(this.check(context), region, method, args);
+    return this.#run(this.requireReplica(context), region, method, args);
   }
 
-  serving({ regionId, peer, epoch, staleRead }: RequestContext): RegionService | undefined {
+  findServingRegion({ regionId, peer, epoch, staleRead }: RequestContext): RegionService | undefined {
     const kv = this.#store.region(regionId);
     if (kv?.peer.peerId !== peer.peerId || kv.epoch.version !== epoch.version || staleRead === true) return undefined;
     const region = kv.isLeader && kv.hasLease ? this.#host.region(regionId) : undefined;
@@ -107,7 +107,7 @@ export class StoreKvService implements KvService, OwnStore {
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
     if (this.#isBeingElected(context.regionId)) await this.#host.untilStarted(context.regionId);
-    const kv = this.check(context);
+    const kv = this.requireReplica(context);
     if (context.staleRead === true || (context.replicaRead === true && !kv.isLeader)) {
       const reply = await this.#readReplica(kv, context, method, args);
       return (method === 'scan' ? truncateScanPage(reply as ScanPage | LockedRead, args) : reply) as RegionReply<M>;
@@ -116,7 +116,7 @@ export class StoreKvService implements KvService, OwnStore {
     const started = this.#host.untilStarted(kv.regionId);
     if (started !== undefined) {
       await started;
-      this.check(context);
+      this.requireReplica(context);
     }
     const region = this.#host.region(kv.regionId);
     if (region === undefined)
@@ -175,8 +175,8 @@ export class StoreKvService implements KvService, OwnStore {
     return this.#writeQuota.run(kv.regionId, sizeOfMutations({ mutations: pairs }), () => region.ingest(request));
   }
 
-  async lead(context: RequestContext): Promise<RegionKv> {
-    const kv = this.check(context);
+  async requireLeader(context: RequestContext): Promise<RegionKv> {
+    const kv = this.requireReplica(context);
     await this.#regainLease(kv, context);
     return kv;
   }
@@ -196,11 +196,11 @@ export class StoreKvService implements KvService, OwnStore {
     const confirming = kv.confirmLeadership();
     if (confirming === undefined) return;
     await confirming;
-    this.check(context);
+    this.requireReplica(context);
   }
 
   /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
-  check(context: RequestContext): RegionReplica {
+  requireReplica(context: RequestContext): RegionReplica {
     const { regionId, peer, term } = context;
     if (peer.storeId !== this.#store.storeId)
       throw new RegionError('store-not-match', regionId, `this is store ${this.#store.storeId}, not ${peer.storeId}`);
@@ -257,8 +257,8 @@ export class StoreKvService implements KvService, OwnStore {
     if (!isStale) {
       await kv.readIndex(readTs);
       this.#checkEpoch(kv, context);
-    } else if (readTs > this.#safeTimestamps.of(kv)) {
-      const safeTs = this.#safeTimestamps.of(kv);
+    } else if (readTs > this.#safeTimestamps.safeTsOf(kv)) {
+      const safeTs = this.#safeTimestamps.safeTsOf(kv);
       throw newRegionError('data-is-not-ready', kv, `the replica can be read up to ${safeTs}`, { safeTs });
     }
     const isHere = (): boolean => this.#store.region(kv.regionId) === kv;

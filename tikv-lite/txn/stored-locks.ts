@@ -93,7 +93,7 @@ export class StoredLocks {
    * Records that the transaction has no locks below `key`. Removed locks leave LevelDB tombstones, which would slow
    * down a scan that started earlier.
    */
-  begin(startTs: Ts, key: Key): void {
+  advanceSpanStart(startTs: Ts, key: Key): void {
     const stretch = this.#spans.get(startTs);
     if (stretch !== undefined && key > stretch.first && key <= stretch.last) stretch.first = key;
   }

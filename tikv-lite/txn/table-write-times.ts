@@ -53,7 +53,7 @@ export class TableWriteTimes {
   }
 
   /** Returns whether all writes of the keys are certainly older than `ts`. */
-  areOlder(keys: readonly Key[], ts: Ts): boolean {
+  areWritesOlderThan(keys: readonly Key[], ts: Ts): boolean {
     return keys.every((key) => this.maxWriteTsOf(key) < ts);
   }
 }

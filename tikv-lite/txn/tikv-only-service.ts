@@ -36,12 +36,12 @@ export class TikvOnlyService implements KvService {
     this.#kv = kv;
   }
 
-  check(context: RequestContext): RegionKv {
-    return this.#kv.check(context);
+  requireReplica(context: RequestContext): RegionKv {
+    return this.#kv.requireReplica(context);
   }
 
-  lead(context: RequestContext): Promise<RegionKv> {
-    return this.#kv.lead(context);
+  requireLeader(context: RequestContext): Promise<RegionKv> {
+    return this.#kv.requireLeader(context);
   }
 
   async handle<M extends RegionMethod>(

@@ -118,7 +118,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   reserveCommit(request: ReserveCommitRequest): Ts {
     checkKeys(this.#context.kv, request.keys);
     this.lifecycle.read();
-    return this.lifecycle.isSynced
+    return this.lifecycle.isMaxTsSynced
       ? this.#context.reservations.reserve(request, this.#context.kv.epoch.version)
       : NO_TS;
   }
@@ -134,14 +134,14 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   commit(request: CommitRequest): ValueOrPromise<OkOrFailed> {
-    if (request.from !== undefined) this.#context.locks.stored.begin(request.startTs, request.from);
-    if (request.isSecondary === true) this.rangeLocks.decided(request.startTs, request.commitTs);
+    if (request.from !== undefined) this.#context.locks.stored.advanceSpanStart(request.startTs, request.from);
+    if (request.isSecondary === true) this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
     const run = (reader: MvccReader, keys: readonly Key[]): CommandResult => commit(reader, { ...request, keys });
     const done = this.#context.writes.inChunks(request.keys, run, { isDeferrable: request.isSecondary });
     return chain(done, (reply) => {
       if (reply.kind !== 'ok') return reply;
       this.#context.concurrency.committed.add(request.startTs);
-      this.rangeLocks.decided(request.startTs, request.commitTs);
+      this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
       return reply;
     });
   }
@@ -151,17 +151,17 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed> {
-    if (request.from !== undefined) this.#context.locks.stored.begin(request.startTs, request.from);
-    this.rangeLocks.decided(request.startTs, request.commitTs);
+    if (request.from !== undefined) this.#context.locks.stored.advanceSpanStart(request.startTs, request.from);
+    this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
     return this.#context.writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
   cleanup(request: CleanupRequest): ValueOrPromise<OkOrFailed> {
-    return this.#context.writes.command([request.key], (reader) => cleanup(reader, request), toOkOrFailed);
+    return this.#context.writes.runAndWrite([request.key], (reader) => cleanup(reader, request), toOkOrFailed);
   }
 
   checkTxnStatus(request: CheckTxnStatusRequest): ReturnType<RegionService['checkTxnStatus']> {
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       [request.primary],
       (reader) => checkTxnStatus(reader, this.#context.maxTs, request),
       (result) => (result.kind === 'ok' ? { kind: 'ok', status: result.status } : result),
@@ -169,7 +169,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   checkSecondaryLocks(request: TransactionKeys): ReturnType<RegionService['checkSecondaryLocks']> {
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       request.keys,
       (reader) => checkSecondaryLocks(reader, this.#context.maxTs, request),
       (result) => result.status,
@@ -177,7 +177,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   txnHeartBeat(request: TxnHeartBeatRequest): ReturnType<RegionService['txnHeartBeat']> {
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       [request.primary],
       (reader) => txnHeartBeat(reader, request),
       (result): { readonly kind: 'ok'; readonly ttlMs: number } | Failed =>
@@ -242,8 +242,8 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   countRecords(table: TableId, { ts }: ReadTs): RecordCount | undefined {
     const range = recordRange(table);
-    if (!this.lifecycle.isSynced || !this.isSettled(range, ts)) return undefined;
-    return this.#context.writes.counts.at(range.start, ts, this.#context.writes.newest.maxWriteTsOf(range.start));
+    if (!this.lifecycle.isMaxTsSynced || !this.isRangeResolvedAt(range, ts)) return undefined;
+    return this.#context.writes.counts.countAt(range.start, ts, this.#context.writes.newest.maxWriteTsOf(range.start));
   }
 
   isLockedBy(key: Key, startTs: Ts, forUpdateTs: Ts): boolean {
@@ -266,7 +266,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
     if (this.lifecycle.isOpen && !garbage.isGcDue(safePoint)) return { next: undefined, removedRecords: 0 };
     const walked = garbage.begin(safePoint, cursor);
     return collectGarbageSlice(this.#context.kv, this.range, safePoint, cursor, (keys, command) =>
-      this.#context.writes.command(keys, command, (result) => result),
+      this.#context.writes.runAndWrite(keys, command, (result) => result),
     ).then((slice) => {
       walked(slice);
       return { next: slice.next, removedRecords: slice.removedRecords };
@@ -275,7 +275,7 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]> {
     const keys = request.pairs.map(({ key }) => key);
-    return this.#context.writes.command(
+    return this.#context.writes.runAndWrite(
       keys,
       (reader) => ingest(reader, request),
       ({ left }) => left,

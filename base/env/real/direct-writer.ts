@@ -46,7 +46,7 @@ export class DirectIoWriter {
   }
 
   /** The bytes that have been accepted but not yet written. They extend to `end`. */
-  get rest(): { readonly at: number; readonly bytes: Buffer } {
+  get unwrittenTail(): { readonly at: number; readonly bytes: Buffer } {
     return { at: this.#fileOffset, bytes: this.#stagingBuffer.subarray(0, this.#stagedBytes) };
   }
 
@@ -70,7 +70,7 @@ export class DirectIoWriter {
     return taken;
   }
 
-  /** Writes all complete pages. Returns false on failure, and the pages then remain in `rest`. */
+  /** Writes all complete pages. Returns false on failure, and the pages then remain in `unwrittenTail`. */
   async writePages(): Promise<boolean> {
     const length = this.#stagedBytes - (this.#stagedBytes % PAGE_BYTES);
     const written = await this.#handle.write(this.#stagingBuffer, 0, length, this.#fileOffset).catch(reportIfBug);

@@ -240,7 +240,7 @@ class DirectIoFile extends RealFile {
   async #writeStaged(direct: DirectIoWriter | undefined): Promise<void> {
     if (direct === undefined) return;
     await direct.writePages();
-    const { at, bytes } = direct.rest;
+    const { at, bytes } = direct.unwrittenTail;
     if (bytes.length > 0) await super.write(at, [bytes]);
   }
 

@@ -15,7 +15,7 @@ export interface DistinctValues {
   /** Stops the set from growing. From now on, rows with unseen values are refused. */
   close(): void;
   /** Clears the set, releases its memory and accepts new values again. The aggregate's results so far are kept. */
-  reopen(context: EvaluationContext): void;
+  resetSeenValues(context: EvaluationContext): void;
   /** The group of each row that the last `add` refused, and NO_GROUP for the other rows. */
   readonly refused: Int32Array;
 }

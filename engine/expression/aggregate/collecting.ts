@@ -48,7 +48,7 @@ export class DistinctAccumulator implements Accumulator, DistinctValues {
     this.#rejectsNewValues = true;
   }
 
-  reopen(context: EvaluationContext): void {
+  resetSeenValues(context: EvaluationContext): void {
     context.memory.release(this.#memoryBytes);
     this.#memoryBytes = 0;
     this.#rejectsNewValues = false;

@@ -221,7 +221,9 @@ function sumSignature(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOpti
 
 function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
   if (type.class === 'real') {
-    return type.scale < NOT_FIXED_DECIMALS ? doubleType(Math.min(type.scale + resolve.divPrecisionIncrement, 30)) : doubleType();
+    return type.scale < NOT_FIXED_DECIMALS
+      ? doubleType(Math.min(type.scale + resolve.divPrecisionIncrement, 30))
+      : doubleType();
   }
   const { integer, scale } = precisionOf(type);
   const increment = resolve.divPrecisionIncrement;

@@ -244,7 +244,9 @@ function castListOperands(args: readonly Expression[], operation: string, option
  */
 function commonFloatDecimals(args: readonly Expression[]): number | undefined {
   if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED_DECIMALS)) return undefined;
-  const digits = args.map((arg) => (isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS));
+  const digits = args.map((arg) =>
+    isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS,
+  );
   const most = Math.max(...digits);
   return most < NOT_FIXED_DECIMALS ? most : undefined;
 }

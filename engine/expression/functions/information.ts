@@ -25,7 +25,7 @@ import {
   WRITES_SESSION,
 } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, textConstant, withNullable } from '../result-types.ts';
-import { scalar, defineRowByRowFunction } from '../scalar.ts';
+import { defineRowByRowFunction, scalar } from '../scalar.ts';
 
 /** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
 const READS_PREVIOUS_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };

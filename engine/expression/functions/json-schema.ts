@@ -32,7 +32,9 @@ function schemaFunction(
     role: () => 'document',
     result: () => ({ type }),
     evaluate: (args, context) =>
-      resultOf(schemaOf(args.node(0) as JsonNode).failure(args.node(1) as JsonNode, () => limits(context))),
+      resultOf(
+        schemaOf(args.node(0) as JsonNode).firstValidationFailure(args.node(1) as JsonNode, () => limits(context)),
+      ),
   });
 }
 

@@ -103,7 +103,8 @@ export const jsonValue: FunctionDefinition = {
         found = selectJson(rootOf(document as Datum, context), parseJsonPath(path as string));
         if (found.length > 1) throw sqlErrors.multipleJsonValues(NAME);
       } catch (error) {
-        if (!(error instanceof SqlError) || onError.kind === 'error' || UNCATCHABLE_ERRNOS.has(error.errno)) throw error;
+        if (!(error instanceof SqlError) || onError.kind === 'error' || UNCATCHABLE_ERRNOS.has(error.errno))
+          throw error;
         return onError.kind === 'null' ? null : read(strict, onError.value);
       }
       return read(strict, found[0]);

@@ -7,7 +7,7 @@ import { GtidSet } from '../../types/gtid-set.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { BLOCKING_TRAITS, IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength } from '../result-types.ts';
-import { scalar, defineRowByRowFunction } from '../scalar.ts';
+import { defineRowByRowFunction, scalar } from '../scalar.ts';
 
 function parseGtids(text: string): GtidSet {
   const gtids = GtidSet.parse(text);

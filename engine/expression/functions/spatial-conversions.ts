@@ -12,8 +12,8 @@ import {
   geometryType,
   geometryWithSystem,
   kindName,
-  sridOf,
   requireReferenceSystem,
+  sridOf,
 } from '../spatial/arguments.ts';
 
 /** WGS 84 and Web Mercator. */

@@ -26,8 +26,8 @@ import {
   kindName,
   numberType,
   pointType,
-  sridOf,
   requireReferenceSystem,
+  sridOf,
   textOf,
   withAxisOrder,
 } from '../spatial/arguments.ts';

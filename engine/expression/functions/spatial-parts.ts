@@ -35,9 +35,9 @@ import {
   numberType,
   pointType,
   requireCartesianGeometry,
+  requireReferenceSystem,
   requireShapeKind,
   sridOf,
-  requireReferenceSystem,
   truthType,
 } from '../spatial/arguments.ts';
 

@@ -94,7 +94,7 @@ export class JsonSchema {
   }
 
   /** Returns the first failure, or undefined if the document is valid. */
-  failure(document: JsonNode, limits: () => Limits): SchemaFailure | undefined {
+  firstValidationFailure(document: JsonNode, limits: () => Limits): SchemaFailure | undefined {
     this.#regexLimits = limits;
     this.#referenceResultCache.clear();
     return this.#check(document, '#', { schema: this.#root, at: '#' });

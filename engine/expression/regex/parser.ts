@@ -103,7 +103,7 @@ class PatternParser {
     reader.next();
     switch (character) {
       case '(':
-        return reader.nested(() => this.#parseGroup());
+        return reader.parseNested(() => this.#parseGroup());
       case '[':
         return { pattern: { kind: 'set', set: parseSet(reader) }, repeatable: true };
       case '\\':

@@ -91,7 +91,7 @@ export class PatternReader {
     return sqlErrors.regexpRuleSyntax(before.length, (before.at(-1) as string).length + 1 + offset);
   }
 
-  nested<T>(parse: () => T): T {
+  parseNested<T>(parse: () => T): T {
     if (++this.#depth > MAX_DEPTH) throw sqlErrors.regexpPatternTooBig();
     const parsed = parse();
     this.#depth--;

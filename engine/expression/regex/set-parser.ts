@@ -63,7 +63,7 @@ class SetParser {
       return;
     }
     if (reader.take('[')) {
-      this.#items.push(reader.nested(() => new SetParser(reader).parse()));
+      this.#items.push(reader.parseNested(() => new SetParser(reader).parse()));
       return;
     }
     if (reader.take('\\Q')) {

@@ -47,7 +47,7 @@ export function collationClassLikeMatcher(
     let at = from;
     if (text.length - from >= MIN_PREFILTER_LENGTH) {
       filters[element] ??= new BigramPrefilter(classes, wanted, element);
-      at = filters[element].skip(text, from);
+      at = filters[element].nextCandidatePosition(text, from);
     }
     for (; own > 0 && at < text.length; at++) {
       const found = known[text.charCodeAt(at)];

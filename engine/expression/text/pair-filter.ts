@@ -31,7 +31,7 @@ export class BigramPrefilter {
   }
 
   /** Returns a position from `from` on before which the literal does not begin. It is never inside a surrogate pair. */
-  skip(text: string, from: number): number {
+  nextCandidatePosition(text: string, from: number): number {
     const classes = this.#classes;
     const { known } = classes;
     const pairs = this.#bigramTable;

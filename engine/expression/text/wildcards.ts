@@ -30,7 +30,7 @@ export function matchesPattern(
   elements: readonly Element[],
   areAlike: CharacterEquality,
 ): boolean {
-  return matchesGreedily(text, elements, areAlike) ?? new BitParallelMatcher(elements, areAlike).fits(text);
+  return matchesGreedily(text, elements, areAlike) ?? new BitParallelMatcher(elements, areAlike).matches(text);
 }
 
 /** `repeated` is the number of characters that a greedy match has had to read again. */
@@ -96,7 +96,7 @@ export class BitParallelMatcher {
     this.#length = bit;
   }
 
-  fits(text: ArrayLike<string>): boolean {
+  matches(text: ArrayLike<string>): boolean {
     const staying = this.#percentWildcardMask;
     const reached = new Int32Array(staying.length);
     setBit(reached, 0);

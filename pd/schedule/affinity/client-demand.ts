@@ -35,7 +35,7 @@ function rateOf(reports: readonly StoreActivity[], count: ActivityCountGetter): 
 }
 
 /** Returns the claims of the node whose report has just arrived. */
-export function leaderDemandOf({ recent }: StoreActivities, storeId: StoreId): LeaderDemand {
+export function leaderDemandOf({ recentActivityByStore: recent }: StoreActivities, storeId: StoreId): LeaderDemand {
   const { last, previous } = recent.get(storeId) ?? {};
   if (last === undefined || previous === undefined) return NO_DEMAND;
   if (last.activeSeconds < Math.max(STEADY_SECONDS / 2, STEADY_SECONDS - previous.activeSeconds)) return NO_DEMAND;

@@ -34,7 +34,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
 
 function* findCommitGroups({ activities, regions }: ClusterView): Generator<RegionsCommittedTogether> {
   const partners = new Map<RegionInfo, Set<RegionInfo>>();
-  for (const { last } of activities.recent.values()) {
+  for (const { last } of activities.recentActivityByStore.values()) {
     for (const { regionId, primary } of last.commitLinks) {
       const [a, b] = [regions.get(regionId), regions.find(primary)];
       if (a === undefined || b === undefined) continue;

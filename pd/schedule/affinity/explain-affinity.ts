@@ -47,7 +47,7 @@ export function explainAffinity(view: ClusterView, info: RegionInfo): readonly S
 
 /** Returns no reasons for a store that is not part of a node. */
 export function explainClientDemand({ activities, homes }: ClusterView, storeId: StoreId): readonly SchedulingReason[] {
-  const last = activities.recent.get(storeId)?.last;
+  const last = activities.recentActivityByStore.get(storeId)?.last;
   if (last === undefined || last.gatewayRequests === 0) return [];
   const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;
   if (homes.dominantClientNode === storeId)

@@ -57,12 +57,12 @@ export class LeaderPreferences {
   );
   #lastGroupPlacementMs = Number.NEGATIVE_INFINITY;
 
-  claimed(storeId: StoreId, claims: LeaderDemand, atMs: number): void {
+  recordDemand(storeId: StoreId, claims: LeaderDemand, atMs: number): void {
     if (claims.regions.size === 0) this.#demandByStore.delete(storeId);
     else this.#demandByStore.set(storeId, { ...claims, atMs });
   }
 
-  moved(regionId: RegionId, cause: MoveCause, atMs: number): void {
+  recordLeaderMove(regionId: RegionId, cause: MoveCause, atMs: number): void {
     this.#recentLeaderMoves.set(regionId, { cause, atMs });
   }
 
@@ -96,7 +96,7 @@ export class LeaderPreferences {
   }
 
   /** Yields the regions that have a home under the present load. */
-  *regions(): Generator<RegionId> {
+  *regionsWithPreference(): Generator<RegionId> {
     for (const { regions } of this.#demandByStore.values()) yield* regions.keys();
     yield* this.#colocationTargets.keys();
   }

@@ -34,7 +34,7 @@ export function checkReplicas(view: ClusterView, info: RegionInfo): OperatorPlan
 /** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
 function checkRules(view: ClusterView, info: RegionInfo): OperatorPlan | undefined {
   const fit = fitBestPeersFirst(view, info);
-  const change = new DesiredPeersBuilder(view, info).settle(fit);
+  const change = new DesiredPeersBuilder(view, info).planMembershipChange(fit);
   // A learner that will become a voter is still catching up.
   if (change === undefined) return undefined;
   const { goal, description } = change;
@@ -101,7 +101,7 @@ class DesiredPeersBuilder {
   }
 
   /** Returns undefined while a learner that should be promoted has not caught up. */
-  settle({ fits, orphans }: RegionFit): MembershipChange | undefined {
+  planMembershipChange({ fits, orphans }: RegionFit): MembershipChange | undefined {
     this.#retainedPeers = fits
       .flatMap(({ peers }) => peers)
       .filter((peer) => whyReplaced(this.#view, this.#info, peer) === undefined);
@@ -257,7 +257,7 @@ function moveLeastIsolatedPeer(
     .sort((a, b) => a.isolation - b.isolation || a.leads - b.leads);
   for (const { one } of nearest) {
     const { peer, fit } = one;
-    if (!view.operators.limits.admits('remove-peer', peer.storeId, view)) continue;
+    if (!view.operators.limits.hasTokens('remove-peer', peer.storeId, view)) continue;
     const others = storesToIsolateFrom(isVoterInNewConfig(peer), peers).filter((storeId) => storeId !== peer.storeId);
     const siblings = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== peer.storeId);
     const to = bestTargetStore(view, info, { rule: fit.rule, others, siblings });

@@ -62,7 +62,7 @@ export function fitPeers(view: ClusterView, info: RegionInfo, peers: readonly Pe
   }
   // Assign learner rules last, so that a voter is not demoted while another rule needs it.
   const ordered = [...rules].sort((a, b) => Number(a.role === 'learner') - Number(b.role === 'learner'));
-  const { fits, cost } = new PeerAssignmentSearch(view, info, ordered).best(peers);
+  const { fits, cost } = new PeerAssignmentSearch(view, info, ordered).findBestAssignment(peers);
   const taken = new Set(fits.flatMap((fit) => fit.peers));
   return {
     fits: rules.flatMap((rule) => fits.filter((fit) => fit.rule === rule)),
@@ -92,7 +92,7 @@ class PeerAssignmentSearch {
     this.#rules = rules;
   }
 
-  best(peers: readonly PeerDescriptor[]): PeerAssignment {
+  findBestAssignment(peers: readonly PeerDescriptor[]): PeerAssignment {
     this.#extendAssignment(peers, { fits: [], cost: [0, 0, 0, 0] });
     return this.#bestAssignment ?? { fits: this.#rules.map((rule) => ({ rule, peers: [] })), cost: [0, 0, 0, 0] };
   }

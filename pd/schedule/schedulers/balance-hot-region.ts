@@ -131,7 +131,7 @@ function bestTransfer(view: ClusterView, candidate: Candidate): LoadMovePlan | u
 
 function bestPeerMove(view: ClusterView, candidate: Candidate): LoadMovePlan | undefined {
   const { region, info, from, loads } = candidate;
-  if (!view.operators.limits.admits('remove-peer', from, view)) return undefined;
+  if (!view.operators.limits.hasTokens('remove-peer', from, view)) return undefined;
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
@@ -170,7 +170,7 @@ function splitAt(view: ClusterView, busy: HotStore): OperatorPlan | undefined {
     const movedLoad = peerOnStore(info.region, idlest) === undefined ? loadOnStore(region, from) : work;
     if (isWorthMoving(busy, idlest, movedLoad)) continue;
     const isMeasured = cpuOf(view, from) !== undefined;
-    if (isMeasured && (!isSplitWorthwhile(region) || !view.trials.admits(info.region.range))) continue;
+    if (isMeasured && (!isSplitWorthwhile(region) || !view.trials.canStartTrial(info.region.range))) continue;
     const parts = isMeasured ? 2 : Math.min(MAX_SPLIT_PARTS, Math.max(2, Math.round(work / fairShare)));
     const keys = splitKeysOf(region, info, parts);
     if (keys.length === 0) continue;

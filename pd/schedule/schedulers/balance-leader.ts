@@ -40,7 +40,7 @@ function* transferRound(view: ClusterView, exhausted: Set<StoreId>): Generator<O
     const from = store.storeId;
     if (areBalanced(view, from, exhausted.size < MAX_STORES_WITHOUT_TRANSFER ? least : middle)) break;
     if (exhausted.has(from)) continue;
-    const plan = firstTransfer(view, view.regions.leadersInTurn(from, MAX_CANDIDATE_REGIONS));
+    const plan = firstTransfer(view, view.regions.nextLeadersOn(from, MAX_CANDIDATE_REGIONS));
     if (plan === undefined) exhausted.add(from);
     else yield plan;
   }

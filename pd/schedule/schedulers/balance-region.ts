@@ -20,7 +20,8 @@ const IMBALANCE_TOLERANCE = 0.05;
 /** Yields replica moves. Each one takes into account the earlier ones that the caller started. */
 export function* balanceRegion(view: ClusterView): Generator<OperatorPlan> {
   const scoreOf = (store: StoreView): number => regionScore(view, store);
-  const mayLose = ({ store }: StoreView): boolean => view.operators.limits.admits('remove-peer', store.storeId, view);
+  const mayLose = ({ store }: StoreView): boolean =>
+    view.operators.limits.hasTokens('remove-peer', store.storeId, view);
   for (let hasFound = true; hasFound; ) {
     hasFound = false;
     const stores = byScore(view.stores.values(), scoreOf);

@@ -13,7 +13,7 @@ export function* evictLeader(view: ClusterView): Generator<OperatorPlan> {
   for (const { store } of view.stores.values()) {
     const isWanted = view.config.evictLeaderStores.includes(store.storeId);
     if (!isWanted && store.state !== 'offline' && store.storeId !== view.slowStore) continue;
-    for (const info of view.regions.leadersInTurn(store.storeId, MAX_CANDIDATE_REGIONS)) {
+    for (const info of view.regions.nextLeadersOn(store.storeId, MAX_CANDIDATE_REGIONS)) {
       if (!info.isHeard || view.operators.has(info.region.regionId)) continue;
       const to = bestFollower(view, info);
       if (to === undefined) continue;

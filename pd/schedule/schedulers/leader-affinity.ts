@@ -38,7 +38,8 @@ export function* leaderAffinity(view: ClusterView): Generator<OperatorPlan> {
 export function preferredPdStore(view: ClusterView): StoreId | undefined {
   const storeId = view.homes.dominantClientNode;
   if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
-  if (whyStoreRejectsLeader(view, storeId) !== undefined || view.operators.running.length > 0) return undefined;
+  if (whyStoreRejectsLeader(view, storeId) !== undefined || view.operators.runningOperators.length > 0)
+    return undefined;
   for (const { info, home } of misplacedLeaders(view)) {
     const obstacle = affinityObstacle(view, info, home);
     if (home.storeId === storeId && obstacle !== 'replica' && obstacle !== 'no-replica') return undefined;
@@ -54,7 +55,7 @@ interface MisplacedLeader {
 
 function* misplacedLeaders({ homes, regions, config }: ClusterView): Generator<MisplacedLeader> {
   if (whyAffinityIsOff(config) !== undefined) return;
-  for (const regionId of homes.regions()) {
+  for (const regionId of homes.regionsWithPreference()) {
     const [info, home] = [regions.get(regionId), homes.preferredStoreOf(regionId)];
     if (info?.leader === undefined || !info.isHeard || home === undefined) continue;
     if (info.leader.storeId !== home.storeId) yield { info, from: info.leader.storeId, home };
@@ -95,7 +96,7 @@ function mayMoveReplicaTo(view: ClusterView, info: RegionInfo, to: StoreId): boo
   if (config.pausedSchedulers.includes('balance-region')) return false;
   if (
     view.operators.count('region') >= config.regionScheduleLimit ||
-    !view.operators.limits.admits('remove-peer', from, view)
+    !view.operators.limits.hasTokens('remove-peer', from, view)
   )
     return false;
   return isMovable(view, info) && isValidMove(view, info, from, to) && canTakePeer(view, store);

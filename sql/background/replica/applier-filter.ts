@@ -23,17 +23,21 @@ export interface StatementToApply {
 
 export interface ApplierFilter {
   /** Returns the local name of a source's database. The other methods are given local names. */
-  rewrite(database: string): string;
+  rewriteDatabase(database: string): string;
   admitsRows(database: string, table: string): boolean;
   /** Statements with another default database are left out without being parsed. */
   admitsDatabase(database: string): boolean;
   /** Returns the statements to run in place of a logged one. Only the last of them commits the position. */
-  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly StatementToApply[];
+  statementsToApply(
+    logged: LoggedStatement,
+    schema: CatalogSnapshot,
+    session: SourceSession,
+  ): readonly StatementToApply[];
 }
 
 export const NO_FILTER: ApplierFilter = {
-  rewrite: (database) => database,
+  rewriteDatabase: (database) => database,
   admitsRows: () => true,
   admitsDatabase: () => true,
-  select: (logged) => [logged],
+  statementsToApply: (logged) => [logged],
 };

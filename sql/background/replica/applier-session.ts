@@ -78,7 +78,7 @@ export class ApplierSession {
   async begin(): Promise<Transaction> {
     const { transaction } = this.session;
     if (!transaction.inTransaction) await transaction.start({ snapshot: false });
-    return transaction.lockable();
+    return transaction.transactionForLocking();
   }
 
   /** Applies events as one statement. `onEvent` is called before each. */
@@ -90,7 +90,7 @@ export class ApplierSession {
     const { server, state, statements } = this.session;
     state.startDiagnostics();
     statements.begin();
-    await statements.replay(events, {
+    await statements.applyRowEvents(events, {
       ignoresForeignKeys: this.#isRestore,
       isIdempotent: !this.#isRestore && EXEC_MODES.some((mode) => server.globals.get(mode) === 'IDEMPOTENT'),
       onEvent: (index, transaction) => {

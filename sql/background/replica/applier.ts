@@ -115,7 +115,7 @@ export class Applier {
     const { filter } = this.#options;
     const admitted: ReplayedRows[] = [];
     for (const rows of events) {
-      const database = filter.rewrite(rows.database);
+      const database = filter.rewriteDatabase(rows.database);
       if (filter.admitsRows(database, rows.table) && !this.#isDiscardedBySource(database, rows.table))
         admitted.push(database === rows.database ? rows : rows.inDatabase(database));
     }
@@ -134,7 +134,7 @@ export class Applier {
     position: ChannelPosition,
     logged: readonly BatchedTransaction[],
   ): Promise<void> {
-    this.#progress = await session.commit(this.#progress, position.stored, logged);
+    this.#progress = await session.commit(this.#progress, position.appliedPosition, logged);
     this.#position = position;
     this.#options.onCommit?.(logged.length);
   }
@@ -181,7 +181,7 @@ export class Applier {
       const treatment = transaction === undefined ? 'ignore' : position.actionFor(transaction);
       if (transaction !== undefined && treatment !== 'ignore') logged.push({ transaction, firstEvent: events.length });
       if (treatment === 'apply') for (const rows of this.#filterEvents(rowEventsOf(steps))) events.push(rows);
-      position = position.after(transaction, end);
+      position = position.afterTransaction(transaction, end);
     }
     const { file, position: offset } = (batch.at(-1) as WholeTransactionChunk).end;
     // A heartbeat of an idle source changes nothing.
@@ -242,11 +242,15 @@ export class Applier {
       else if (xid !== undefined && end.outcome === 'commit' && treatment !== 'ignore')
         await this.#endXa(session, xid, true);
       const logged = treatment === 'ignore' ? [] : [toBatchedTransaction(transaction, 0)];
-      return this.#commit(session, this.#position.after(transaction, end), logged);
+      return this.#commit(session, this.#position.afterTransaction(transaction, end), logged);
     }
   }
 
-  async #applySteps(run: TransactionApplyState, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
+  async #applySteps(
+    run: TransactionApplyState,
+    steps: readonly SourceStep[],
+    end: TransactionEnd | undefined,
+  ): Promise<void> {
     const { session, transaction } = run;
     for (let at = 0; at < steps.length; ) {
       const step = steps[at] as SourceStep;
@@ -282,7 +286,11 @@ export class Applier {
   }
 
   /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
-  async #applyStatement(run: TransactionApplyState, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
+  async #applyStatement(
+    run: TransactionApplyState,
+    source: SourceStatement,
+    end: TransactionEnd | undefined,
+  ): Promise<void> {
     const { session, transaction } = run;
     const { server, channel, isRestore, filter, input, warn } = this.#options;
     const statement = await ReplicatedStatement.prepare(session, source, { ...input.decoder.defaults, filter, warn });
@@ -291,14 +299,16 @@ export class Applier {
       throw sqlErrors.unsupportedSourceEvent('DDL after row changes in one transaction');
     const whole = transaction.isStatement ? end : undefined;
     if (++run.statements > this.#position.committedStatementCount(transaction)) {
-      const position = whole ? this.#position.after(transaction, whole) : this.#position.afterStatement(transaction);
+      const position = whole
+        ? this.#position.afterTransaction(transaction, whole)
+        : this.#position.afterStatement(transaction);
       const { epoch, version } = this.#progress;
       const step = {
         channel,
         epoch,
         version,
         serverId: transaction.serverId,
-        after: position.stored,
+        after: position.appliedPosition,
         isRestore,
         mayBeMysqlCopy: source.mayBeMysqlCopy,
         isFromShoal: source.server.product === 'shoal',

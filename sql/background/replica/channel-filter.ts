@@ -19,7 +19,7 @@ export class ChannelFilter implements ApplierFilter {
     this.#warn = warn;
   }
 
-  rewrite(database: string): string {
+  rewriteDatabase(database: string): string {
     return this.#rules.rewrite(database);
   }
 
@@ -33,7 +33,11 @@ export class ChannelFilter implements ApplierFilter {
     return database !== SYSTEM_DATABASE;
   }
 
-  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly StatementToApply[] {
+  statementsToApply(
+    logged: LoggedStatement,
+    schema: CatalogSnapshot,
+    session: SourceSession,
+  ): readonly StatementToApply[] {
     const { statement, database } = logged;
     if (!this.#rules.admitsStatement(statement, database) || this.#isFilteredProgram(statement, database, schema))
       return [];

@@ -41,7 +41,7 @@ export class ChannelPosition {
     return new ChannelPosition(rules, { file, position, skipEvents, partial }, gtidsOf(gtids));
   }
 
-  get stored(): AppliedPosition {
+  get appliedPosition(): AppliedPosition {
     return { ...this.#position, gtids: this.#gtids.toString() };
   }
 
@@ -55,7 +55,10 @@ export class ChannelPosition {
   }
 
   /** Returns the position after a transaction, or after events between transactions. */
-  after(transaction: SourceTransaction | undefined, { file, position, eventCount }: TransactionEnd): ChannelPosition {
+  afterTransaction(
+    transaction: SourceTransaction | undefined,
+    { file, position, eventCount }: TransactionEnd,
+  ): ChannelPosition {
     const { skipEvents = 0 } = this.#position;
     if (transaction === undefined || this.actionFor(transaction) === 'ignore') {
       return new ChannelPosition(this.#rules, { ...this.#position, file, position }, this.#gtids);

@@ -88,7 +88,7 @@ export class RunningChannel {
 
   #oldestUnappliedTransaction(): ChannelReport['oldest'] {
     const receiver = this.#receiver;
-    const transaction = this.#applier?.applying ?? receiver?.queue.oldest;
+    const transaction = this.#applier?.applying ?? receiver?.queue.oldestTransaction;
     if (transaction === undefined) return this.#retriedTransaction;
     const committedMs = Math.round(transaction.seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
     return { gtid: gtidText(transaction) ?? 'ANONYMOUS', committedMs };

@@ -23,7 +23,7 @@ export class ChunkQueue {
   }
 
   /** The first queued transaction. */
-  get oldest(): SourceTransaction | undefined {
+  get oldestTransaction(): SourceTransaction | undefined {
     return this.#chunks.find(({ transaction }, i) => i >= this.#nextChunkIndex && transaction !== undefined)
       ?.transaction;
   }

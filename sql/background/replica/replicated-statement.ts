@@ -49,7 +49,7 @@ export class ReplicatedStatement {
     { filter, ...dialect }: Pick<DialectRewriteContext, 'foldsNames' | 'warn'> & { readonly filter: ApplierFilter },
   ): Promise<ReplicatedStatement | undefined> {
     const { session, client } = applier;
-    const database = source.usesDatabase ? filter.rewrite(source.database) : source.database;
+    const database = source.usesDatabase ? filter.rewriteDatabase(source.database) : source.database;
     if (!filter.admitsDatabase(database)) return undefined;
     const settings = Object.entries(source.settings).map(([name, value]) => `@@session.${name} = ${value}`);
     await resultOf(client, `SET ${settings.join(', ')}`);
@@ -57,9 +57,15 @@ export class ReplicatedStatement {
     const original =
       state.charsets.client === undefined ? source.text : toUtf8(source.text, state.charsets.client, state.sqlMode);
     const schema = planner.schema();
-    const own = translateSourceStatement(original, { ...dialect, source, database, schema, parsing: plans.parsing });
+    const own = translateSourceStatement(original, {
+      ...dialect,
+      source,
+      database,
+      schema,
+      parsing: plans.parseOptions,
+    });
     const { statement } = own;
-    const selected = filter.select(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode });
+    const selected = filter.statementsToApply(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode });
     if (selected.length === 0) return undefined;
     // Temporary tables are not replicated in row format, but their removal may be logged.
     if (statement.kind === 'comment' || (statement.kind === 'drop-table' && statement.temporary)) return undefined;

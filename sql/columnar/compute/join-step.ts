@@ -92,7 +92,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
       const keys = this.plan.rightKeys.map((key, k) => {
-        const term = this.keys[k]!.stored(writer, terms.term(key));
+        const term = this.keys[k]!.encodeBuildKey(writer, terms.term(key));
         return this.plan.nullSafe[k] === true ? nullSafeKeyTerm(writer, term) : term;
       });
       const kept = [...keys.map(asNonNull), ...keptColumns(columns, this.wanted).map((column) => column())];
@@ -172,7 +172,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
     const skipOthers = (): void => {
       const same = isKey(row);
       if (same.length > 0) writer.line(`if (!(${same.join(' && ')})) continue;`);
-      for (const condition of conditions) writer.line(`if (!(${pairTerms.truth(condition)})) continue;`);
+      for (const condition of conditions) writer.line(`if (!(${pairTerms.isTrueCode(condition)})) continue;`);
     };
     if (type === 'inner') {
       if (following === undefined) {
@@ -188,7 +188,7 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
         `for (let ${row} = ${found}, ${isMatched} = false; ${row} >= 0 || !${isMatched}; ${row} = ${row} < 0 ? -1 : ${after(row)})`,
       );
       // The conditions apply to matched pairs, so an unmatched row skips them.
-      const all = [...isKey(row), ...conditions.map((condition) => pairTerms.truth(condition))];
+      const all = [...isKey(row), ...conditions.map((condition) => pairTerms.isTrueCode(condition))];
       if (all.length > 0) writer.line(`if (${row} >= 0 && !(${all.join(' && ')})) continue;`);
       writer.line(`${isMatched} = true;`);
       return pairs;
@@ -207,7 +207,12 @@ export class RightBuildHashJoin extends HashJoinBuildSide {
 }
 
 /** Returns code for the first row that may match the keys, or −1 if there is none. */
-export function firstCandidateRowCode(writer: KernelWriter, hash: KeyHash, keys: readonly CompiledTerm[], index: JoinIndex): string {
+export function firstCandidateRowCode(
+  writer: KernelWriter,
+  hash: KeyHash,
+  keys: readonly CompiledTerm[],
+  index: JoinIndex,
+): string {
   const { heads, first, shift, isExact } = index;
   const table = writer.constant(index, 'heads', () => heads);
   if (first !== undefined) {

@@ -94,12 +94,12 @@ export class KernelWriter {
   }
 
   /** Adds a line before the loop. */
-  head(line: string): void {
+  addPrologueLine(line: string): void {
     this.#prologueLines.push(line);
   }
 
   /** Adds a line after the loop. */
-  tail(line: string): void {
+  addEpilogueLine(line: string): void {
     this.#epilogueLines.push(line);
   }
 

@@ -46,7 +46,7 @@ export class KeyHash {
     const keys = this.#widths.map((_, k) => {
       // Arrays of different types get different loops.
       const name = `${columns[k]!.constructor.name}${k}`;
-      writer.head(`const ${name} = C[${k}];`);
+      writer.addPrologueLine(`const ${name} = C[${k}];`);
       return { code: writer.bind(`${name}[i]`) };
     });
     const hash = this.write(writer, keys);

@@ -35,13 +35,13 @@ export class SwappedSemiJoin extends HashJoinBuildSide {
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
-      const keys = this.plan.leftKeys.map((key, k) => this.keys[k]!.stored(writer, terms.term(key)));
+      const keys = this.plan.leftKeys.map((key, k) => this.keys[k]!.encodeBuildKey(writer, terms.term(key)));
       this.build.write(writer, [...keys, ...keptColumns(columns, this.wanted).map((column) => column())]);
     };
   }
 
   /** The sink for the later loop over the right side, or undefined if there are no left rows. */
-  get marking(): Sink | undefined {
+  get probeSink(): Sink | undefined {
     const table = this.build.rows;
     if (table === undefined || table.count === 0) return undefined;
     const index = table.finish();
@@ -56,7 +56,9 @@ export class SwappedSemiJoin extends HashJoinBuildSide {
       const arrays = table.columns.map((values, c) => writer.constant(this, `column ${c}`, () => values));
       const row = writer.name();
       const after = index.next === undefined ? '-1' : `${next}[${row}] - 1`;
-      writer.block(`for (let ${row} = ${firstCandidateRowCode(writer, table.hash, keys, index)}; ${row} >= 0; ${row} = ${after})`);
+      writer.block(
+        `for (let ${row} = ${firstCandidateRowCode(writer, table.hash, keys, index)}; ${row} >= 0; ${row} = ${after})`,
+      );
       writer.line(`if (${marks}[${row}] === 1) continue;`);
       if (!index.isExact) {
         writer.line(`if (!(${keys.map(({ code }, k) => `${arrays[k]}[${row}] === ${code}`).join(' && ')})) continue;`);
@@ -66,7 +68,7 @@ export class SwappedSemiJoin extends HashJoinBuildSide {
         .map((shape, c) => lazyColumn(writer, shape, () => `${arrays[keys.length + c]}[${row}]`));
       const pairs: Columns = [...this.#atOriginalPositions(kept), ...columns];
       const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
-      for (const condition of conditions) writer.line(`if (!(${pairTerms.truth(condition)})) continue;`);
+      for (const condition of conditions) writer.line(`if (!(${pairTerms.isTrueCode(condition)})) continue;`);
       writer.line(`${marks}[${row}] = 1;`);
     };
   }

@@ -43,15 +43,15 @@ export class RowsSink<Rows extends NumericRowBuffer = NumericRowBuffer> {
   write(writer: KernelWriter, terms: readonly CompiledTerm[]): void {
     const rows = writer.constant(this, 'rows', () => this.getOrCreateRowBuffer(terms.map(shapeOf)));
     const [count, capacity] = [writer.name(), writer.name()];
-    writer.head(`let ${count} = ${rows}.count, ${capacity} = ${rows}.capacity;`);
+    writer.addPrologueLine(`let ${count} = ${rows}.count, ${capacity} = ${rows}.capacity;`);
     const columns = terms.map(() => writer.name());
-    for (const [c, column] of columns.entries()) writer.head(`let ${column} = ${rows}.columns[${c}];`);
+    for (const [c, column] of columns.entries()) writer.addPrologueLine(`let ${column} = ${rows}.columns[${c}];`);
     const reload = columns.map((column, c) => `${column} = ${rows}.columns[${c}];`).join(' ');
     writer.line(`if (${count} === ${capacity}) { ${rows}.count = ${count}; ${rows}.makeRoom();`);
     writer.line(`${count} = ${rows}.count; ${capacity} = ${rows}.capacity; ${reload} }`);
     for (const [c, column] of columns.entries()) writer.line(`${column}[${count}] = ${terms[c]!.code};`);
     writer.line(`${count}++;`);
-    writer.tail(`${rows}.count = ${count};`);
+    writer.addEpilogueLine(`${rows}.count = ${count};`);
   }
 }
 

@@ -59,7 +59,7 @@ export function filterStep(conditions: readonly Expression[], evaluation: Evalua
   return (writer, columns) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     for (const condition of conditions.flatMap(conjuncts)) {
-      const truth = terms.truth(condition);
+      const truth = terms.isTrueCode(condition);
       writer.line(`if (!(${truth})) continue;`);
     }
     return columns;
@@ -80,7 +80,7 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
       if (expression.kind === 'column') return columns[expression.index]!;
       let term: CompiledTerm | undefined;
       const load = (): CompiledTerm => {
-        term ??= isOutput ? terms.output(expression) : terms.value(expression);
+        term ??= isOutput ? terms.outputTerm(expression) : terms.value(expression);
         return term;
       };
       if (!isLazilyEvaluated(expression)) load();

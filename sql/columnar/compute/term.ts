@@ -75,7 +75,7 @@ export class TermWriter implements TermContext {
   }
 
   /** Returns code that is true if the expression is TRUE, and false if it is FALSE or NULL. */
-  truth(expression: Expression): string {
+  isTrueCode(expression: Expression): string {
     return this.condition(expression, true);
   }
 
@@ -84,7 +84,7 @@ export class TermWriter implements TermContext {
     const found = this.termOrWide(expression);
     if (!('limbs' in found)) return found;
     const wide = emitSetupStatements(this.writer, normalizeLimbs(this.writer, found, 2));
-    const values = this.shared(
+    const values = this.sharedState(
       expression,
       'wide list',
       () => new WideNumberList(shapeOfWide(wide), this.writer.state.memory),
@@ -112,7 +112,7 @@ export class TermWriter implements TermContext {
   }
 
   /** Compiles an integer or a decimal of any size, as limbs. */
-  wide(expression: Expression): WideNumberTerm {
+  wideNumberTerm(expression: Expression): WideNumberTerm {
     const isSmall = (): boolean =>
       this.encodingOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
     const wide =
@@ -123,14 +123,16 @@ export class TermWriter implements TermContext {
   /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
   value(expression: Expression): CompiledTerm {
     if (hasDeclaredScale(expression)) return this.term(expression);
-    return this.#bindToVariable(interpretedTerm(this, expression, { kind: 'id', values: this.list(expression) }));
+    return this.#bindToVariable(
+      interpretedTerm(this, expression, { kind: 'id', values: this.valueListFor(expression) }),
+    );
   }
 
   /** Like `term`, for final output, which may be any value of the type. */
-  output(expression: Expression): CompiledTerm {
+  outputTerm(expression: Expression): CompiledTerm {
     const term = hasDeclaredScale(expression) ? this.tryTerm(expression) : undefined;
     if (term !== undefined) return this.#bindToVariable(term);
-    const values = this.list(expression, !hasMemoTable(this, expression));
+    const values = this.valueListFor(expression, !hasMemoTable(this, expression));
     return this.#bindToVariable(interpretedTerm(this, expression, { kind: 'id', values }));
   }
 
@@ -153,7 +155,7 @@ export class TermWriter implements TermContext {
     });
   }
 
-  shared<T>(owner: unknown, purpose: string, make: () => T): T {
+  sharedState<T>(owner: unknown, purpose: string, make: () => T): T {
     return this.writer.state.value(owner, `${purpose} ${this.#slotScope}`, make);
   }
 
@@ -165,14 +167,16 @@ export class TermWriter implements TermContext {
     if (expression.kind === 'constant') return expression.value;
     return (
       this.constantValueIfWarningFree(expression) ??
-      this.shared(expression, 'fixed', () => cachedCompiledExpression(expression).evaluateRow(NO_ROW, this.evaluation))
+      this.sharedState(expression, 'fixed', () =>
+        cachedCompiledExpression(expression).evaluateRow(NO_ROW, this.evaluation),
+      )
     );
   }
 
   constantValueIfWarningFree(expression: Expression): Datum | undefined {
     if (expression.kind === 'constant') return expression.value;
     if (!isExecutionConstant(expression)) return undefined;
-    return this.shared(expression, 'quiet', () => evaluateIfWarningFree(expression, this.evaluation));
+    return this.sharedState(expression, 'quiet', () => evaluateIfWarningFree(expression, this.evaluation));
   }
 
   condition(expression: Expression, wanted: boolean): string {
@@ -181,15 +185,19 @@ export class TermWriter implements TermContext {
 
   encodingOf(expression: Expression): Form {
     if (canUseTextBuilder(this, expression)) {
-      const values = this.shared(expression, 'texts', () => new TextClasses(expression.type, this.writer.state.memory));
+      const values = this.sharedState(
+        expression,
+        'texts',
+        () => new TextClasses(expression.type, this.writer.state.memory),
+      );
       return { kind: 'id', values };
     }
-    return encodingOfType(expression.type, () => this.list(expression));
+    return encodingOfType(expression.type, () => this.valueListFor(expression));
   }
 
-  list(owner: unknown, isPassing = false): ValueList {
+  valueListFor(owner: unknown, isPassing = false): ValueList {
     const { state } = this.writer;
-    return this.shared(owner, `list ${isPassing}`, () => {
+    return this.sharedState(owner, `list ${isPassing}`, () => {
       const list = new ValueList(isPassing, isPassing ? undefined : state.memory);
       if (isPassing) state.passing.push(list);
       return list;
@@ -274,7 +282,7 @@ export class TermWriter implements TermContext {
     const value = this.constantValue(expression);
     const form = this.#encodingOfValue(expression, value);
     if (form === undefined) {
-      const values = this.shared(expression, 'constant', (): ValuePool => {
+      const values = this.sharedState(expression, 'constant', (): ValuePool => {
         const isText = typeof value === 'string' || value instanceof Uint8Array;
         return isText || value === null ? new TextConstant(value ?? '') : { size: 1, at: () => value };
       });

@@ -30,7 +30,7 @@ export function needsEquivalenceClasses({ class: typeClass }: FieldType): boolea
 export type ClassLookupMode = 'class' | 'known class' | 'copy';
 
 export interface EquivalenceClasses {
-  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache;
+  classCacheFor(pool: ValuePool, lookup: ClassLookupMode): ClassCache;
   /** Returns the lookup for values that are encoded as numbers. */
   numberClassifier(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number;
 }
@@ -103,7 +103,7 @@ export class TextClasses extends TextList implements EquivalenceClasses {
     return this.#classesOfVariantSpellings.size === 0 ? copy : (this.#classesOfVariantSpellings.get(copy) ?? copy);
   }
 
-  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
+  classCacheFor(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
     const [cursor, hasher] = [new TextCursor(pool), new TextHasher(this.#order)];
     let [last, fetched] = [0, 0];
     return new ClassCache(pool, (id) => {
@@ -137,9 +137,9 @@ export class TextClasses extends TextList implements EquivalenceClasses {
       while (slots[slot + 1] !== 0 && slots[slot] !== hash) slot = (slot + 2) & mask;
       if (slots[slot + 1] !== 0) found[hits++] = slots[slot + 1]! - 1;
     }
-    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % IDS_PER_BLOCK]!;
+    for (let i = 0; i < hits; i++) sum |= this.chunkOf(found[i]!).ends[found[i]! % IDS_PER_BLOCK]!;
     for (let i = 0; i < hits; i++) {
-      const { bytes, ends, first } = this.runOf(found[i]!);
+      const { bytes, ends, first } = this.chunkOf(found[i]!);
       const start = ends[found[i]! - first]!;
       const end = ends[found[i]! - first + 1]!;
       if (end > start) sum |= bytes[start]! | bytes[end - 1]!;
@@ -160,7 +160,7 @@ export class TextClasses extends TextList implements EquivalenceClasses {
     for (; slots[slot + 1] !== 0; slot = (slot + 2) & mask) {
       if (slots[slot] !== hash) continue;
       const copy = slots[slot + 1]! - 1;
-      const own = this.runOf(copy);
+      const own = this.chunkOf(copy);
       if (haveSameBytes(run, entry, own, copy - own.first)) return lookup === 'copy' ? copy : this.classOf(copy);
       if (equal === NO_ID && this.#order.areEqual(run, entry, own, copy - own.first)) equal = this.classOf(copy);
       if (equal !== NO_ID && lookup !== 'copy') return equal;
@@ -194,7 +194,7 @@ class GenericEquivalenceClasses implements EquivalenceClasses {
     this.#memory = memory;
   }
 
-  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
+  classCacheFor(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
     return new ClassCache(
       pool,
       this.numberClassifier((id) => pool.at(id), lookup),

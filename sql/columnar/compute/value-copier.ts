@@ -20,9 +20,9 @@ export function copierOf(
     return { list: new JsonDocumentPool(list as TextPool), add };
   }
   if (values instanceof TextPool) {
-    const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
+    const list = new TextList(values.chunkOf(sample).encoding === 'binary', memory);
     const add = (id: number): number => {
-      const run = values.runOf(id);
+      const run = values.chunkOf(id);
       return list.append(run, id - run.first);
     };
     return { list, add };

@@ -130,7 +130,7 @@ export class ColumnarNode {
       if (request.nodes.join() !== this.#nodes.join() || this.#replicas === undefined) {
         throw new ColumnarUnavailableError('the columnar nodes have changed');
       }
-      const host = await this.#replicas.reach(request.tables, request.ts, {
+      const host = await this.#replicas.untilCaughtUp(request.tables, request.ts, {
         limitMs: request.patienceMs,
         checkInterrupted: () => {
           if (isStopped) throw new ColumnarUnavailableError('the query was cancelled');

@@ -123,7 +123,7 @@ export class ColumnarNodes {
           throw new ColumnarUnavailableError('a columnar node has no available replica');
         const { links, build } = this.#options;
         return {
-          host: this.#workerPool.host(false),
+          host: this.#workerPool.acquireWorker(false),
           nodes: fragmentStarter(links, { nodes, build, patienceMs: limitMs }),
         };
       },

@@ -62,7 +62,7 @@ export class ServedPlanFragment implements QueryInWorker {
         return;
       case 'call': {
         const call = unpack<QueryFragmentCall>(body.subarray(4));
-        this.#host.read(this, body.readUInt32LE(0), () => this.#openFragments.answer(call));
+        this.#host.serveRead(this, body.readUInt32LE(0), () => this.#openFragments.handleCall(call));
         return;
       }
       case 'done':
@@ -76,7 +76,7 @@ export class ServedPlanFragment implements QueryInWorker {
 
   async #forwardToConsumer(message: Uint8Array): Promise<void> {
     await this.#consumer.send(message);
-    if (!this.isOver) this.#host.passed(this, message.length);
+    if (!this.isOver) this.#host.acknowledgeBytes(this, message.length);
   }
 
   end(error: unknown): void {

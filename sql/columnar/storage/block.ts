@@ -91,7 +91,7 @@ export class OpenBlock {
       lastAdded: this.#lastInsertionTime,
       summary: (column) => summaries.get(column),
       part: (column) => parts.get(column),
-      added: () => added,
+      readInsertionTimes: () => added,
       keys: () => keys,
       hasWideHandles: () => keys.hasWideHandles(),
     };

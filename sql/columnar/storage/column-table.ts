@@ -26,11 +26,11 @@ import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
 import { chooseMerge, chooseOldFormatBlock, mergeBlocks, type SealedBlock } from './compaction.ts';
 import {
-  ROWS_PER_APPEND,
   COMPACTION_MS,
   HISTORY_RETENTION_MS,
   MAX_REMOVAL_LIST_BYTES,
   MIN_ROWS_TO_SEAL_AFTER_LOAD,
+  ROWS_PER_APPEND,
 } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { DeletedRowTracker, INFINITE_TIME } from './removals.ts';
@@ -98,7 +98,7 @@ export class ColumnTable {
     this.#dictionaries = new TableDictionaries(storage);
     this.#pendingChanges = new PendingChanges(storage);
     this.vectorIndexes = new TableIndexes(storage);
-    this.define(table);
+    this.updateSchema(table);
   }
 
   /** Restores a saved replica. It reads the dictionaries, but no segment. Throws SegmentDamaged. */
@@ -134,7 +134,7 @@ export class ColumnTable {
     return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldestReadableTime, blocks, dictionaries };
   }
 
-  get memory(): ResidentMemory {
+  get residentMemory(): ResidentMemory {
     let [footers, history] = [0, 0];
     for (const { segment, removals } of this.#sealedBlocks) {
       footers += segment.residentBytes + removals.bytes - removals.recentRemovalBytes;
@@ -161,7 +161,7 @@ export class ColumnTable {
   }
 
   /** Applies a new table definition. Throws ReplicaOutdated if the rows would have to be read again. */
-  define(table: TableInfo): void {
+  updateSchema(table: TableInfo): void {
     const before = new Map(this.#columns.map((column) => [column.id, column]));
     for (const column of table.columns) {
       const known = before.get(column.id);
@@ -173,7 +173,7 @@ export class ColumnTable {
     if (!isSame) this.#sealOpenBlock();
     this.#table = table;
     this.#columns = table.columns;
-    this.vectorIndexes.define(table);
+    this.vectorIndexes.updateSchema(table);
     const offsets = table.columns.map(({ offset }) => offset);
     this.#decode = packedAppender(table, undefined, offsets);
   }
@@ -277,8 +277,8 @@ export class ColumnTable {
     if (this.#savedOpenBlock?.footer.length === contents.length) return this.#savedOpenBlock;
     const isLive = (row: number): boolean => !removals.has(row);
     const encoded = encodeOpenBlock(contents, contents.columnIds, this.#storage.values, isLive);
-    this.#storage.keep(encoded.file);
-    if (this.#savedOpenBlock !== undefined) this.#storage.retire(this.#savedOpenBlock.file);
+    this.#storage.addSegmentFile(encoded.file);
+    if (this.#savedOpenBlock !== undefined) this.#storage.releaseSegmentFile(this.#savedOpenBlock.file);
     return encoded;
   }
 
@@ -290,8 +290,8 @@ export class ColumnTable {
 
   // ---- changes ----
 
-  /** Buffers changes. They become visible once `resolve` has passed them. */
-  change(batch: ChangeBatch): void {
+  /** Buffers changes. They become visible once `advanceResolvedTs` has passed them. */
+  bufferChanges(batch: ChangeBatch): void {
     const times = new Float64Array(batch.rows.count);
     for (let at = 0; at < times.length; at++) times[at] = this.#offsetFromBaseTs(batch.commitTs(at));
     this.#pendingChanges.add(batch.rows, times);
@@ -302,7 +302,7 @@ export class ColumnTable {
   }
 
   /** Applies the buffered changes up to `ts`. All commits at or below it must have been delivered. */
-  resolve(ts: Ts): void {
+  advanceResolvedTs(ts: Ts): void {
     if (ts <= this.#resolvedTs) return;
     const time = this.#offsetFromBaseTs(ts);
     if (!Number.isSafeInteger(time)) throw new ReplicaOutdated('the base timestamp of the replica is too old');
@@ -365,10 +365,10 @@ export class ColumnTable {
       const { segment, removals } = this.#sealedBlocks[number]!;
       if (removals.count === segment.length) continue;
       const { least, greatest } = segment.footer.keys!;
-      let find: ReturnType<Segment['index']['finder']> | undefined;
+      let find: ReturnType<Segment['index']['createRowLookup']> | undefined;
       for (let at = lowerBound(keys, least); at < keys.length && keys[at]! <= greatest; at++) {
         if (isFound[at] === 1) continue;
-        find ??= segment.index.finder();
+        find ??= segment.index.createRowLookup();
         const row = find(keys[at]!, hashes[at]!);
         if (row === NO_ROW || removals.has(row)) continue;
         this.#remove(removals, row, times.get(keys[at]!)!);
@@ -416,7 +416,8 @@ export class ColumnTable {
   pruneHistory(keptMs: number, leastBytes = 0): void {
     const oldest = this.#timeBefore(keptMs);
     for (const { removals } of this.#sealedBlocks) {
-      if (removals.recentRemovalBytes > leastBytes && removals.forgetTimesUpTo(oldest)) this.#oldestReadableTime = oldest;
+      if (removals.recentRemovalBytes > leastBytes && removals.forgetTimesUpTo(oldest))
+        this.#oldestReadableTime = oldest;
     }
   }
 
@@ -436,7 +437,7 @@ export class ColumnTable {
     const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };
     const merged = mergeBlocks(blocks, options);
     const replacement = merged === undefined ? [] : [this.#sealedBlock(merged.encoded, merged.removals)];
-    if (merged !== undefined) this.#storage.keep(merged.encoded.file);
+    if (merged !== undefined) this.#storage.addSegmentFile(merged.encoded.file);
     const replaced = new Set(blocks);
     this.#sealedBlocks = this.#sealedBlocks.flatMap((block) =>
       block === blocks[0] ? replacement : replaced.has(block) ? [] : block,
@@ -445,7 +446,7 @@ export class ColumnTable {
     for (const block of blocks) {
       this.#evict(block);
       this.vectorIndexes.remove(block.segment);
-      this.#storage.retire(block.segment.file);
+      this.#storage.releaseSegmentFile(block.segment.file);
     }
     return true;
   }

@@ -124,7 +124,7 @@ export function mergeBlocks(
   let lastAdded = 0;
   for (const { segment, removals: before, kept } of sources) {
     const ownKeys = segment.keys();
-    const times = segment.lastAdded > oldest ? segment.added() : undefined;
+    const times = segment.lastAdded > oldest ? segment.readInsertionTimes() : undefined;
     const moved = new Int32Array(segment.length).fill(NO_ROW);
     for (const row of kept) {
       moved[row] = keys.length;

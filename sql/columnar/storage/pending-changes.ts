@@ -75,7 +75,7 @@ export class PendingChanges {
     }
     if (extents.size === 0) return;
     const spill = { file: chunks.finish(), batches: extents.size };
-    this.#storage.keep(spill.file);
+    this.#storage.addSegmentFile(spill.file);
     for (const [batch, extent] of extents) batch.contents = { spill, extent };
     this.bytes = 0;
   }
@@ -114,7 +114,7 @@ export class PendingChanges {
     if (batch.greatest > time) return rows.bytes.length;
     this.bytes -= sizeOf(batch);
     const { contents } = batch;
-    if ('spill' in contents && --contents.spill.batches === 0) this.#storage.retire(contents.spill.file);
+    if ('spill' in contents && --contents.spill.batches === 0) this.#storage.releaseSegmentFile(contents.spill.file);
     return rows.bytes.length;
   }
 

@@ -64,7 +64,11 @@ export class ItemsSentToThread {
 }
 
 /** Returns the data with which the thread of `sent` can read these columns of the view. */
-export function toCrossThreadView(view: ReplicaView, columns: ReadColumns, sent = new ItemsSentToThread()): CrossThreadView {
+export function toCrossThreadView(
+  view: ReplicaView,
+  columns: ReadColumns,
+  sent = new ItemsSentToThread(),
+): CrossThreadView {
   const closed = [...sent.replicas.keys()].filter((replica) => replica.isClosed && replica !== view.replica);
   for (const replica of closed) sent.replicas.delete(replica);
   const known: ReplicaSentToThread = sent.replicas.get(view.replica) ?? { blocks: new Map(), texts: new Map() };
@@ -127,7 +131,7 @@ interface ReceivedReplica {
   readonly dictionaries: Map<ColumnId, BoundedDictionary>;
 }
 
-export interface ViewReceiverOptions extends Omit<SegmentAccess, 'damaged'> {
+export interface ViewReceiverOptions extends Omit<SegmentAccess, 'markDamaged'> {
   /** Called before a read throws SegmentDamaged. The thread must pass it on to the replica's owner. */
   damaged(replica: number, reason: string): void;
 }
@@ -158,7 +162,7 @@ export class ViewReceiver {
   #replica(id: number): ReceivedReplica {
     const { disk, cache, values, damaged } = this.#options;
     const replica = this.#replicas.get(id) ?? {
-      access: { id, isClosed: false, disk, cache, values, damaged: (reason) => damaged(id, reason) },
+      access: { id, isClosed: false, disk, cache, values, markDamaged: (reason) => damaged(id, reason) },
       blocks: new Map(),
       dictionaries: new Map(),
     };

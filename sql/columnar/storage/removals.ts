@@ -161,7 +161,11 @@ export class DeletedRowTracker {
       return false;
     const before = this.snapshot;
     this.#oldRemovalsBitmap = new Uint8Array(this.#oldRemovalsBitmap);
-    [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [NO_REMOVED_ROWS.places, NO_REMOVED_ROWS.times, NO_REMOVED_ROWS.ends];
+    [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [
+      NO_REMOVED_ROWS.places,
+      NO_REMOVED_ROWS.times,
+      NO_REMOVED_ROWS.ends,
+    ];
     this.#recentRemovalCount = 0;
     this.#sameTimeGroupCount = 0;
     this.#firstRemovalTime = INFINITE_TIME;

@@ -16,9 +16,9 @@ export interface TableStorage extends SegmentAccess, ViewedReplica {
   /** Returns the size up to which one shared dictionary may grow now. */
   dictionaryLimit(): number;
   /** Takes a new file, and writes it in the background. */
-  keep(file: SegmentFile): void;
+  addSegmentFile(file: SegmentFile): void;
   /** Deletes a file once no running query and no manifest needs it. */
-  retire(file: SegmentFile): void;
+  releaseSegmentFile(file: SegmentFile): void;
 }
 
 export interface SavedBlock extends EncodedSegment {

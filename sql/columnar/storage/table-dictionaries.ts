@@ -61,8 +61,8 @@ export class TableDictionaries {
       const chunks = new ChunkWriter();
       const extent = chunks.add((writer) => encodeArray(writer, this.#storage.values.pack(texts)));
       const file = chunks.finish();
-      this.#storage.keep(file);
-      if (before !== undefined) this.#storage.retire(before.file);
+      this.#storage.addSegmentFile(file);
+      if (before !== undefined) this.#storage.releaseSegmentFile(before.file);
       this.#savedDictionaries.set(column, { column, count: texts.length, file, extent });
     }
     return [...this.#savedDictionaries.values()];

@@ -70,7 +70,7 @@ export interface BlockContents {
   summary(column: ColumnId): ColumnChunkSummary | undefined;
   part(column: ColumnId, counts?: ColumnReadCounts): ColumnChunk | undefined;
   /** Returns the insertion times, or undefined if no reader can be older than any row. */
-  added(): Float64Array | undefined;
+  readInsertionTimes(): Float64Array | undefined;
   keys(): KeyList;
   hasWideHandles(): boolean;
 }
@@ -126,7 +126,7 @@ export class ReplicaView implements TableView {
   }
 
   /** Makes the block the current one. */
-  enter(state: BlockState): CurrentBlock {
+  setCurrentBlock(state: BlockState): CurrentBlock {
     if (this.#currentBlock?.state !== state) this.#currentBlock = { state, parts: new Map() };
     return this.#currentBlock;
   }
@@ -134,7 +134,7 @@ export class ReplicaView implements TableView {
   rowsOf(state: BlockState): Int32Array | undefined {
     const { contents, removed } = state;
     if (removed.count === 0 && contents.lastAdded <= this.time) return undefined;
-    const current = this.enter(state);
+    const current = this.setCurrentBlock(state);
     current.visible ??= this.#visibleRows(state);
     return current.visible.rows;
   }
@@ -144,7 +144,7 @@ export class ReplicaView implements TableView {
     const time = Math.min(this.time, Math.max(lastAdded, removed.lastTime));
     const cached = this.#cache.get(visible);
     if (cached?.length === length && cached.time === time) return cached;
-    const rows = visibleRows(length, lastAdded > time ? contents.added() : undefined, removed, time);
+    const rows = visibleRows(length, lastAdded > time ? contents.readInsertionTimes() : undefined, removed, time);
     const found = { length, time, rows: rows.length === length ? undefined : rows };
     return this.#cache.offer(visible, found, found.rows?.buffer.byteLength ?? 0);
   }
@@ -170,7 +170,7 @@ class BlockStateView implements BlockView {
   }
 
   part(column: ColumnId): ColumnChunk | undefined {
-    const { parts } = this.#view.enter(this.#state);
+    const { parts } = this.#view.setCurrentBlock(this.#state);
     let part = parts.get(column);
     if (part === undefined) {
       part = this.#state.contents.part(column, this.#view.reads);
@@ -180,7 +180,7 @@ class BlockStateView implements BlockView {
   }
 
   handles(row: number): Datum {
-    const current = this.#view.enter(this.#state);
+    const current = this.#view.setCurrentBlock(this.#state);
     current.keys ??= this.#state.contents.keys();
     return current.keys.handleAt(row);
   }

@@ -70,7 +70,7 @@ export class ParallelQuery implements ParallelExecutor {
     // If the system refuses another thread, the query uses those that exist.
     const starting = pool.start(threads).catch(reportIfBug);
     if (isEager) await starting;
-    return pool.idle(1).length === 0 ? undefined : this.#runFragment(parallel, threads, run);
+    return pool.idleThreads(1).length === 0 ? undefined : this.#runFragment(parallel, threads, run);
   }
 
   #threadCountFor({ statement }: ExecutionContext): number {
@@ -134,7 +134,7 @@ export class ParallelQuery implements ParallelExecutor {
   ): Promise<readonly ThreadTaskResult[]> {
     const { pool, statement, sizes, viewAt } = this.#options;
     const { env, memory } = statement;
-    const others = pool.idle(threads - 1);
+    const others = pool.idleThreads(threads - 1);
     const count = others.length + 1;
     const work: FragmentWork = {
       nodes: nodes.map(({ plan }) => plan),

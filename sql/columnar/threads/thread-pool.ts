@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { assert, type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
 import { deserializeError } from '../../offload/failure.ts';
-import { ItemsSentToThread, toCrossThreadView, type ReadColumns } from '../storage/portable-view.ts';
+import { ItemsSentToThread, type ReadColumns, toCrossThreadView } from '../storage/portable-view.ts';
 import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
@@ -144,7 +144,7 @@ export class ThreadPool {
   }
 
   /** Returns at most `count` idle threads, always in the same order, so that each reads the blocks that it has cached. */
-  idle(count: number): readonly QueryThread[] {
+  idleThreads(count: number): readonly QueryThread[] {
     const byNumber = [...this.#threads].sort(([one], [other]) => one - other).map(([, thread]) => thread);
     return byNumber.filter(({ isIdle }) => isIdle).slice(0, count);
   }

@@ -106,7 +106,7 @@ export class BlockSearch {
     let reach = this.#radiusWithErrorMargin(distance);
     if (distance - directory.radii[cluster]! > reach) return;
 
-    const signs = index.signs(directory, cluster);
+    const signs = index.signBitsOf(directory, cluster);
     const centroid = directory.centroids.subarray(cluster * space.width, (cluster + 1) * space.width);
     const scan = new ClusterScan(point, centroid, distance, signs);
     const near = scan.candidatesWithinRadius(reach, deviations);
@@ -115,7 +115,7 @@ export class BlockSearch {
     if (passing.length === 0) return;
     const codes = index.codes(directory, cluster);
     for (const position of passing) {
-      if (scan.isNear(position, reach) && this.#refineDistanceEstimate(codes, position, scan))
+      if (scan.mayBeWithinRadius(position, reach) && this.#refineDistanceEstimate(codes, position, scan))
         reach = this.#radiusWithErrorMargin(distance);
     }
   }

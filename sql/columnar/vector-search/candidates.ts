@@ -27,7 +27,7 @@ export class Candidates {
 
   add(candidate: Candidate): void {
     const bounds = this.#lowestUpperBounds;
-    if (this.#list.push(candidate) > 2 * MAX_VECTOR_CANDIDATES) this.#list = this.remaining();
+    if (this.#list.push(candidate) > 2 * MAX_VECTOR_CANDIDATES) this.#list = this.withinRadius();
     if (candidate.greatest >= this.radius) return;
     this.improvements++;
     if (bounds.items.length < this.#neighborCount) bounds.add(candidate.greatest);
@@ -36,7 +36,7 @@ export class Candidates {
   }
 
   /** Throws ColumnsUnavailable if there are too many. */
-  remaining(): Candidate[] {
+  withinRadius(): Candidate[] {
     const remaining = this.#list.filter(({ least }) => least <= this.radius);
     if (remaining.length > MAX_VECTOR_CANDIDATES)
       throw new ColumnarUnavailableError('too many rows have nearly the same distance');

@@ -119,7 +119,7 @@ function* searchSteps(
   }
   yield* visitClusters(blocks, candidates, openFilter === undefined ? effort : FILTERED_EFFORT_FACTOR * effort);
   for (const block of blocks) if (block.hasUnclusteredRows) yield* block.scanUnclustered();
-  return candidates.remaining();
+  return candidates.withinRadius();
 }
 
 function* visitClusters(blocks: readonly BlockSearch[], candidates: Candidates, effort: number): Steps<void> {

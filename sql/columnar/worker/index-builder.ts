@@ -21,7 +21,7 @@ export class IndexBuilder {
   }
 
   /** Queues the replica if one of its segments lacks an index. */
-  check(replica: Replica): void {
+  enqueueIfNeeded(replica: Replica): void {
     if (replica.failure !== undefined || replica.table.vectorIndexes.nextBuild() === undefined) return;
     this.#queue.add(replica);
     this.running ??= this.#run();
@@ -33,13 +33,13 @@ export class IndexBuilder {
       this.#queue.delete(replica);
       try {
         await this.#buildNext(replica);
-        this.#memory.balance(replica);
+        this.#memory.enforceQuotas(replica);
       } catch (error) {
         reportIfBug(error);
-        replica.damaged(String(error));
+        replica.markDamaged(String(error));
       }
-      if (this.#memory.needsBackpressure(replica)) await replica.files?.idle();
-      this.check(replica);
+      if (this.#memory.needsBackpressure(replica)) await replica.files?.untilIdle();
+      this.enqueueIfNeeded(replica);
     }
     this.running = undefined;
   }
@@ -47,7 +47,7 @@ export class IndexBuilder {
   async #buildNext(replica: Replica): Promise<void> {
     const reserve = (bytes: number): void => {
       replica.indexBuildBytes = bytes;
-      this.#memory.measure(replica);
+      this.#memory.updateUsage(replica);
     };
     const steps = replica.table.vectorIndexes.nextBuild()?.(reserve);
     try {

@@ -8,7 +8,7 @@ export class DeferredFileDeletions {
   #lastQueryNumber = 0;
 
   /** Starts a query, and returns the function that ends it. */
-  hold(): () => void {
+  beginQuery(): () => void {
     const number = ++this.#lastQueryNumber;
     this.#runningQueries.add(number);
     return () => {

@@ -111,7 +111,7 @@ class WorkerStatement {
 
   receive({ kind, body }: Frame): void {
     if (kind === 'more') {
-      this.#flowControlWindow.passed(body.readUInt32LE(0));
+      this.#flowControlWindow.acknowledge(body.readUInt32LE(0));
       return;
     }
     const number = body.readUInt32LE(0);
@@ -160,7 +160,7 @@ export class QueryWorker {
   /** Runs a statement or a search, and sends its result or error to the server. */
   async #respond({ kind, statement: number, body }: Frame): Promise<void> {
     const { env, store, isInterrupted } = this.#options;
-    const release = store.replicas.holds.hold();
+    const release = store.replicas.holds.beginQuery();
     try {
       const { query, rest } = splitBody(body, this.#queries);
       if (kind === 'search') {

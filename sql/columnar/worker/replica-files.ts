@@ -58,7 +58,7 @@ export class ReplicaFiles {
   }
 
   /** Resolves when all operations so far have ended. Never rejects. */
-  async idle(): Promise<void> {
+  async untilIdle(): Promise<void> {
     await this.#queue;
   }
 
@@ -97,7 +97,7 @@ export class ReplicaFiles {
     this.#hasRemovedStaleFiles = true;
   }
 
-  keep(file: SegmentFile): void {
+  addSegmentFile(file: SegmentFile): void {
     this.#unwrittenFiles.add(file);
     this.unwrittenBytes += file.size;
     this.flush();

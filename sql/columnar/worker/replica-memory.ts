@@ -48,7 +48,7 @@ function usageOf({ table, files, fileBytes, indexBuildBytes }: Replica): Usage {
   const inMemory = files?.unwrittenBytes ?? fileBytes;
   const isWriting = files !== undefined && files.failure === undefined;
   const unwritten = isWriting ? inMemory : 0;
-  return { ...table.memory, unwritten, stranded: inMemory - unwritten, building: indexBuildBytes };
+  return { ...table.residentMemory, unwritten, stranded: inMemory - unwritten, building: indexBuildBytes };
 }
 
 export class ReplicaMemory {
@@ -82,7 +82,9 @@ export class ReplicaMemory {
   }
 
   hasRoomForRestored({ table }: Replica): boolean {
-    return this.#total.dictionaries + table.memory.dictionaries <= this.#limitBytes * RESTORED_DICTIONARIES_SHARE;
+    return (
+      this.#total.dictionaries + table.residentMemory.dictionaries <= this.#limitBytes * RESTORED_DICTIONARIES_SHARE
+    );
   }
 
   /** Whether the replica should take no more rows until its files are written. */
@@ -92,7 +94,7 @@ export class ReplicaMemory {
   }
 
   /** Records what a replica holds now. */
-  measure(replica: Replica): void {
+  updateUsage(replica: Replica): void {
     const before = this.#usages.get(replica) ?? NO_USAGE;
     const isGone = replica.isClosed || replica.failure !== undefined;
     const now = isGone ? NO_USAGE : usageOf(replica);
@@ -103,18 +105,19 @@ export class ReplicaMemory {
   }
 
   /** Brings the memory within its shares after a replica has changed. Replicas that cannot continue are marked as failed. */
-  balance(changed: Replica): void {
-    this.measure(changed);
+  enforceQuotas(changed: Replica): void {
+    this.updateUsage(changed);
     if (this.#total.history > this.#limitBytes * MVCC_HISTORY_QUOTA_FRACTION) {
       changed.table.pruneHistory(REDUCED_HISTORY_RETENTION_MS);
-      this.measure(changed);
+      this.updateUsage(changed);
     }
-    while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE) this.#flush(this.#largestReplicaBy(({ buffers }) => buffers));
+    while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE)
+      this.#flush(this.#largestReplicaBy(({ buffers }) => buffers));
     while (unevictableBytes(this.#total) > this.#limitBytes) {
       const replica = this.#largestReplicaBy(unevictableBytes);
       const cause = replica.files?.failure === undefined ? '' : `, and cannot be written (${replica.files.failure})`;
-      replica.damaged(`the columnar replicas take more than ${this.#limitBytes / MEGABYTE} MB${cause}`);
-      this.measure(replica);
+      replica.markDamaged(`the columnar replicas take more than ${this.#limitBytes / MEGABYTE} MB${cause}`);
+      this.updateUsage(replica);
     }
   }
 
@@ -123,9 +126,9 @@ export class ReplicaMemory {
       replica.table.flush();
       replica.table.compact();
     } catch (error) {
-      replica.damaged(String(error));
+      replica.markDamaged(String(error));
     }
-    this.measure(replica);
+    this.updateUsage(replica);
   }
 
   #largestReplicaBy(bytesOf: (usage: Usage) => number): Replica {

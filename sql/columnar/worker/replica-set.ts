@@ -97,13 +97,13 @@ export class ReplicaSet {
 
   /** Marks a replica for rebuilding, because another thread could not read one of its files. */
   reportCorruption(number: number, reason: string): void {
-    this.#replicas.get(number)?.replica.damaged(reason);
+    this.#replicas.get(number)?.replica.markDamaged(reason);
   }
 
   /** Resolves when the index builds, writes and deletions that have been started so far have ended. */
-  async idle(): Promise<void> {
+  async untilIdle(): Promise<void> {
     await this.#indexBuilder.running;
-    await Promise.all([...this.#fileOwnershipByTable.values()].map(async ({ files }) => files?.idle()));
+    await Promise.all([...this.#fileOwnershipByTable.values()].map(async ({ files }) => files?.untilIdle()));
   }
 
   /** Applies a command, and returns its acknowledgement. That is late if the disk has to catch up (backpressure). */
@@ -126,8 +126,8 @@ export class ReplicaSet {
       const replica = this.#replicas.get(number)?.replica;
       if (replica?.failure !== undefined) throw replica.failure;
       if (replica === undefined || !this.memory.needsBackpressure(replica)) return this.#encodeAck(replica, bytes);
-      return replica.files!.idle().then(() => {
-        this.memory.measure(replica);
+      return replica.files!.untilIdle().then(() => {
+        this.memory.updateUsage(replica);
         return this.#encodeAck(replica, bytes);
       });
     } catch (error) {
@@ -173,13 +173,13 @@ export class ReplicaSet {
 
   #close(replica: Replica): void {
     replica.close();
-    this.memory.measure(replica);
+    this.memory.updateUsage(replica);
   }
 
   #installReplica(tableId: TableId, home: TableFileOwnership, replica: Replica): void {
     home.replica = replica;
     this.#replicas.set(replica.id, { tableId, replica });
-    this.memory.measure(replica);
+    this.memory.updateUsage(replica);
   }
 
   #createReplica(number: number, { table, baseTs }: NewReplicaRequest): void {
@@ -219,20 +219,20 @@ export class ReplicaSet {
     if (replica.isClosed) throw new Error('another replica has taken over the rows of the table');
     const { table, hasIntegerKeys } = replica;
     const { shard } = this.#options;
-    if (order === 'define') table.define(unpack<TableInfo>(rest));
+    if (order === 'define') table.updateSchema(unpack<TableInfo>(rest));
     else if (order === 'load') {
       table.load(shard === undefined ? rowsOf(rest) : filterRowsByShard(shard, rowsOf(rest), hasIntegerKeys));
     } else if (order === 'change') {
-      table.change(
+      table.bufferChanges(
         shard === undefined ? decodeChanges(rest) : filterChangesByShard(shard, decodeChanges(rest), hasIntegerKeys),
       );
     } else {
-      table.resolve(rest.readBigUInt64LE(0) as Ts);
+      table.advanceResolvedTs(rest.readBigUInt64LE(0) as Ts);
       this.#compact(replica);
       replica.saveIfDue();
     }
-    this.memory.balance(replica);
-    this.#indexBuilder.check(replica);
+    this.memory.enforceQuotas(replica);
+    this.#indexBuilder.enqueueIfNeeded(replica);
   }
 
   /** A step of compaction cannot yield, so queries get the thread for as long again before the next one. */

@@ -76,7 +76,7 @@ export class Replica implements TableStorage {
     }
     for (const file of filesIn(start)) this.#trackSegmentFile(file);
     this.table = ColumnTable.restore(start, this);
-    this.table.define(info);
+    this.table.updateSchema(info);
   }
 
   #trackSegmentFile(file: SegmentFile): void {
@@ -88,10 +88,10 @@ export class Replica implements TableStorage {
     return this.#context.memory.dictionaryLimit();
   }
 
-  keep(file: SegmentFile): void {
+  addSegmentFile(file: SegmentFile): void {
     this.#trackSegmentFile(file);
     if (this.files !== undefined) {
-      this.files.keep(file);
+      this.files.addSegmentFile(file);
       return;
     }
     const shared = new Uint8Array(sharedMemory(file.size));
@@ -99,7 +99,7 @@ export class Replica implements TableStorage {
     file.bytes = shared;
   }
 
-  retire(file: SegmentFile): void {
+  releaseSegmentFile(file: SegmentFile): void {
     assert(this.#segmentFiles.has(file), 'a file is retired once, by the replica that keeps it');
     this.#segmentFiles.delete(file);
     this.fileBytes -= file.size;
@@ -107,7 +107,7 @@ export class Replica implements TableStorage {
     if (files !== undefined) this.#context.holds.afterRunningQueries(() => files.discard(file));
   }
 
-  damaged(reason: string): void {
+  markDamaged(reason: string): void {
     if (this.isClosed || this.failure !== undefined) return;
     this.failure = reason;
     this.files?.invalidate();
@@ -142,6 +142,6 @@ export class Replica implements TableStorage {
   /** Deletes the files of a closed replica, once the running queries have ended. */
   discardFiles(): void {
     this.files?.invalidate();
-    for (const file of this.#segmentFiles) this.retire(file);
+    for (const file of this.#segmentFiles) this.releaseSegmentFile(file);
   }
 }

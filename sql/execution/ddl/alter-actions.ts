@@ -161,7 +161,7 @@ function changeColumn(draft: TableDraft, action: ddl.AlterTableAction): BuiltCol
       return redefineColumn(draft, action);
     case 'rename-column':
       checkColumnName(action.to.name);
-      draft.replace({ ...draft.original(action.from.name), name: action.to.name });
+      draft.replace({ ...draft.requireOriginal(action.from.name), name: action.to.name });
       return undefined;
     case 'set-default': {
       const column = columnByCurrentName(draft, action.column.name);
@@ -192,7 +192,7 @@ function changeColumn(draft: TableDraft, action: ddl.AlterTableAction): BuiltCol
 
 /** Looks up a column. One that the same statement renames is not found. */
 function columnByCurrentName(draft: TableDraft, name: string): ColumnInfo {
-  const column = draft.original(name);
+  const column = draft.requireOriginal(name);
   if (column.name.toLowerCase() !== name.toLowerCase()) throw sqlErrors.badField(name, draft.table.name);
   return column;
 }
@@ -203,7 +203,7 @@ function redefineColumn(
 ): BuiltColumn | undefined {
   const from = (action.kind === 'change-column' ? action.from : action.column.name).name;
   if (action.ifExists && draft.findOriginal(from) === undefined) return recordSkippedAction(draft, action);
-  const old = draft.original(from);
+  const old = draft.requireOriginal(from);
   const place = { id: old.id, offset: old.offset };
   const built = buildColumn(draft.context, action.column, tableCollation(draft), place);
   const inPrimary = draft.indexes.some(

@@ -75,7 +75,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const { unfinished } = context.catalog;
   // An unfinished index without a job is left over from a crash if the table can be locked.
   if (resumed === undefined && (await unfinished.needsCleanup(current.id))) {
-    await withoutWriters(() => unfinished.settle(current.id));
+    await withoutWriters(() => unfinished.cleanUpTable(current.id));
   }
   const before = resumed === undefined ? currentTable(context, database, name) : tableBeforeJob(resumed);
   if (node.actions.some(affectsPartitions)) {
@@ -214,7 +214,7 @@ async function applyTableChange(
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
-    if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
+    if ((context.job?.binlogRewrite?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
     if (mustCopy || needsTableCopy(before, after)) return alterByCopy(context, change, log, order);
     return alterInPlace(context, change);
   });
@@ -268,7 +268,7 @@ async function alterInPlace(context: DdlContext, change: TableChange): Promise<n
     });
   } else {
     await addIndexes(context, change, added);
-    if (dropped.length > 0) await context.catalog.change(discard);
+    if (dropped.length > 0) await context.catalog.changeSchema(discard);
   }
   return rows;
 }
@@ -292,7 +292,7 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
     ...after,
     indexes: after.indexes.map((index) => (ids.has(index.id) ? { ...index, state: 'write-only' } : index)),
   };
-  context.job?.reach({ state: 'running', schemaState: 'write-only' });
+  context.job?.setProgress({ state: 'running', schemaState: 'write-only' });
   await changeSchema(context, (schema) => {
     requireUnchanged(schema, before);
     replaceTable(context, schema, { database, before, after: writeOnly });
@@ -300,10 +300,10 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
   const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
     await backfillIndexes(context, writeOnly, stored);
-    context.job?.reach({ state: 'synced', schemaState: 'public' });
+    context.job?.setProgress({ state: 'synced', schemaState: 'public' });
     await changeSchema(context, (schema) => replaceTable(context, schema, { database, before: writeOnly, after }));
   } catch (error) {
-    context.job?.reach({ state: 'rollback done', schemaState: 'none', error: toJobError(error) });
+    context.job?.setProgress({ state: 'rollback done', schemaState: 'none', error: toJobError(error) });
     await changeSchema(context, (schema) => {
       // The index ids are not reused, because their entries are deleted later.
       const restored = { ...before, nextIndexId: after.nextIndexId };

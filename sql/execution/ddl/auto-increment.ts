@@ -62,7 +62,7 @@ export async function resetAutoIncrement(context: DdlContext, table: TableInfo):
   await changeSchema(context, (schema) => {
     schema.transaction.put(key, encodeCounter(largest > asked ? largest : asked));
   });
-  ids.forget(key);
+  ids.dropCachedRange(key);
 }
 
 async function maxColumnValue(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {

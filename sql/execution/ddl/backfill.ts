@@ -127,7 +127,7 @@ export function copyTable({ catalog: { storage, ids }, statement }: DdlContext, 
         kept === undefined
           ? target.codec.handle(values, rowId, zone)
           : await preservedRowHandle(kept, transaction, { handle: oldHandle, values });
-      await target.copy(transaction, { handle, values }, zone);
+      await target.putShadowRow(transaction, { handle, values }, zone);
     }
   });
 }
@@ -172,7 +172,11 @@ export async function copyRowsInKeyOrder(
     try {
       for (const { key, value } of await readRecordsByKey(transaction, page)) {
         const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
-        await target.copy(transaction, { handle: target.codec.handle(values, BigInt(number), zone), values }, zone);
+        await target.putShadowRow(
+          transaction,
+          { handle: target.codec.handle(values, BigInt(number), zone), values },
+          zone,
+        );
       }
       await transaction.commit();
     } catch (error) {

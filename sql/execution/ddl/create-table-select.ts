@@ -156,7 +156,10 @@ function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   if (type.vector !== undefined) return { ...defaultTypeAttributes, name: 'vector', length: type.vector.dimension };
   if (type.geometry !== undefined) {
     const { kind } = type.geometry;
-    return { ...defaultTypeAttributes, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };
+    return {
+      ...defaultTypeAttributes,
+      name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'],
+    };
   }
   const isShort = type.name === 'bigint' && type.length > 0 && type.length <= maxIntDigits;
   const isFixedReal = type.class === 'real' && type.scale < 31;

@@ -68,7 +68,7 @@ export function changeSchema<T>(
   { catalog, job }: Pick<DdlContext, 'catalog' | 'job'>,
   edit: (schema: SchemaEdit) => ValueOrPromise<T>,
 ): Promise<T> {
-  return catalog.change(edit, job);
+  return catalog.changeSchema(edit, job);
 }
 
 /** A table's definitions before and after an ALTER TABLE. */

@@ -93,7 +93,7 @@ export async function withDdlLocks<T>(
 ): Promise<T> {
   const wait = serverLockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
-  return catalog.serverLocks.define(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
+  return catalog.serverLocks.runDdl(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
 }
 
 /** Returns how the statement waits for the global read lock and the backup lock. */
@@ -130,7 +130,7 @@ async function withTableLocks<T>(
     const lockWriters: TablesLock = async (ids, locked) => {
       context.stage = 'Waiting for table metadata lock';
       try {
-        return await catalog.withoutWriters(ids, wait, async () => {
+        return await catalog.withWritersDrained(ids, wait, async () => {
           context.stage = undefined;
           if (catalog.isShared) await catalog.reload();
           return locked();

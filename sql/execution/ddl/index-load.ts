@@ -240,7 +240,7 @@ class RangeLoader {
       }
       await entries.finish();
     } finally {
-      await entries.settled();
+      await entries.waitForInFlightWrites();
       await sorted.close();
     }
   }
@@ -398,7 +398,7 @@ class EntryWriter {
   }
 
   /** Resolves when all writes in flight have succeeded or failed. */
-  async settled(): Promise<void> {
+  async waitForInFlightWrites(): Promise<void> {
     await Promise.allSettled(this.#inFlightWrites);
   }
 }

@@ -54,7 +54,7 @@ export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => n
 
 /** Allocates the key ranges for a new copy. */
 function allocateCopyRanges(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWork> {
-  return catalog.change((schema) => {
+  return catalog.changeSchema((schema) => {
     const ids: TableId[] = [];
     const after = shadow(() => {
       const id = schema.reserveId() as TableId;

@@ -64,15 +64,15 @@ export class OnlineJob {
     const reached = job.job?.schemaState ?? 'none';
     // Without a saved position, the backfill restarts from the beginning.
     const earlierRows = work.position === undefined ? 0 : (job.job?.rowCount ?? 0);
-    job.reach({ state: 'running', work });
+    job.setProgress({ state: 'running', work });
     // The previous owner may have crashed after a step but before older writers had finished.
     if (reached !== 'none') await this.#waitForSchemaSync();
     try {
       for (const state of statesBeforeBackfill(work.kind, reached)) await this.#enterSchemaState(state);
       const rowCount = await this.#backfill(earlierRows);
       await this.#change.publish((edit) => {
-        job.reach({ state: 'synced', schemaState: 'public', rowCount });
-        return this.#catalog.change(edit, job);
+        job.setProgress({ state: 'synced', schemaState: 'public', rowCount });
+        return this.#catalog.changeSchema(edit, job);
       });
       return rowCount;
     } catch (error) {
@@ -96,8 +96,8 @@ export class OnlineJob {
 
   async #enterSchemaState(state: SchemaState): Promise<void> {
     const { job } = this.#context;
-    job.reach({ schemaState: state });
-    await this.#catalog.change(async (schema) => {
+    job.setProgress({ schemaState: state });
+    await this.#catalog.changeSchema(async (schema) => {
       const current = schema.table(this.#database, this.#originalTable.name);
       if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#originalTable.name);
       if (job.job === undefined) {
@@ -123,7 +123,7 @@ export class OnlineJob {
   }
 
   async #backfill(earlierRows: number): Promise<number> {
-    await this.#context.job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
+    await this.#context.job.persistProgress(this.#catalog.storage, { schemaState: 'write-reorganization' });
     this.#lastProgressReportMs = this.#nowMs();
     const rows = await this.#change.fill(async ({ work, rowCount }) =>
       this.#reportIfDue({ work, rowCount: earlierRows + rowCount }),
@@ -134,7 +134,7 @@ export class OnlineJob {
   #reportIfDue(progress: Partial<Pick<DdlJob, 'work' | 'rowCount'>>): Promise<void> | undefined {
     if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return undefined;
     this.#lastProgressReportMs = this.#nowMs();
-    return this.#context.job.report(this.#catalog.storage, progress);
+    return this.#context.job.persistProgress(this.#catalog.storage, progress);
   }
 
   #nowMs(): number {
@@ -161,8 +161,8 @@ export function toJobError(cause: unknown): { readonly errno: number; readonly m
 export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
   const { job } = note;
   if (job === undefined) return;
-  note.reach({ state: 'rollback done', schemaState: 'none', error: toJobError(cause) });
-  await catalog.change((schema) => {
+  note.setProgress({ state: 'rollback done', schemaState: 'none', error: toJobError(cause) });
+  await catalog.changeSchema((schema) => {
     const database = [...schema.databases().values()].find(({ tables }) =>
       [...tables.values()].some((table) => table.job === job.id),
     );
@@ -174,7 +174,7 @@ export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: un
     for (const range of orphanedKeyRanges(job, before, current)) schema.discardRange(range);
   }, note);
   // The table was dropped or never had the job, so only the job record is updated.
-  if (note.job?.state !== 'rollback done') await note.report(catalog.storage, {});
+  if (note.job?.state !== 'rollback done') await note.persistProgress(catalog.storage, {});
 }
 
 function orphanedKeyRanges({ work }: DdlJob, before: TableInfo, current: TableInfo): readonly KeyRange[] {

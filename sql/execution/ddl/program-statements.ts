@@ -155,7 +155,7 @@ function checkBinlogSafety({ statement }: DdlContext, definition: ast.ProgramDef
     const isSafe = deterministic === true || dataAccess === 'no sql' || dataAccess === 'reads sql data';
     if (!isSafe) throw sqlErrors.binlogUnsafeRoutine();
   }
-  if (!statement.access.holdsGlobally('SUPER')) throw sqlErrors.binlogCreateRoutineNeedSuper();
+  if (!statement.access.hasGlobalPrivilege('SUPER')) throw sqlErrors.binlogCreateRoutineNeedSuper();
 }
 
 /* ------------------------------------------------------------------ triggers */

@@ -57,7 +57,7 @@ export async function withAlteredSharding(
   if (base !== undefined) {
     if (base < next)
       warnOfIgnored(context.statement, { what: 'AUTO_RANDOM_BASE', instead: `the counter stays at ${next}` });
-    else await ids.follow(before, base - 1n);
+    else await ids.advancePast(before, base - 1n);
   }
   return withShardOptions(context, checked, options);
 }

@@ -227,7 +227,9 @@ export function defaultClauses(column: ColumnInfo): string[] {
 function bytesText(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   const text = bytes.toString('utf8');
-  return Buffer.from(text, 'utf8').equals(bytes) ? quoteShowCreateString(text) : `0x${bytes.toString('hex').toUpperCase()}`;
+  return Buffer.from(text, 'utf8').equals(bytes)
+    ? quoteShowCreateString(text)
+    : `0x${bytes.toString('hex').toUpperCase()}`;
 }
 
 /* ------------------------------------------------------------------ keys */

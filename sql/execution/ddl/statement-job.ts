@@ -56,7 +56,7 @@ export function jobRecorderOf(
   usesOwnTables = false,
 ): JobRecorder {
   const micros = context.evaluation.statementMicros;
-  const client = context.changeNotes?.session?.noted(false)?.settings[CLIENT_COLLATION];
+  const client = context.changeNotes?.session?.sessionMetadata(false)?.settings[CLIENT_COLLATION];
   const session = {
     ...ddlSessionSettings((name) => context.variable(name).value, context.currentDatabase(), micros),
     ...(client === undefined ? {} : { [CLIENT_COLLATION]: client }),

@@ -240,7 +240,7 @@ export class TableCopier {
     const copied = keepsRowId
       ? await preservedRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
       : this.#target.codec.handle(values, this.lastRowId, zone);
-    await this.#target.copy(transaction, { handle: copied, values }, zone);
+    await this.#target.putShadowRow(transaction, { handle: copied, values }, zone);
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
 

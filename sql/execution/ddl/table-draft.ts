@@ -77,7 +77,7 @@ export class TableDraft {
   }
 
   /** Like `findOriginal`, but throws 1054 if there is no such column. */
-  original(name: string): ColumnInfo {
+  requireOriginal(name: string): ColumnInfo {
     const found = this.findOriginal(name);
     if (found === undefined) throw sqlErrors.badField(name, this.table.name);
     return found;

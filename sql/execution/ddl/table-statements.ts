@@ -136,7 +136,7 @@ export async function createAndPopulateTable(
 ): Promise<number> {
   const { catalog, statement } = context;
   const { database } = qualify(context, node.table);
-  const table = await catalog.change((schema) => {
+  const table = await catalog.changeSchema((schema) => {
     const made = newTable(context, schema, node, complete);
     if (made === undefined) return undefined;
     schema.reserveId();
@@ -265,7 +265,7 @@ export function idAllocatorKeys(table: TableInfo): Key[] {
 }
 
 export function clearIdCaches(context: DdlContext, table: TableInfo): void {
-  for (const key of idAllocatorKeys(table)) context.catalog.ids.forget(key);
+  for (const key of idAllocatorKeys(table)) context.catalog.ids.dropCachedRange(key);
 }
 
 /* ------------------------------------------------------------------ RENAME and TRUNCATE */

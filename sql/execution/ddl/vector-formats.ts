@@ -87,7 +87,7 @@ async function storeFormat(
 ): Promise<void> {
   const { database, column, format } = decision;
   const job = isTemporaryTable(decision.table) ? undefined : vectorFormatJob(statement, catalog, decision);
-  const stored = await catalog.change((schema): VectorInfo['format'] => {
+  const stored = await catalog.changeSchema((schema): VectorInfo['format'] => {
     const table = schema.table(database, decision.table.name);
     const old = table?.columns.find(({ name }) => name === column);
     if (table === undefined || old?.type.vector?.format !== 'undecided') return old?.type.vector?.format;

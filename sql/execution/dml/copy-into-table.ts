@@ -77,7 +77,7 @@ export async function copyWithStatement(
   name: string,
 ): Promise<number> {
   const plan = planInsert(buildInsertAst(table, columns, select, name), origin.environment, catalog);
-  origin.context.transaction.acceptSchema();
+  origin.context.transaction.adoptCurrentSchemaVersion();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
 }

@@ -72,7 +72,7 @@ export function metadataLockedWrite(options: MetadataLockedWriteOptions): Execut
   ]);
   const execute = (statement: StatementContext): ValueOrPromise<StatementOutcome> => {
     for (const { table } of targets) statement.rejectIfUsedByOuterStatement(table);
-    return chain(statement.transaction.writable(), (transaction) => {
+    return chain(statement.transaction.transactionForWriting(), (transaction) => {
       const wait = lockTables(catalog.metadataLocks, tables, transaction, statement);
       if (isPromise(wait)) return wait.then(() => execute(statement));
       if (newest().version !== snapshot.version) throw new SchemaChangedError();

@@ -70,7 +70,7 @@ export class InsertIds {
    * Sets the row's id to `given`, or generates one for undefined, NULL and (unless NO_AUTO_VALUE_ON_ZERO is set) 0.
    * Throws errors 1467 and 8216.
    */
-  settle(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
+  assignId(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
     if (this.#autoIncrementSource === undefined) return;
     const { allocator, key } = this.#autoIncrementSource;
     this.#markBeforeRow = allocator.mark(key);
@@ -129,7 +129,7 @@ export class InsertIds {
   }
 
   /** Records that the row was inserted. */
-  kept(): void {
+  rowInserted(): void {
     this.#markBeforeRow = this.#markAfterRow;
     this.#hasWrittenRow = true;
     if (!this.#isIdGenerated) return;
@@ -147,11 +147,11 @@ export class InsertIds {
       this.#idsUnusedByUpserts++;
       this.#firstUnusedId = BigInt(this.#lastRowAutoId as number | bigint);
     }
-    this.refused();
+    this.rowRejected();
   }
 
   /** Records that the existing row was changed and now has `id`. */
-  changed(id: Datum): void {
+  existingRowChanged(id: Datum): void {
     this.#hasWrittenRow = true;
     this.#lastRowAutoId = id;
   }
@@ -173,7 +173,7 @@ export class InsertIds {
   }
 
   /** Records that the row was not inserted, so the next row may reuse its id. */
-  refused(): void {
+  rowRejected(): void {
     if (this.#autoIncrementSource === undefined || this.#markAfterRow === this.#markBeforeRow) return;
     this.#autoIncrementSource.allocator.returnUnusedId(
       this.#autoIncrementSource.key,
@@ -202,7 +202,7 @@ export class InsertIds {
    */
   abandon(error: unknown): ValueOrPromise<void> {
     if (!(error instanceof SqlError)) return this.undoForRetry();
-    this.refused();
+    this.rowRejected();
     if (this.#firstGenerated !== undefined) this.#statement.evaluation.session.setLastInsertId(this.#firstGenerated);
     return this.#discardReservedIds();
   }
@@ -213,7 +213,7 @@ export class InsertIds {
    */
   undoForRetry(): void {
     this.#markBeforeRow = this.#allocatorPositionAtStart ?? this.#markBeforeRow;
-    this.refused();
+    this.rowRejected();
     const { session } = this.#statement.evaluation;
     if (session.lastInsertIdChanges !== this.#insertIdChangesAtStart)
       session.setLastInsertId(this.#lastInsertIdAtStart);

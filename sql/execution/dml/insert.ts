@@ -17,7 +17,7 @@ import {
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRowSource, type InsertExecution, RowInserter } from './row-inserter.ts';
+import { type InsertExecution, type InsertRowSource, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -89,7 +89,7 @@ export class InsertPlan {
 
   #compileAssignedValues(items: readonly InsertItem[]): readonly AssignedValue[] {
     const { offsets } = this.#boundInsert;
-    return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
+    return items.map((item, i) => this.#inserter.compileValue(item, offsets[i] as number));
   }
 
   #valuesRows({ session }: InsertExecution): InsertRowSource {

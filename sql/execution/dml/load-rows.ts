@@ -18,7 +18,7 @@ import {
 } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRowSource, type InsertExecution, RowInserter } from './row-inserter.ts';
+import { type InsertExecution, type InsertRowSource, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
 /** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */

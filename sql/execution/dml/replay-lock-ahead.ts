@@ -76,7 +76,7 @@ export class ReplayLockKeys {
     const parents = [...this.#parentRowKeys].filter((key) => !this.#writtenKeys.has(key));
     const values = await locks.readAhead([...this.#writtenKeys, ...parents]);
     if (values === undefined) return;
-    if (!(await locks.lockAhead([...this.#writtenKeys], values)) || !locks.sharesParents) return;
+    if (!(await locks.lockAhead([...this.#writtenKeys], values)) || !locks.canShareLockParents) return;
     await locks.shareLockAhead(
       new Map(parents.flatMap((key) => (values.has(key) ? [[key, values.get(key) as Uint8Array]] : []))),
     );

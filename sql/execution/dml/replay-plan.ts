@@ -262,7 +262,7 @@ class EventApplier {
 function sourceStoredGeneratedOffsets(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
   if (rules.generated.length === 0) return [];
   const columns = replicatedColumns(table);
-  const shared = columns.slice(0, event.match(columns).length);
+  const shared = columns.slice(0, event.matchColumns(columns).length);
   return shared.filter(({ generated }) => generated?.stored === true).map(({ offset }) => offset);
 }
 
@@ -278,7 +278,7 @@ function mapRowsToTable(
   evaluation: EvaluationContext,
 ): readonly MappedRowImages[] {
   const columns = replicatedColumns(table);
-  const matches = event.match(columns);
+  const matches = event.matchColumns(columns);
   const shared = columns.slice(0, matches.length);
   const converters = matches.map((match, i): ValueConverter | undefined => {
     const column = shared[i] as ColumnInfo;
@@ -326,5 +326,5 @@ export async function advancePastIds({ ids }: Catalog, changer: RowChanger, rows
     const id = counterValueOfId(column, idAsBigInt(image[column.offset] ?? 0));
     return id > most ? id : most;
   }, 0n);
-  if (largest > 0n) await ids.follow(changer.table, largest);
+  if (largest > 0n) await ids.advancePast(changer.table, largest);
 }

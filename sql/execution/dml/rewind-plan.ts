@@ -69,7 +69,7 @@ export class FlashbackToTimestampPlan {
     };
     countRows(1);
     statement.setRetryUndo(() => countRows(-1));
-    for (const { changer, updated } of tables) statistics.updated(changer.table.id, updated);
+    for (const { changer, updated } of tables) statistics.recordUpdatedRows(changer.table.id, updated);
     const [inserted, updated, deleted] = (['inserted', 'updated', 'deleted'] as const).map((count) =>
       tables.reduce((sum, table) => sum + table[count], 0),
     ) as [number, number, number];
@@ -255,7 +255,7 @@ class TableFlashback {
       const some = rows.slice(at, at + KEYS_PER_LOCK_REQUEST);
       const claimed = await this.#writer.lockUniqueKeysAhead(session, some);
       for (const [i, row] of some.entries()) {
-        if (i >= claimed) await this.#writer.claim(session, row);
+        if (i >= claimed) await this.#writer.lockUniqueKeys(session, row);
         this.#writer.put(session, row);
         await session.pause();
       }

@@ -210,7 +210,7 @@ export class RowInserter {
   }
 
   /** Compiles the assignment of `item` to a column. */
-  item(item: InsertItem, offset: number): AssignedValue {
+  compileValue(item: InsertItem, offset: number): AssignedValue {
     this.#columnAssigners[offset] ??= new ColumnAssignerCache(this.#boundInsert.table, offset, this.#refusesNull);
     return this.#columnAssigners[offset].of(item);
   }
@@ -220,7 +220,7 @@ export class RowInserter {
    */
   compileFileField(item: InsertItem, offset: number): AssignedValue {
     const { type, name } = assignedColumn(this.#boundInsert.table, offset);
-    const given = this.item(item, offset);
+    const given = this.compileValue(item, offset);
     if (type.nullable || item === undefined) return given;
     const { assign } = given;
     const emptied = this.#rowChanger.rules.missing[offset] as RowValue;
@@ -240,7 +240,7 @@ export class RowInserter {
     const given = [...offsets, ...this.#setAssignments.map(({ offset }) => offset), ...this.#updatedOffsets];
     const isComplete = namesColumns && !this.#rowChanger.triggers.hasBefore('INSERT');
     session.recordAssignedColumns(table, isComplete ? new Set(given) : undefined, true);
-    if (replace && !this.#rowChanger.isWithoutChildren(session)) session.replaces();
+    if (replace && !this.#rowChanger.isWithoutChildren(session)) session.recordReplace();
     return new InsertExecution(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
   }
 
@@ -290,7 +290,12 @@ export class RowInserter {
     }
   }
 
-  async #insertRestAsync(run: InsertExecution, feed: InsertRowSource, first: number, pending: Promise<void>): Promise<void> {
+  async #insertRestAsync(
+    run: InsertExecution,
+    feed: InsertRowSource,
+    first: number,
+    pending: Promise<void>,
+  ): Promise<void> {
     await pending;
     for (let i = first; i < feed.count; i++) {
       const written = this.#insertOne(run, feed, i);
@@ -411,7 +416,7 @@ export class RowInserter {
       return chain(this.#assignIds(run, draft), (row) => {
         if (row === undefined) return;
         batch.rows.push({ draft, row, rewindIds: run.ids.savepoint(), warnings: batch.warnings.splice(0) });
-        run.ids.kept();
+        run.ids.rowInserted();
       });
     });
   }
@@ -463,7 +468,11 @@ export class RowInserter {
     return this.#addDefaults(run, session, draft);
   }
 
-  #addDefaults(run: InsertExecution, session: HasEvaluationContext, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+  #addDefaults(
+    run: InsertExecution,
+    session: HasEvaluationContext,
+    draft: DraftRow,
+  ): ValueOrPromise<DraftRow | undefined> {
     const { values, number } = draft;
     // A missing required column is reported only once per statement.
     const isTriggered = this.#rowChanger.triggers.hasBefore('INSERT');
@@ -511,12 +520,12 @@ export class RowInserter {
   }
 
   #applyRowRules(session: HasEvaluationContext, { values, number }: DraftRow): void {
-    if (this.#isColumnSupplied === undefined) this.#rowChanger.complete(session, values, number);
+    if (this.#isColumnSupplied === undefined) this.#rowChanger.computeGeneratedAndCheck(session, values, number);
     else computeAndCheckCopiedRow(this.#rowChanger.rules, values, this.#isColumnSupplied, session.evaluation, number);
   }
 
   #assignIds(run: InsertExecution, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
-    const settled = this.#autoIncrementIdSource === undefined ? undefined : run.ids.settle(values, givenId);
+    const settled = this.#autoIncrementIdSource === undefined ? undefined : run.ids.assignId(values, givenId);
     return isPromise(settled) ? settled.then(() => this.#encodeRow(run, values)) : this.#encodeRow(run, values);
   }
 
@@ -590,7 +599,7 @@ export class RowInserter {
     } catch (error) {
       if (!this.#boundInsert.ignore || !(error instanceof SqlError) || !isIgnorable(error)) throw error;
       session.evaluation.warnError(error);
-      run.ids.refused();
+      run.ids.rowRejected();
       return undefined;
     }
   }
@@ -619,11 +628,15 @@ export class RowInserter {
   #countInserted(run: InsertExecution): void {
     run.copied++;
     run.added++;
-    run.ids.kept();
+    run.ids.rowInserted();
   }
 
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
-  async #writeHandlingDuplicates(run: InsertExecution, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
+  async #writeHandlingDuplicates(
+    run: InsertExecution,
+    row: NewRow,
+    input: readonly Datum[] | undefined,
+  ): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#boundInsert;
     let mark = ignore ? session.transaction.checkpoint() : undefined;
@@ -645,7 +658,7 @@ export class RowInserter {
     } catch (error) {
       if (mark === undefined || !isIgnorable(error)) throw error;
       session.transaction.rollbackTo(mark);
-      run.ids.refused();
+      run.ids.rowRejected();
       if (error instanceof SqlError) session.evaluation.warnError(error);
     }
   }
@@ -669,7 +682,7 @@ export class RowInserter {
       const isUpdate = isLast && isWithoutChildren && !this.#rowChanger.triggers.has('DELETE');
       if (isUpdate && isSameRow(existing.values, row.values)) {
         run.copied++;
-        run.ids.kept();
+        run.ids.rowInserted();
         return;
       }
       await this.#rowChanger.remove(session, [existing]);
@@ -721,7 +734,7 @@ export class RowInserter {
     if (!isChanged) return;
     run.copied++;
     run.updated++;
-    run.ids.changed(values[this.#idOffset] ?? null);
+    run.ids.existingRowChanged(values[this.#idOffset] ?? null);
   }
 }
 

@@ -29,11 +29,11 @@ export class TargetRows {
   /** Returns undefined if an outer join found no row, or if the statement has already deleted it. */
   find(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
     const found = this.#readStoredRow(session, row);
-    return found !== undefined && this.#mayChangeAfterRead ? this.changer.writer.current(session, found) : found;
+    return found !== undefined && this.#mayChangeAfterRead ? this.changer.writer.currentRow(session, found) : found;
   }
 
   /** Copies a row's new values into a row of the plan. */
-  show(row: Datum[], values: readonly Datum[]): void {
+  copyIntoPlanRow(row: Datum[], values: readonly Datum[]): void {
     for (const [offset, position] of this.#target.positions.entries()) {
       if (position >= 0) row[position] = values[offset] ?? null;
     }

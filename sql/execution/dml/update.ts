@@ -203,7 +203,7 @@ export class UpdatePlan {
             : assign(evaluation, value(input, evaluation) ?? null, 1);
         if (position >= 0) input[position] = values[offset];
       }
-      changer.complete({ evaluation }, values, 1);
+      changer.computeGeneratedAndCheck({ evaluation }, values, 1);
       return changedUniqueKeys(session, changer.writer, row, values);
     };
     await this.#processTargetRow(run, rows, 0, -1);
@@ -244,7 +244,7 @@ export class UpdatePlan {
     if (row === undefined) return false;
     const known = this.#updatesWhileReading ? undefined : run.seen.get(row.handle);
     if (known !== undefined) {
-      if (this.#isVisibleToLaterTargets(target)) target.rows.show(input, known);
+      if (this.#isVisibleToLaterTargets(target)) target.rows.copyIntoPlanRow(input, known);
       return false;
     }
     const values = row.values.slice();
@@ -257,7 +257,7 @@ export class UpdatePlan {
       : this.#updateRow(run, target, input, row, values, number);
     if (!this.#isVisibleToLaterTargets(target)) return changed;
     return chain(changed, (isChanged) => {
-      target.rows.show(input, values);
+      target.rows.copyIntoPlanRow(input, values);
       return isChanged;
     });
   }

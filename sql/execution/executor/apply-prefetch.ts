@@ -141,11 +141,11 @@ function compilePointPrefetch(
         await locker?.releaseTentativeLocks();
         const byRow = evaluateForOuterRows(plan, context, outer, [from, end], (quiet) => keyOf(quiet) ?? []);
         try {
-          const found = await prefetcher.keys(byRow.flat(), MAX_BATCH_BYTES);
+          const found = await prefetcher.prefetchKeys(byRow.flat(), MAX_BATCH_BYTES);
           await locker?.lockAhead([...found.keys()], found);
           if (index !== undefined) {
             const keys = Array.from(found, ([key, value]) => codec.recordKey(index.decodeHandle(key, value)));
-            await locker?.lockAhead(keys, await prefetcher.keys(keys, MAX_BATCH_BYTES));
+            await locker?.lockAhead(keys, await prefetcher.prefetchKeys(keys, MAX_BATCH_BYTES));
           }
         } catch (error) {
           // Wide rows are read one by one.
@@ -182,10 +182,10 @@ async function prefetchScan(
   const codec = tableCodec(scan.table);
   const index = scan.index === undefined || scan.covering ? undefined : codec.indexCodec(scan.index);
   const entries: Iterable<readonly [Key, Uint8Array]> = isUniqueKeyLookup(scan)
-    ? await prefetcher.keys(ranges.map(({ start }) => start))
+    ? await prefetcher.prefetchKeys(ranges.map(({ start }) => start))
     : (await prefetcher.ranges(ranges, limit, scan.reverse, index?.layout)).flatMap(({ pairs }) =>
         pairs.map(({ key, value }) => [key, value] as const),
       );
   if (index === undefined) return;
-  await prefetcher.keys(Array.from(entries, ([key, value]) => codec.recordKey(index.decodeHandle(key, value))));
+  await prefetcher.prefetchKeys(Array.from(entries, ([key, value]) => codec.recordKey(index.decodeHandle(key, value))));
 }

@@ -106,7 +106,7 @@ export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
 export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
   const make = alternativeCompiler?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
   const watched = activeProfiler;
-  return watched === undefined ? make : (context) => watched.watch(plan, make(context));
+  return watched === undefined ? make : (context) => watched.instrument(plan, make(context));
 }
 
 function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFactory {
@@ -252,7 +252,7 @@ function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
 
 function compileVectorCandidateScan(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
   const [proposed, all] = [compileScan({ ...plan, candidates: undefined }, undefined), compileStep(exact, undefined)];
-  return (context) => (context.givenRanges.has(plan.givenBy!) ? proposed(context) : all(context));
+  return (context) => (context.runtimeScanRanges.has(plan.givenBy!) ? proposed(context) : all(context));
 }
 
 function typesOf(plan: PhysicalPlan): readonly FieldType[] {
@@ -380,7 +380,7 @@ function compileCteScan(plan: Extract<PhysicalPlan, { kind: 'cte-scan' }>): Oper
   const { definition } = plan;
   const source = plan.plan === undefined ? undefined : compilePlan(plan.plan);
   return (context) => {
-    const working = context.working.get(definition);
+    const working = context.cteWorkingTables.get(definition);
     if (working !== undefined) return working();
     let spool = context.spools.get(definition);
     if (spool === undefined) {
@@ -403,7 +403,7 @@ function compileRecursiveCte(plan: Extract<PhysicalPlan, { kind: 'recursive-cte'
       distinct,
       maxDepth,
       step: (rows: () => Operator): Operator => {
-        context.working.set(working, rows);
+        context.cteWorkingTables.set(working, rows);
         return step(context);
       },
     };

@@ -93,8 +93,8 @@ export class ExecutionContext {
   }
 
   /** The key ranges that each index join requests from its right side, by join number. */
-  get givenRanges(): Map<number, readonly KeyRange[]> {
-    this.#runtimeScanRanges ??= this.#parent?.givenRanges ?? new Map();
+  get runtimeScanRanges(): Map<number, readonly KeyRange[]> {
+    this.#runtimeScanRanges ??= this.#parent?.runtimeScanRanges ?? new Map();
     return this.#runtimeScanRanges;
   }
 
@@ -105,8 +105,8 @@ export class ExecutionContext {
   }
 
   /** The previous iteration's rows, inside the step of a recursive common table expression. */
-  get working(): Map<CteDefinition, () => Operator> {
-    this.#cteWorkingTables ??= this.#parent?.working ?? new Map();
+  get cteWorkingTables(): Map<CteDefinition, () => Operator> {
+    this.#cteWorkingTables ??= this.#parent?.cteWorkingTables ?? new Map();
     return this.#cteWorkingTables;
   }
 }
@@ -152,22 +152,25 @@ export function openExecution(
     if (isPromise(reader)) return reader.then((late) => new ExecutionContext(statement, evaluation, late, undefined));
     return new ExecutionContext(statement, evaluation, reader, undefined);
   }
-  return chain(access === 'read' || access === 'share' ? control.lockable() : control.writable(), (transaction) => {
-    const isStale = readsByKeyLocks && control.continuesTransaction === true && hasRemoteShoalStores(transaction);
-    return chain(isStale ? transaction.startTs : control.forUpdateTs(), (forUpdateTs) => {
-      const skipsMissingKey = access === 'write-one' && control.isAutocommit;
-      const locks = new StatementLocks({
-        transaction,
-        forUpdateTs,
-        control,
-        readsMore: tableReads > 1,
-        skipsMissingKey,
-        isStale,
+  return chain(
+    access === 'read' || access === 'share' ? control.transactionForLocking() : control.transactionForWriting(),
+    (transaction) => {
+      const isStale = readsByKeyLocks && control.continuesTransaction === true && hasRemoteShoalStores(transaction);
+      return chain(isStale ? transaction.startTs : control.forUpdateTs(), (forUpdateTs) => {
+        const skipsMissingKey = access === 'write-one' && control.isAutocommit;
+        const locks = new StatementLocks({
+          transaction,
+          forUpdateTs,
+          control,
+          readsMore: tableReads > 1,
+          skipsMissingKey,
+          isStale,
+        });
+        const reader = locks.locksReads ? new LockingReader(locks, { mode: 'shared' }) : locks.first.reader;
+        return new ExecutionContext(statement, evaluation, reader, locks);
       });
-      const reader = locks.locksReads ? new LockingReader(locks, { mode: 'shared' }) : locks.first.reader;
-      return new ExecutionContext(statement, evaluation, reader, locks);
-    });
-  });
+    },
+  );
 }
 
 function hasRemoteShoalStores(transaction: Transaction): boolean {

@@ -103,7 +103,7 @@ class IndexJoin implements Operator {
       if (batch === null) return null;
       await yieldOrInterrupt(this.#context.evaluation);
       const { right, options, plan } = this.#join;
-      this.#context.givenRanges.set(plan.number, this.#rangesFor(batch));
+      this.#context.runtimeScanRanges.set(plan.number, this.#rangesFor(batch));
       this.#currentHashJoin = new HashJoin(
         new OneBatch(this.#left.output, batch),
         right(this.#context),

@@ -37,7 +37,7 @@ import { compileRanges } from './key-ranges.ts';
 import { ScanLocker } from './scan-locker.ts';
 
 /**
- * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
+ * A number for `runtimeScanRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
  * soon as they are set.
  */
 export const MERGED_RANGES_SCAN_ID = -1;
@@ -205,7 +205,7 @@ class IndexMergeOperator extends ForwardingOperator {
 
   override async open(): Promise<void> {
     const ranges = await this.#findRecordRanges();
-    this.#context.givenRanges.set(MERGED_RANGES_SCAN_ID, ranges);
+    this.#context.runtimeScanRanges.set(MERGED_RANGES_SCAN_ID, ranges);
     await this.input.open();
   }
 }

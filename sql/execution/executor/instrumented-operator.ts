@@ -42,7 +42,7 @@ export class OperatorProfiler {
     return this.#statistics.get(plan);
   }
 
-  watch(plan: PhysicalPlan, operator: Operator): Operator {
+  instrument(plan: PhysicalPlan, operator: Operator): Operator {
     return new InstrumentedOperator(operator, this.ensureStatistics(plan), this.#clock);
   }
 

@@ -51,7 +51,8 @@ import { compilePartitionPruner } from './partition-pruning.ts';
 /** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
 export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContext) => readonly KeyRange[] {
   const { givenBy, readsAllIf } = plan;
-  const given = ({ givenRanges }: ExecutionContext): readonly KeyRange[] => givenRanges.get(givenBy as number) ?? [];
+  const given = ({ runtimeScanRanges: givenRanges }: ExecutionContext): readonly KeyRange[] =>
+    givenRanges.get(givenBy as number) ?? [];
   if (givenBy !== undefined && readsAllIf === undefined) return given;
   const own = compileRanges(plan);
   if (readsAllIf === undefined) return ({ evaluation }) => own(evaluation);

@@ -49,7 +49,7 @@ function compileCandidateSearch({ query, search, radiusSlot, bounds }: NearestSe
   const queryOf = compileExpression(query).evaluateRow;
   const tests = bounds.map(compilePredicate);
   const tableRanges = compileRanges(search.probe.filter);
-  return async ({ statement, evaluation, parameters, givenRanges, locks }, count) => {
+  return async ({ statement, evaluation, parameters, runtimeScanRanges: givenRanges, locks }, count) => {
     givenRanges.delete(radiusSlot);
     parameters[radiusSlot] = UNBOUNDED_RADIUS;
     if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;

@@ -54,7 +54,7 @@ export function packedReader(
       step.append(vectors, rows, evaluation.timeZone);
       for (const [i, column] of step.columns.entries()) columns[column] = plainVector(types[column]!, vectors[i]!);
       const batch = { length: rows.count, columns };
-      const passing = step.isBounded === true ? bound?.passing(batch) : step.select?.(batch, evaluation);
+      const passing = step.isBounded === true ? bound?.candidateRows(batch) : step.select?.(batch, evaluation);
       if (passing === undefined || passing.length === rows.count) continue;
       rows = rowsAt(rows, passing);
       if (rows.count === 0) return { batch: batchOf(emptyVectors(types.length), types, 0), rows };

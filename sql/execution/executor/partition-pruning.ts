@@ -189,13 +189,13 @@ class ValuesByEncodedKey {
     this.#valuesBySuccessorKey.set(`${part}:${prefixEnd(key)}`, value);
   }
 
-  at(part: number, key: string): Datum | undefined {
+  valueForKey(part: number, key: string): Datum | undefined {
     return this.#valuesByKey.get(`${part}:${key}`);
   }
 
   /** Returns undefined if that end of the interval is open or NULL. */
   bound(part: number, interval: Interval, side: 'start' | 'end'): Bound | undefined {
-    const own = this.at(part, interval[side]);
+    const own = this.valueForKey(part, interval[side]);
     const value = own ?? this.#valuesBySuccessorKey.get(`${part}:${interval[side]}`) ?? null;
     return value === null ? undefined : { value, isIncluded: (own !== undefined) === (side === 'start') };
   }
@@ -249,7 +249,7 @@ class ValueEnumerator {
 
   /** Enumerates an interval's values. Returns undefined if there are too many. */
   #valuesOf(interval: Interval, part: number, seen: ValuesByEncodedKey): readonly Datum[] | undefined {
-    const point = interval.isPoint ? seen.at(part, interval.start) : undefined;
+    const point = interval.isPoint ? seen.valueForKey(part, interval.start) : undefined;
     if (point !== undefined) return [point];
     const [low, high] = [seen.bound(part, interval, 'start'), seen.bound(part, interval, 'end')];
     if (this.#columns[part]?.type.class !== 'int' || low === undefined || high === undefined) return undefined;

@@ -94,7 +94,7 @@ class PointGet implements Operator {
 
   #readLocked(locker: PointLocker, key: Key): ValueOrPromise<Batch | null> {
     const finish = (record: Key, value: Uint8Array | undefined): ValueOrPromise<Batch | null> =>
-      this.#decode(record, value) ?? chain(locker.reject(), () => null);
+      this.#decode(record, value) ?? chain(locker.releaseUnmatched(), () => null);
     return chain(locker.read(key), (found) => {
       if (!this.#compiledPointGet.viaIndex || found === undefined) return finish(key, found);
       const record = this.#recordKey(key, found);

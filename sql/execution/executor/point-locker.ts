@@ -44,7 +44,7 @@ export class PointLocker {
   }
 
   /** Releases the locks that this read has taken, where the isolation level does not keep them. */
-  reject(): ValueOrPromise<void> {
+  releaseUnmatched(): ValueOrPromise<void> {
     const taken = this.#lockedKeys?.splice(0) ?? [];
     return taken.length === 0 ? undefined : this.#locks.transaction.unlockLast?.(taken);
   }
@@ -78,7 +78,7 @@ export class PointLocker {
     return chain(taken, ({ locked, values }) => {
       if (locked.length > 0 && isNew) this.#lockedKeys?.push(key);
       if (locked.length > 0 || !hasGapLocks) return values.get(key);
-      return chain(locks.refresh(), () => this.#lockGap(key));
+      return chain(locks.refreshForUpdateTs(), () => this.#lockGap(key));
     });
   }
 

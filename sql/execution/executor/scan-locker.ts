@@ -161,7 +161,7 @@ export class ScanLocker {
     if (needsPrimary) previews = previews.slice(0, firstWithRows);
     const keys = previews.flatMap(({ pairs }) => pairs.map(recordKeyOf));
     const isLookup = this.#plan.index !== undefined && !this.#plan.covering;
-    if (isLookup) await view.prefetcher?.keys(keys);
+    if (isLookup) await view.prefetcher?.prefetchKeys(keys);
     const rowLocks = isLookup && !this.#locksRecordKeys ? keyLocks(keys, () => reader.mode) : [];
     const rangeLocks = inKeyOrder([...previews.flatMap((preview) => preview.locks), ...rowLocks]);
     if (!isExclusive || (await locks.lockAhead(keys))) await locks.lockRangesAhead(rangeLocks, ts);

@@ -66,7 +66,7 @@ export class SelectPlan implements ExecutablePlan {
    * Makes a locking read take metadata locks as a write does, because row locks belong to keys, which a copying ALTER
    * TABLE changes.
    */
-  guardedBy(metadataLocks: MetadataLocks): this {
+  withMetadataLocks(metadataLocks: MetadataLocks): this {
     if (this.isWrite) this.#metadataLocks = metadataLocks;
     return this;
   }
@@ -83,11 +83,14 @@ export class SelectPlan implements ExecutablePlan {
     const locks = this.#metadataLocks;
     if (locks === undefined) return this.#execute(statement);
     const { transaction } = statement;
-    return chain(this.#rowAccessMode === 'share' ? transaction.lockable() : transaction.writable(), (begun) => {
-      // A schema that has changed during the wait is noticed when the statement takes its timestamp.
-      const wait = lockTables(locks, this.physical.context.lockingReads, begun, statement);
-      return isPromise(wait) ? wait.then(() => this.execute(statement)) : this.#execute(statement);
-    });
+    return chain(
+      this.#rowAccessMode === 'share' ? transaction.transactionForLocking() : transaction.transactionForWriting(),
+      (begun) => {
+        // A schema that has changed during the wait is noticed when the statement takes its timestamp.
+        const wait = lockTables(locks, this.physical.context.lockingReads, begun, statement);
+        return isPromise(wait) ? wait.then(() => this.execute(statement)) : this.#execute(statement);
+      },
+    );
   }
 
   #execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {

@@ -124,7 +124,7 @@ class SkipScan {
 
   async *#readRanges({ ranges, rows }: RangeRead): AsyncGenerator<Batch, void> {
     if (ranges.length === 0) return;
-    this.#context.givenRanges.set(MERGED_RANGES_SCAN_ID, ranges);
+    this.#context.runtimeScanRanges.set(MERGED_RANGES_SCAN_ID, ranges);
     const scan = (rows === 'last' ? this.#compiled.backward : this.#compiled.forward)(this.#context);
     try {
       await scan.open();

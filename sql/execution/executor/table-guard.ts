@@ -17,7 +17,7 @@ export function lockTables(
 ): ValueOrPromise<void> {
   const { ownLocks } = statement;
   for (const [tableId, mode] of tables) {
-    if (ownLocks?.covers(tableId) === true) continue;
+    if (ownLocks?.holdsTableLock(tableId) === true) continue;
     const wait = locks.lockShared(
       tableId,
       transaction,

@@ -89,7 +89,7 @@ class TextSearch {
     const { collation } = (table.columns[index.columns[0]?.columnOffset ?? 0] as { readonly type: FieldType }).type;
     const { parser, hasStopwords } = this.#tokenizer;
     const documents = await this.#tableRowCount();
-    this.#context.givenRanges.set(this.#plan.number, this.#rangesOf(handles));
+    this.#context.runtimeScanRanges.set(this.#plan.number, this.#rangesOf(handles));
     return { collation: collation.name, parser, hasStopwords, nodes, documents, counts };
   }
 

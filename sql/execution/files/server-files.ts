@@ -170,7 +170,7 @@ export async function loadFile(
   name: string,
   maxBytes: number,
 ): Promise<FileContents> {
-  return files === undefined || !access.holdsGlobally('FILE') ? null : files.load(name, maxBytes);
+  return files === undefined || !access.hasGlobalPrivilege('FILE') ? null : files.load(name, maxBytes);
 }
 
 function pathNotAllowedError(): SqlError {

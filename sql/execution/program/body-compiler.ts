@@ -401,7 +401,7 @@ export class BodyCompiler {
       const { statement, variables } = this.#cursorQueries[slot] as CursorQuery;
       const open: Instruction = (run) => {
         if (run.cursors[slot] !== undefined) throw sqlErrors.spCursorAlreadyOpen();
-        return run.host.hold(statement, run.valuesOf(variables)).then((rows) => {
+        return run.host.queryIntoBuffer(statement, run.valuesOf(variables)).then((rows) => {
           run.cursors[slot] = new Cursor(rows);
           return after;
         });

@@ -125,7 +125,7 @@ function compileTriggerRowAssignment(
   const { rows } = compiler.context;
   if (rows === undefined) throw sqlErrors.unknownSystemVariable(column.name);
   if (row.name.toUpperCase() === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
-  const variable = rows.assigned(column);
+  const variable = rows.assignmentTarget(column);
   if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
   compiler.setVariable(variable, compiler.expression(value, true));
 }

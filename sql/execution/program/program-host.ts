@@ -58,7 +58,7 @@ export interface ProgramHost {
   /** Runs a query and returns its rows. Throws 1172 if there are more than `maxRows`. */
   query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows>;
   /** Runs a query and returns all its rows in a spillable buffer, which the caller must close. */
-  hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer>;
+  queryIntoBuffer(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer>;
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void>;
   /** Adds a warning to the current statement, up to @@max_error_count. */
   warn(warning: SqlWarning): void;

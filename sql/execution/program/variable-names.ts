@@ -119,7 +119,7 @@ export class TriggerRows {
   }
 
   /** Returns the column of NEW that a SET assigns to. Throws 1054 and 1363. */
-  assigned(name: Identifier): Variable {
+  assignmentTarget(name: Identifier): Variable {
     const { variable } = this.column('NEW', name);
     this.#requiredPrivileges.push(...this.privilegesFor(variable, 'UPDATE'));
     return variable;

@@ -227,14 +227,14 @@ export class BindContext {
    * the definer or the invoker.
    */
   inView<T>(view: Omit<ViewRequirement, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
-    this.expansion.view();
+    this.expansion.chargeView();
     const outer = this.#environment;
     const needs: PrivilegeRequirement[] = [];
     outer.needs.push({ kind: 'view', ...view, needs });
     // A grant on today's view says nothing about what an earlier definition showed.
     if (this.#isViewRedefined(view.database, view.view))
       this.#invokerPrivileges.push({ kind: 'view', ...view, definer: undefined, needs });
-    return this.#withEnvironment({ ...outer, ...settings, needs, catalog: outer.catalog.stored }, bind);
+    return this.#withEnvironment({ ...outer, ...settings, needs, catalog: outer.catalog.withoutTemporaryTables }, bind);
   }
 
   /** Returns whether a name in a historical read now stands for another view, or was a view only then or is one only now. */
@@ -416,7 +416,7 @@ export class BindContext {
   }
 
   /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
-  nested<T>(bind: () => T): T {
+  withNestedQuery<T>(bind: () => T): T {
     if (this.#subqueryDepth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
     this.#subqueryDepth++;
     try {

@@ -203,7 +203,7 @@ export class ExpressionBinder implements EnclosingClause {
       case 'inserted-value':
         return this.insertedValue(node.column) ?? this.#bindOuterValuesReference(node.column);
       case 'logical':
-        return this.connect(node.operator, this.bindAll(node.operands));
+        return this.balancedLogicalCall(node.operator, this.bindAll(node.operands));
       case 'unary':
         return this.#bindUnary(node);
       case 'binary':
@@ -240,11 +240,16 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   /** Folds the flat operand list into a balanced tree, so that long chains stay shallow. */
-  connect(operator: 'and' | 'or', operands: readonly Expression[], from = 0, to = operands.length): Expression {
+  balancedLogicalCall(
+    operator: 'and' | 'or',
+    operands: readonly Expression[],
+    from = 0,
+    to = operands.length,
+  ): Expression {
     if (to - from === 1) return operands[from] as Expression;
     const middle = (from + to) >> 1;
-    const left = this.connect(operator, operands, from, middle);
-    return this.call(operator, [left, this.connect(operator, operands, middle, to)]);
+    const left = this.balancedLogicalCall(operator, operands, from, middle);
+    return this.call(operator, [left, this.balancedLogicalCall(operator, operands, middle, to)]);
   }
 
   #bindUnary(node: ast.UnaryExpression): Expression {

@@ -39,7 +39,7 @@ const NO_TRAILING_CLAUSES: TrailingClauses = { orderBy: [], limit: undefined, lo
 
 /** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
 export function bindQuery(context: BindContext, node: ast.QueryExpression, block: QueryBlock): BoundQuery {
-  return context.nested(() => {
+  return context.withNestedQuery(() => {
     const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
     return bindBody(context, node.body, { ...block, ctes }, node);
   });

@@ -28,5 +28,5 @@ export function bindInList(binder: ExpressionBinder, node: ast.InList): Expressi
   }
   const operand = bindOperand(binder, node.operand);
   const parts = node.list.map((item) => compareItems(binder, '=', operand, bindOperand(binder, item)));
-  return binder.connect('or', parts);
+  return binder.balancedLogicalCall('or', parts);
 }

@@ -42,7 +42,7 @@ export interface SargablePredicate {
 export function sargablePredicates(source: DataSource): readonly SargablePredicate[] {
   const reader = new PredicateExtractor(source);
   return source.conditions.flatMap((condition) => {
-    const found = reader.read(condition, false);
+    const found = reader.extract(condition, false);
     return found === undefined ? [] : [{ source: condition, ...found }];
   });
 }
@@ -64,7 +64,7 @@ class PredicateExtractor {
    * Returns the key condition of an expression, or undefined if there is none. A NULL result rejects the row whether or
    * not it is negated.
    */
-  read(node: Expression, negated: boolean): DerivedPredicate | undefined {
+  extract(node: Expression, negated: boolean): DerivedPredicate | undefined {
     if (node.kind === 'column' && node.type.class === 'int')
       return this.#extractComparison(node, negated ? '=' : '<>', integerConstant(0));
     if (node.kind !== 'call') return undefined;
@@ -72,7 +72,7 @@ class PredicateExtractor {
     if (first === undefined) return undefined;
     switch (node.name) {
       case 'not':
-        return this.read(first, !negated);
+        return this.extract(first, !negated);
       case 'and':
       case 'or':
         return (node.name === 'and') === negated
@@ -101,7 +101,7 @@ class PredicateExtractor {
   }
 
   #extractConjunction(node: CallExpression, negated: boolean): DerivedPredicate | undefined {
-    const facts = node.args.map((arg) => this.read(arg, negated));
+    const facts = node.args.map((arg) => this.extract(arg, negated));
     const known = facts.filter((fact) => fact !== undefined);
     if (known.length === 0) return undefined;
     const exact = known.length === facts.length && known.every((fact) => fact.exact);
@@ -112,7 +112,7 @@ class PredicateExtractor {
     const facts: DerivedPredicate[] = [];
     const switches: Expression[] = [];
     for (const arg of operandsOf(node.name, node)) {
-      const fact = this.read(arg, negated);
+      const fact = this.extract(arg, negated);
       if (fact !== undefined) facts.push(fact);
       else if (!negated && isParameterOnlyCondition(arg) && this.#tableStatistics.isFalse(arg)) switches.push(arg);
       else return undefined;

@@ -53,7 +53,7 @@ export function pushDown(
   stores: CoprocessorAbilities,
 ): (plan: PhysicalPlan) => PhysicalPlan {
   const rule = new PushDown(context, stores);
-  return (plan) => revertUselessPushdown(rule.place(plan));
+  return (plan) => revertUselessPushdown(rule.pushDownPlan(plan));
 }
 
 type PrecomputedValue = PhysicalReader['computed'][number];
@@ -68,14 +68,14 @@ class PushDown {
     this.#coprocessorAbilities = stores;
   }
 
-  place(plan: PhysicalPlan): PhysicalPlan {
+  pushDownPlan(plan: PhysicalPlan): PhysicalPlan {
     return memoized(this.#pushedDownPlans, plan, () => this.#pushDownNode(plan));
   }
 
   #pushDownNode(plan: PhysicalPlan): PhysicalPlan {
     if (plan.kind === 'scan') return this.#pushScan(plan);
-    const pushed = 'child' in plan ? this.#pushInto(this.place(plan.child), plan) : undefined;
-    return pushed ?? mapPhysicalChildren(plan, (child) => revertUselessPushdown(this.place(child)));
+    const pushed = 'child' in plan ? this.#pushInto(this.pushDownPlan(plan.child), plan) : undefined;
+    return pushed ?? mapPhysicalChildren(plan, (child) => revertUselessPushdown(this.pushDownPlan(child)));
   }
 
   /** Moves all or a part of an operator into its placed `input`. Returns undefined if it stays on the gateway. */
@@ -114,7 +114,7 @@ class PushDown {
     push: (reader: PhysicalReader, project: PhysicalProject) => PhysicalReader | undefined,
   ): PhysicalProject | undefined {
     if (plan.kind !== 'project' || plan.expressions.some(isVolatile)) return undefined;
-    const input = this.place(plan.child);
+    const input = this.pushDownPlan(plan.child);
     const child = isExtensibleScan(input) ? push(input, plan) : undefined;
     return child && { ...plan, child };
   }

@@ -20,7 +20,7 @@ export function selectivityOfAll(conditions: readonly Expression[], origins: Col
   let share = 1;
   for (const part of withoutRedundantInLists(parts, origins))
     if (!facts.take(part, origins)) share *= selectivityOf(part, origins);
-  return share * facts.share();
+  return share * facts.selectivity();
 }
 
 /**
@@ -75,7 +75,7 @@ class ColumnConstraints {
     return true;
   }
 
-  share(): number {
+  selectivity(): number {
     let share = 1;
     for (const [column, { rows, low, high }] of this.#bounds) {
       share *= rows === 0 ? 0 : column.rowsBetween(low, high) / rows;
@@ -204,7 +204,7 @@ function isNullSelectivity(column: Expression | undefined, origins: ColumnOrigin
 function comparisonSelectivity(condition: CallExpression, origins: ColumnOrigins): number {
   const name = condition.name === '<=>' ? '=' : condition.name;
   const constraints = new ColumnConstraints();
-  if (constraints.take({ ...condition, name }, origins)) return constraints.share();
+  if (constraints.take({ ...condition, name }, origins)) return constraints.selectivity();
   return isRange(name) ? RANGE_SELECTIVITY : equalColumnsSelectivity(condition.args, origins);
 }
 

@@ -55,7 +55,7 @@ export class ExpansionBudget {
     if (this.#repeatedQueryCount > MAX_QUERY_EXPANSIONS) throw nestingTooDeep();
   }
 
-  view(): void {
+  chargeView(): void {
     this.name(VIEW_EXPANSION_WEIGHT, { isRepeated: true });
   }
 }

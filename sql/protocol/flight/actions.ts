@@ -39,7 +39,7 @@ async function setOptions(login: FlightLogin, body: Uint8Array): Promise<Uint8Ar
   const errors: Record<string, flight.SessionOptionError> = {};
   for (const [name, { optionValue }] of Object.entries(sessionOptions)) {
     const value = optionValue?.$case === 'stringValue' ? optionValue.value : undefined;
-    if (name === 'schema' && value !== undefined) await login.use(value);
+    if (name === 'schema' && value !== undefined) await login.useDatabase(value);
     else if (name === 'catalog' && value === 'def') continue;
     else errors[name] = { value: name === 'schema' || name === 'catalog' ? INVALID_VALUE : INVALID_NAME };
   }
@@ -68,12 +68,12 @@ export const actions: Readonly<Record<string, Action>> = {
   },
   BeginTransaction: async (login) =>
     encodeCommand('ActionBeginTransactionResult', flightSql.ActionBeginTransactionResult, {
-      transactionId: await login.begin(),
+      transactionId: await login.beginTransaction(),
     }),
   EndTransaction: async (login, body) => {
     const { transactionId, action } = unpackAny(flightSql.ActionEndTransactionRequest, body);
     const { END_TRANSACTION_COMMIT: commit } = flightSql.ActionEndTransactionRequest_EndTransaction;
-    await login.end(transactionId, action === commit ? 'COMMIT' : 'ROLLBACK');
+    await login.endTransaction(transactionId, action === commit ? 'COMMIT' : 'ROLLBACK');
     return undefined;
   },
   BeginSavepoint: async (login, body) => {

@@ -91,7 +91,7 @@ export class FlightLogin {
   }
 
   /** Sets the default database of the first idle session and of future ones. Throws 1049. */
-  async use(database: string): Promise<void> {
+  async useDatabase(database: string): Promise<void> {
     const session = await this.session();
     await session.query(`USE ${quoteIdentifier(database)}`).affectedRows();
     this.#database = database;
@@ -123,7 +123,7 @@ export class FlightLogin {
 
   // ---- handles --------------------------------------------------------------------------------------------------------
 
-  keep<Kind extends keyof HandleKinds>(kind: Kind, value: HandleKinds[Kind]): Uint8Array {
+  addHandle<Kind extends keyof HandleKinds>(kind: Kind, value: HandleKinds[Kind]): Uint8Array {
     if (this.#handles.size >= MAX_HANDLES_PER_LOGIN) {
       throw new RpcError(
         'resource-exhausted',
@@ -135,7 +135,7 @@ export class FlightLogin {
     return Buffer.from(id, 'latin1');
   }
 
-  find<Kind extends keyof HandleKinds>(kind: Kind, handle: Uint8Array): HandleKinds[Kind] {
+  findHandle<Kind extends keyof HandleKinds>(kind: Kind, handle: Uint8Array): HandleKinds[Kind] {
     const found = this.#handles.get(Buffer.from(handle).toString('latin1'));
     if (found?.kind !== kind) throw new RpcError('not-found', `the ${kind} handle is unknown or has expired`);
     const value = found.value as HandleKinds[Kind];
@@ -144,7 +144,7 @@ export class FlightLogin {
   }
 
   take<Kind extends keyof HandleKinds>(kind: Kind, handle: Uint8Array): HandleKinds[Kind] {
-    const value = this.find(kind, handle);
+    const value = this.findHandle(kind, handle);
     this.#handles.delete(Buffer.from(handle).toString('latin1'));
     return value;
   }
@@ -159,22 +159,22 @@ export class FlightLogin {
   async sessionOf(transaction: Uint8Array | undefined): Promise<FlightSession> {
     return transaction === undefined || transaction.length === 0
       ? this.session()
-      : this.find('transaction', transaction).session;
+      : this.findHandle('transaction', transaction).session;
   }
 
-  async begin(): Promise<Uint8Array> {
+  async beginTransaction(): Promise<Uint8Array> {
     const session = await this.session();
     session.inTransaction = true;
     try {
       await session.query('START TRANSACTION').affectedRows();
-      return this.keep('transaction', { session });
+      return this.addHandle('transaction', { session });
     } catch (error) {
       session.inTransaction = false;
       throw error;
     }
   }
 
-  async end(transaction: Uint8Array, how: 'COMMIT' | 'ROLLBACK'): Promise<void> {
+  async endTransaction(transaction: Uint8Array, how: 'COMMIT' | 'ROLLBACK'): Promise<void> {
     const { session } = this.take('transaction', transaction);
     try {
       await session.query(how).affectedRows();
@@ -184,14 +184,14 @@ export class FlightLogin {
   }
 
   async beginSavepoint(transaction: Uint8Array, name: string): Promise<Uint8Array> {
-    const { session } = this.find('transaction', transaction);
+    const { session } = this.findHandle('transaction', transaction);
     await session.query(`SAVEPOINT ${quoteIdentifier(name)}`).affectedRows();
-    return this.keep('savepoint', { session, name });
+    return this.addHandle('savepoint', { session, name });
   }
 
   async endSavepoint(savepoint: Uint8Array, how: 'RELEASE SAVEPOINT' | 'ROLLBACK TO SAVEPOINT'): Promise<void> {
     const { session, name } =
-      how === 'RELEASE SAVEPOINT' ? this.take('savepoint', savepoint) : this.find('savepoint', savepoint);
+      how === 'RELEASE SAVEPOINT' ? this.take('savepoint', savepoint) : this.findHandle('savepoint', savepoint);
     await session.query(`${how} ${quoteIdentifier(name)}`).affectedRows();
   }
 
@@ -204,7 +204,7 @@ export class FlightLogin {
     const { statementId, parameterTypes } = info;
     const parameterCount = parameterTypes.length;
     const rows = parameterCount === 0 ? [[]] : [];
-    return { handle: this.keep('statement', { session, statementId, parameterCount, rows }), info };
+    return { handle: this.addHandle('statement', { session, statementId, parameterCount, rows }), info };
   }
 
   /** Starts a query. Its rows can be fetched once. */

@@ -52,7 +52,7 @@ export class FlightService {
       doPut: (stream) => this.#serveStream(stream, () => this.#doPut(stream)),
       doAction: (stream, { type, body }) =>
         this.#serveStream(stream, async () => {
-          const login = await this.#context.logins.of(stream);
+          const login = await this.#context.logins.authenticate(stream);
           const result = await actionOf(type)(login, body, this.#context.arrow);
           if (result !== undefined) stream.send({ body: result });
         }),
@@ -72,7 +72,7 @@ export class FlightService {
   }
 
   async #handshake(stream: MessageStream<flight.HandshakeRequest, flight.HandshakeResponse>): Promise<void> {
-    stream.sendHeader('authorization', await this.#context.logins.enter(stream));
+    stream.sendHeader('authorization', await this.#context.logins.logIn(stream));
     stream.resume();
   }
 
@@ -84,21 +84,21 @@ export class FlightService {
     }
     if (name === 'CommandPreparedStatementQuery') {
       const { preparedStatementHandle } = flightSql.CommandPreparedStatementQuery.decode(value);
-      return login.execute(login.find('statement', preparedStatementHandle));
+      return login.execute(login.findHandle('statement', preparedStatementHandle));
     }
     throw new RpcError('unimplemented', `${name} is not supported by GetFlightInfo`);
   }
 
   async #getFlightInfo(descriptor: flight.FlightDescriptor, caller: UnaryCall): Promise<flight.FlightInfo> {
     const { arrow, logins } = this.#context;
-    const login = await logins.of(caller);
+    const login = await logins.authenticate(caller);
     const command = decodeCommand(descriptor.cmd);
     let schema = metadataSchema(arrow, command);
     let ticket = descriptor.cmd;
     if (schema === undefined) {
       const begun = await this.#startQuery(login, command);
-      schema = schemaOf(arrow, await begun.result.described());
-      const statementHandle = login.keep('result', begun);
+      schema = schemaOf(arrow, await begun.result.awaitColumns());
+      const statementHandle = login.addHandle('result', begun);
       ticket = encodeCommand('TicketStatementQuery', flightSql.TicketStatementQuery, { statementHandle });
     }
     return {
@@ -113,7 +113,7 @@ export class FlightService {
 
   async #getSchema(descriptor: flight.FlightDescriptor, caller: UnaryCall): Promise<flight.SchemaResult> {
     const { arrow, logins } = this.#context;
-    const login = await logins.of(caller);
+    const login = await logins.authenticate(caller);
     const command = decodeCommand(descriptor.cmd);
     const known = metadataSchema(arrow, command);
     if (known !== undefined) return { schema: schemaMessage(arrow, known) };
@@ -127,7 +127,7 @@ export class FlightService {
 
   async #doGet(stream: MessageStream<never, flight.FlightData>, command: Command): Promise<void> {
     const { arrow, logins, version } = this.#context;
-    const login = await logins.of(stream);
+    const login = await logins.authenticate(stream);
     if (command.name !== 'TicketStatementQuery') {
       const isKnown = metadataSchema(arrow, command) !== undefined;
       if (!isKnown) throw new RpcError('invalid-argument', 'the ticket is not known');
@@ -140,13 +140,13 @@ export class FlightService {
       if (error !== undefined && !fetched.result.isSettled) fetched.session.interrupt();
     });
     await withResource(fetched.result, async (result) =>
-      sendAll(stream, resultMessages(arrow, await result.described(), batchesOf(login, fetched))),
+      sendAll(stream, resultMessages(arrow, await result.awaitColumns(), batchesOf(login, fetched))),
     );
   }
 
   async #doPut(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
     const messages = messagesOf(stream as unknown as MessageStream<flight.FlightData, never>);
-    const login = await this.#context.logins.of(stream);
+    const login = await this.#context.logins.authenticate(stream);
     const first = await messages.next();
     const descriptor = first.done === true ? undefined : first.value.flightDescriptor;
     if (first.done === true || descriptor === undefined)
@@ -173,7 +173,7 @@ export class FlightService {
       case 'CommandPreparedStatementQuery':
       case 'CommandPreparedStatementUpdate': {
         const { preparedStatementHandle } = flightSql.CommandPreparedStatementUpdate.decode(value);
-        const statement = login.find('statement', preparedStatementHandle);
+        const statement = login.findHandle('statement', preparedStatementHandle);
         if (statement.parameterCount > 0) await this.#bindParameters(statement, messages);
         return name === 'CommandPreparedStatementQuery' ? undefined : login.execute(statement).result.affectedRows();
       }

@@ -51,10 +51,10 @@ export class FlightSession {
   }
 
   run(work: (writer: ResultWriter) => ValueOrPromise<void>): QueryResult {
-    const result = new QueryResult((types) => this.#session.holdRows(types));
+    const result = new QueryResult((types) => this.#session.createRowBuffer(types));
     const settle = (error?: unknown): void => {
       this.#results.delete(result);
-      result.settle(error);
+      result.markFinished(error);
     };
     void this.#enqueue(() => work(result)).then(() => settle(), settle);
     this.#results.add(result);
@@ -78,7 +78,7 @@ export class FlightSession {
 
   /** Queues `work`. Earlier statements stop waiting for their readers and buffer their rows instead. */
   #enqueue<T>(work: () => ValueOrPromise<T>): Promise<T> {
-    for (const result of this.#results) result.release();
+    for (const result of this.#results) result.stopBackpressure();
     this.#runningStatementCount++;
     const done = this.#lastQueuedWork.then(async () => {
       try {
@@ -101,7 +101,7 @@ export class FlightSession {
 
   async close(): Promise<void> {
     this.#session.interrupt();
-    for (const result of this.#results) result.release();
+    for (const result of this.#results) result.stopBackpressure();
     await this.#lastQueuedWork;
     await this.#session.close();
   }

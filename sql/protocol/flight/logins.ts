@@ -47,7 +47,7 @@ export class Logins {
   }
 
   /** Authenticates the caller and returns a token for later calls. Throws RpcError. */
-  async enter(caller: UnaryCall): Promise<string> {
+  async logIn(caller: UnaryCall): Promise<string> {
     const header = caller.header('authorization') ?? '';
     if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user name and password are required');
     const token = Buffer.from(this.#context.random.bytes(32)).toString('hex');
@@ -82,7 +82,7 @@ export class Logins {
   }
 
   /** Throws RpcError and SqlError 1045. */
-  async of(caller: UnaryCall): Promise<FlightLogin> {
+  async authenticate(caller: UnaryCall): Promise<FlightLogin> {
     const header = caller.header('authorization') ?? '';
     const isToken = header.startsWith(BEARER);
     if (!isToken && !header.startsWith(BASIC)) {

@@ -58,7 +58,7 @@ export class QueryResult implements ResultWriter {
   end(): void {}
 
   /** Marks the statement as finished. */
-  settle(error?: unknown): void {
+  markFinished(error?: unknown): void {
     this.#outcome = { error };
     if (this.#isAbandoned) void this.#spillBuffer?.close();
     this.#wakeReaders();
@@ -74,7 +74,7 @@ export class QueryResult implements ResultWriter {
   }
 
   /** Stops applying backpressure, because the session is needed for another statement. */
-  release(): void {
+  stopBackpressure(): void {
     this.#spillsRows = true;
     this.#resumeQuery();
   }
@@ -101,7 +101,7 @@ export class QueryResult implements ResultWriter {
    * Resolves to the columns once they are known, or to an empty list if the statement returns no rows. Rejects with the
    * statement's error.
    */
-  async described(): Promise<readonly ResultColumn[]> {
+  async awaitColumns(): Promise<readonly ResultColumn[]> {
     while (this.#columns === undefined && this.#outcome === undefined) await this.#waitForStateChange();
     if (this.#columns === undefined && this.#outcome?.error !== undefined) throw this.#outcome.error;
     return this.#columns ?? [];

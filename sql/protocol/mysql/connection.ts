@@ -113,7 +113,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   /** Sends one error and closes, for a client that is refused before the handshake. */
   refuse(transport: Transport, error: SqlError): void {
     this.#transport = transport;
-    this.#host.figures.failed(error.errno);
+    this.#host.figures.recordError(error.errno);
     this.#writer.error(error);
     this.#flushAndClose();
   }
@@ -375,7 +375,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #queryDone(): void {
     if (this.#queryStartedMs === 0) return;
     this.#lastActivityMs = this.#host.env.clock.monotonicMs();
-    this.#host.figures.answered(this.#lastActivityMs - this.#queryStartedMs);
+    this.#host.figures.recordLatency(this.#lastActivityMs - this.#queryStartedMs);
     this.#queryStartedMs = 0;
   }
 
@@ -402,7 +402,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #sendError(error: unknown): void {
     if (this.#phase === 'closed') return;
     const answer = this.#asSqlError(error);
-    this.#host.figures.failed(answer.errno);
+    this.#host.figures.recordError(answer.errno);
     this.#writer.error(answer);
   }
 
@@ -458,7 +458,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     } else if (this.#compression !== undefined) {
       transport.write(this.#compression.encode(out.contents()));
       out.release();
-    } else if (out.isStream) {
+    } else if (out.usesStreamBuffer) {
       const { buffer } = out;
       if (transport.writeLarge(out.contents(), () => returnBufferToPool(buffer))) out.release();
       else out.detach();
@@ -520,7 +520,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   // ---- closing ----
 
   /** Starts a graceful close. The client may finish its transaction, and then gets a shutdown error. */
-  leave(): void {
+  beginShutdown(): void {
     this.#isShuttingDown = true;
     if (this.#binlogEventStream !== undefined) this.destroy();
     else this.#closeWhenIdle();

@@ -133,7 +133,7 @@ export class MySqlServer {
   }
 
   /** Drops a connection without a response, like a network failure. Returns false if it does not exist. */
-  cut(connectionId: number): boolean {
+  dropConnection(connectionId: number): boolean {
     const connection = [...this.#connections].find((open) => open.connectionId === connectionId);
     connection?.destroy();
     return connection !== undefined;
@@ -149,7 +149,7 @@ export class MySqlServer {
     const isEmpty = new Promise<void>((resolve) => {
       this.#onAllClosed = resolve;
     });
-    for (const connection of this.#closingConnections) connection.leave();
+    for (const connection of this.#closingConnections) connection.beginShutdown();
     if (this.#closingConnections.size > 0) await awaitWithTimeout(this.#host.env.timers, limitMs, isEmpty);
   }
 

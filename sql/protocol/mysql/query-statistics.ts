@@ -16,14 +16,14 @@ export class QueryStatistics {
   /** Counts by MySQL error number. */
   readonly errors = new Map<number, number>();
 
-  answered(tookMs: number): void {
+  recordLatency(tookMs: number): void {
     let at = 0;
     while (tookMs > LATENCY_BUCKET_BOUNDS_MS[at]!) at++;
     this.counts[at]!++;
     this.totalMs += tookMs;
   }
 
-  failed(errno: number): void {
+  recordError(errno: number): void {
     this.errors.set(errno, (this.errors.get(errno) ?? 0) + 1);
   }
 }

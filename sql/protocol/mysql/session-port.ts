@@ -111,7 +111,7 @@ export interface SqlSession {
   /** Returns undefined if results are not converted. */
   resultCharset(): ResultCharset | undefined;
   /** Returns a spillable buffer for rows that outlive their statement. It is closed with the session at the latest. */
-  holdRows(types: readonly FieldType[]): SpillableRowBuffer;
+  createRowBuffer(types: readonly FieldType[]): SpillableRowBuffer;
   /** Changes since the last call, for clients with CLIENT_SESSION_TRACK; undefined when there are none. */
   takeStateChanges(): readonly SessionStateChange[] | undefined;
   /** Throws SqlError 1045 without the privilege. */

@@ -74,8 +74,8 @@ export class StatementCommands {
     out.u16(Math.min(info.warnings, 0xffff));
     this.#writer.metadataFlag();
     out.end();
-    if (parameterCount > 0) this.#writer.definitions(parameterColumns(info.parameterTypes));
-    if (info.columns.length > 0) this.#writer.definitions(info.columns);
+    if (parameterCount > 0) this.#writer.writeDefinitionsAndEof(parameterColumns(info.parameterTypes));
+    if (info.columns.length > 0) this.#writer.writeDefinitionsAndEof(info.columns);
   }
 
   #statementById(id: number): Statement {

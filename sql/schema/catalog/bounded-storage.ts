@@ -19,7 +19,7 @@ import type {
 } from '../../../tikv-lite/index.ts';
 import type { SchemaSync } from './schema-sync.ts';
 
-type SchemaLease = Pick<SchemaSync, 'commitBound' | 'covers' | 'isRunning' | 'extend'>;
+type SchemaLease = Pick<SchemaSync, 'commitBound' | 'leaseCovers' | 'isLeaseValid' | 'extendLease'>;
 
 export class SchemaLeaseStorage implements Storage {
   readonly #storage: Storage;
@@ -69,7 +69,7 @@ export class SchemaLeaseStorage implements Storage {
    * A timestamp outside the lease is discarded and fetched again after renewal, because the schema may have changed.
    */
   #ensureLeaseCovers(ts: Ts): ValueOrPromise<Ts> {
-    return this.#lease.covers(ts) ? ts : this.#lease.extend(ts).then(() => this.currentTs());
+    return this.#lease.leaseCovers(ts) ? ts : this.#lease.extendLease(ts).then(() => this.currentTs());
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
@@ -91,12 +91,12 @@ export class SchemaLeaseStorage implements Storage {
   /** Returns only while the lease is valid. The caller must check whether the schema changed meanwhile. */
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     const value = this.#storage.getLatest(key, checkInterrupted);
-    if (this.#lease.isRunning() && !isPromise(value)) return value;
+    if (this.#lease.isLeaseValid() && !isPromise(value)) return value;
     return Promise.resolve(value).then((late) => this.#valueAfterLeaseCheck(late));
   }
 
   #valueAfterLeaseCheck(value: Uint8Array | undefined): ValueOrPromise<Uint8Array | undefined> {
-    if (this.#lease.isRunning()) return value;
+    if (this.#lease.isLeaseValid()) return value;
     return Promise.resolve(this.currentTs()).then(() => value);
   }
 

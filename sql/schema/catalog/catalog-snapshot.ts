@@ -70,7 +70,7 @@ export class CatalogSnapshot {
   }
 
   /** The schema without the session's temporary tables, as views see it. */
-  get stored(): CatalogSnapshot {
+  get withoutTemporaryTables(): CatalogSnapshot {
     return this;
   }
 

@@ -275,8 +275,8 @@ export class SchemaEdit {
  */
 export interface PlacementHook {
   readonly isEffective: boolean;
-  follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined>;
-  /** Like `follow`, for unchanged tables (given by identity) whose placement policies change. */
+  prepareSchemaChange(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined>;
+  /** Like `prepareSchemaChange`, for unchanged tables (given by identity) whose placement policies change. */
   followPolicies(
     identities: ReadonlySet<number>,
     tables: readonly TableInfo[],
@@ -423,7 +423,7 @@ export class Catalog {
 
   /** Runs `change` with exclusive access to the tables: no writes on any gateway, and no other DDL. */
   withExclusiveTableLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
-    return this.withDefinitions(tableIds, wait, () => this.withoutWriters(tableIds, wait, change));
+    return this.withDefinitions(tableIds, wait, () => this.withWritersDrained(tableIds, wait, change));
   }
 
   /** Runs `change` while no other DDL on this server can touch the tables. Writes continue. */
@@ -435,7 +435,7 @@ export class Catalog {
    * Runs `change` while no open or prepared transaction of any gateway has written the tables. Call it inside
    * `withDefinitions`.
    */
-  async withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+  async withWritersDrained<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     const deadlineMs = this.clock.monotonicMs() + wait.timeoutMs;
     const conflicts = ({ id }: HeldTableLock): boolean => tableIds.includes(id);
     // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
@@ -483,7 +483,7 @@ export class Catalog {
       await keepWaiting();
       await pause(this.#timers, waitMs);
     }
-    await this.#sync?.untilWritten(tableId, version, keepWaiting);
+    await this.#sync?.untilOldWritersEnd(tableId, version, keepWaiting);
     await this.#untilXaEnds((held) => held.id === tableId && held.version < version, keepWaiting);
   }
 
@@ -513,8 +513,8 @@ export class Catalog {
   dropCachedIdRanges(tableId: number): void {
     const table = this.#snapshot.tableById(tableId);
     if (table?.id !== tableId) return;
-    this.ids.forget(autoIncrementKey(table.databaseId, tableId));
-    this.ids.forget(rowIdKey(table.databaseId, tableId));
+    this.ids.dropCachedRange(autoIncrementKey(table.databaseId, tableId));
+    this.ids.dropCachedRange(rowIdKey(table.databaseId, tableId));
   }
 
   /**
@@ -522,14 +522,14 @@ export class Catalog {
    * must have no effects outside the SchemaEdit. If it throws, nothing is changed. `note` records the DDL job that the
    * change belongs to.
    */
-  async change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
+  async changeSchema<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     const queued = this.#lastChange.then(() =>
       retryOnConflict(this.#storage, () => this.#attemptSchemaChange(edit, note)),
     );
     this.#lastChange = queued.catch(reportIfBug);
     const result = await queued;
     // Wait until every gateway has loaded the change.
-    await this.#sync?.published(this.#snapshot.version);
+    await this.#sync?.untilVersionLoaded(this.#snapshot.version);
     return result;
   }
 
@@ -554,7 +554,7 @@ export class Catalog {
         await transaction.commit();
         return result;
       }
-      const placed = await this.placement?.follow(schema);
+      const placed = await this.placement?.prepareSchemaChange(schema);
       const version = base.version + 1;
       const jobId = await note?.write(schema, version, this.clock.nowMs());
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
@@ -566,10 +566,10 @@ export class Catalog {
         await pruneOldVersions(transaction, version);
       }
       const { commitTs } = await transaction.commit();
-      note?.committed();
+      note?.markCommitted();
       if (this.#keepsHistory) {
         this.history.clearQueuedTimes();
-        this.history.committed(version, commitTs);
+        this.history.recordCommitTs(version, commitTs);
       }
       this.#snapshot = new CatalogSnapshot(version, commitTs, schema.databases(), new Map(this.#virtualSchemas));
       this.onChange?.();
@@ -585,7 +585,7 @@ export class Catalog {
   async close(): Promise<void> {
     await this.unfinished.close();
     await this.#lastChange;
-    await this.history.settled();
+    await this.history.flush();
     await this.discarded.close();
     await this.ids.close();
     await this.#sync?.close();

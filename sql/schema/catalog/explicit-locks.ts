@@ -38,15 +38,15 @@ export interface LocalLocks {
 /** The other gateways. */
 export interface ClusterWideLocks {
   /** Publishes a lock to the other gateways. */
-  announce(lock: LockRecord): Promise<void>;
-  withdraw(name: string): Promise<void>;
+  publishLock(lock: LockRecord): Promise<void>;
+  withdrawLock(name: string): Promise<void>;
   /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
   waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
   /** Returns the addresses of gateways that are too old to enforce locks. */
   outdatedGateways(): Promise<readonly string[]>;
   readonly gatewayId: string;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
-  onLost(lost: () => boolean): void;
+  onLeaseLost(lost: () => boolean): void;
 }
 
 /** Acquires, or queues for, every part of a lock on this server. */
@@ -55,7 +55,7 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
   const claims = [
     ...read.map((tableId) => metadataLocks.requestTableLock(tableId, 'read', name)),
     ...write.map((tableId) => metadataLocks.requestTableLock(tableId, 'write', name)),
-    ...(server === undefined ? [] : [serverLocks.claim(server, name)]),
+    ...(server === undefined ? [] : [serverLocks.requestLock(server, name)]),
   ];
   return {
     isGranted: () => claims.every((claim) => claim.isGranted()),
@@ -81,7 +81,7 @@ export class ExplicitLockManager {
 
   constructor(options: ExplicitLockManagerOptions) {
     this.#options = options;
-    options.others?.onLost(() => {
+    options.others?.onLeaseLost(() => {
       const hadLocks = this.#heldLocks.size > 0;
       for (const lost of this.#heldLocks.values()) lost();
       return hadLocks;
@@ -117,7 +117,7 @@ export class ExplicitLockManager {
     const release = async (): Promise<void> => {
       this.#heldLocks.delete(kept);
       claim.release();
-      await others?.withdraw(name);
+      await others?.withdrawLock(name);
     };
     const tables = new Set([...read, ...write]);
     const conflicts = ({ id, mode }: HeldTableLock): boolean =>
@@ -129,7 +129,7 @@ export class ExplicitLockManager {
     const kept: SessionLock = { name, tables, outdatedGateways: (await others?.outdatedGateways()) ?? [], release };
     this.#heldLocks.set(kept, lost);
     try {
-      await others?.announce(lock);
+      await others?.publishLock(lock);
       for (let pollMs = FIRST_POLL_MS; !claim.isGranted(); pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
         keepWaiting();
         await pause(timers, pollMs);

@@ -55,7 +55,7 @@ export class FeatureUpgrade {
   }
 
   /** What keeps the newest version from being activated, as of the last poll. */
-  get waitsFor(): readonly string[] {
+  get upgradeBlockers(): readonly string[] {
     return this.#upgradeBlockers;
   }
 

@@ -37,7 +37,7 @@ export class ClusterGatewayFeatures implements GatewayFeatures {
   #storedVersion = BASELINE_FEATURE_VERSION;
   #version = 0;
 
-  /** `readGateways` must call `follow`. */
+  /** `readGateways` must call `refresh`. */
   constructor(readGateways: () => Promise<readonly GatewayRecord[]>) {
     this.#readGateways = readGateways;
   }
@@ -60,7 +60,7 @@ export class ClusterGatewayFeatures implements GatewayFeatures {
   }
 
   /** Updates the version from a snapshot and the gateways that are registered in it. */
-  async follow(reader: Reader, gateways: Iterable<GatewayRecord>): Promise<void> {
+  async refresh(reader: Reader, gateways: Iterable<GatewayRecord>): Promise<void> {
     if (this.#storedVersion < NEWEST_FEATURE_VERSION) {
       const stored = await readStoredVersion(reader);
       this.#storedVersion = Math.max(this.#storedVersion, stored);

@@ -77,7 +77,7 @@ export class GatewayRpc {
   }
 
   /** Sends a request and returns the response, or undefined on timeout. */
-  async ask(to: string, body: unknown, timeoutMs: number): Promise<unknown> {
+  async sendRequest(to: string, body: unknown, timeoutMs: number): Promise<unknown> {
     const { clock } = this.#env;
     const id = `${this.#gatewayId}:${++this.#requestCount}`;
     const question: RpcRequest = { id, from: this.#gatewayId, to, body };
@@ -99,7 +99,7 @@ export class GatewayRpc {
   }
 
   /** Handles the requests found by a poll. Each is handled once, in the background. */
-  receive(questions: readonly RpcRequest[]): void {
+  handleRequests(questions: readonly RpcRequest[]): void {
     for (const question of questions) {
       if (question.to !== this.#gatewayId || this.#requestsInProgress.has(question.id)) continue;
       this.#requestsInProgress.add(question.id);

@@ -26,7 +26,7 @@ interface HiddenTableRecord extends TableKey, JobLease {}
 interface CatalogServices {
   readonly storage: Storage;
   readonly leases: JobLeases;
-  readonly ids: Pick<IdAllocator, 'forget'>;
+  readonly ids: Pick<IdAllocator, 'dropCachedRange'>;
 }
 
 function recordKey(id: TableId): Key {
@@ -101,7 +101,7 @@ export class HiddenTables {
   async #delete({ id, databaseId }: TableKey): Promise<void> {
     const { storage, ids } = this.#catalogServices;
     const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
-    for (const key of counters) ids.forget(key);
+    for (const key of counters) ids.dropCachedRange(key);
     const isDestroyed = await destroyImmediately(storage, [tableRange(id)]);
     await inTransaction(storage, (transaction) => {
       for (const key of [...counters, recordKey(id)]) transaction.delete(key);

@@ -116,9 +116,9 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 
   /** Advances the table's AUTO_INCREMENT counter past an id that was stored by other means than INSERT. */
-  follow(table: TableInfo, used: bigint): ValueOrPromise<void> {
+  advancePast(table: TableInfo, used: bigint): ValueOrPromise<void> {
     const key = autoIncrementKey(table.databaseId, table.id);
-    return this.isOrdered(table) ? this.raise(key, used) : this.rebase(key, used);
+    return this.isOrdered(table) ? this.raiseCounter(key, used) : this.rebase(key, used);
   }
 
   /**
@@ -210,7 +210,7 @@ export class IdAllocator implements AutoIncrementIdSource {
    * while a transaction is running share the next one. They cannot join the running one, because it may have committed
    * before they were requested.
    */
-  advance(key: Key, update: (stored: bigint) => bigint): Promise<IdInterval> {
+  advanceCounter(key: Key, update: (stored: bigint) => bigint): Promise<IdInterval> {
     return new Promise((resolve, reject) => {
       const waiting = this.#queuedCounterAdvances.get(key);
       if (waiting === undefined) void this.#runCounterAdvances(key, [{ update, resolve, reject }]);
@@ -240,8 +240,8 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 
   /** Raises the stored counter to at least `used`, without reserving a range. */
-  async raise(key: Key, used: bigint): Promise<void> {
-    await this.advance(key, () => used);
+  async raiseCounter(key: Key, used: bigint): Promise<void> {
+    await this.advanceCounter(key, () => used);
   }
 
   /** Returns the allocator's position, for `returnUnusedId`. */
@@ -262,7 +262,7 @@ export class IdAllocator implements AutoIncrementIdSource {
    * Must be called before a row is deleted, with its id or the largest of several. It is asynchronous only when the
    * mark must advance.
    */
-  release(key: Key, id: bigint): ValueOrPromise<void> {
+  recordDeletedId(key: Key, id: bigint): ValueOrPromise<void> {
     const range = this.#ranges.get(key);
     if (range?.openFrom === undefined || id < range.openFrom) return;
     return this.#advanceRecoveryMark(key, range);
@@ -288,7 +288,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 
   /** Forgets cached ranges (the table was dropped, truncated or rebased by DDL). */
-  forget(key: Key): void {
+  dropCachedRange(key: Key): void {
     this.#ranges.delete(key);
   }
 

@@ -58,7 +58,7 @@ export class SettingsInterner {
     this.#storage = storage;
   }
 
-  of(settings: SessionSettings): InternedSettings {
+  intern(settings: SessionSettings): InternedSettings {
     const name = JSON.stringify(settings);
     let kind = this.#cache.get(name);
     if (kind === undefined) {
@@ -72,7 +72,7 @@ export class SettingsInterner {
   }
 
   /** Resolves when no number assignment is pending. */
-  settled(): Promise<void> {
+  waitForIdAssignment(): Promise<void> {
     return this.#pendingIdAssignment;
   }
 

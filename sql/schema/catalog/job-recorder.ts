@@ -56,7 +56,7 @@ export class JobRecorder {
     this.#binlogRewrite = logged;
   }
 
-  get logged(): BinlogRewrite | undefined {
+  get binlogRewrite(): BinlogRewrite | undefined {
     return this.#binlogRewrite;
   }
 
@@ -96,13 +96,13 @@ export class JobRecorder {
   }
 
   /** Sets the progress that the next schema change will record. */
-  reach(progress: JobProgress): void {
+  setProgress(progress: JobProgress): void {
     this.#progress = { ...this.#progress, ...progress };
   }
 
   /**
    * Writes the job record in the transaction of a schema change and returns the job id. It may be repeated until
-   * `committed` is called. Throws 8214 if the job was cancelled.
+   * `markCommitted` is called. Throws 8214 if the job was cancelled.
    */
   async write(schema: PendingChange, version: number, nowMs: number): Promise<number> {
     const { transaction, snapshot } = schema;
@@ -127,13 +127,13 @@ export class JobRecorder {
     return id;
   }
 
-  committed(): void {
+  markCommitted(): void {
     this.#job = this.#uncommittedJob;
   }
 
   /** Persists the progress of a running job. Throws 8214 if the job was cancelled. */
-  async report(storage: Storage, progress: JobProgress): Promise<void> {
-    this.reach(progress);
+  async persistProgress(storage: Storage, progress: JobProgress): Promise<void> {
+    this.setProgress(progress);
     const known = this.#job;
     if (known === undefined) return;
     const next: DdlJob = { ...known, ...this.#progress };

@@ -125,7 +125,7 @@ export class MetadataLocks {
   /**
    * For each table that an open transaction wrote under an outdated schema version, returns the oldest such version.
    */
-  olderWrites(): Readonly<Record<string, number>> {
+  staleSchemaVersionsByTable(): Readonly<Record<string, number>> {
     const newest = this.#options.version();
     const older: Record<string, number> = {};
     for (const [tableId, { holders }] of this.#tables) {
@@ -166,7 +166,7 @@ export class MetadataLocks {
   }
 
   /** Returns whether `owner` holds a shared lock on the table, that is, has written it or was about to. */
-  holds(owner: object, tableId: number): boolean {
+  holdsSharedLock(owner: object, tableId: number): boolean {
     return this.#tablesByOwner.get(owner)?.includes(tableId) === true;
   }
 

@@ -40,7 +40,7 @@ export class OrderedIds implements AutoIncrementIdSource {
     const left = this.#rowCount - this.#rowsSeen;
     const count = BigInt(left > 0 ? left : Math.min(this.#rowsSeen + 1, MAX_IDS_PER_RESERVATION));
     const given = this.#maxUnpersistedExplicitId;
-    const { first, last } = await this.#allocator.advance(key, (stored) => {
+    const { first, last } = await this.#allocator.advanceCounter(key, (stored) => {
       const start = nextIdInSeries(series, (stored > given ? stored : given) + 1n);
       return start + (count - 1n) * series.increment;
     });
@@ -60,7 +60,7 @@ export class OrderedIds implements AutoIncrementIdSource {
 
   flush(key: Key): ValueOrPromise<void> {
     if (this.#maxUnpersistedExplicitId === 0n) return;
-    return chain(this.#allocator.raise(key, this.#maxUnpersistedExplicitId), () => {
+    return chain(this.#allocator.raiseCounter(key, this.#maxUnpersistedExplicitId), () => {
       this.#maxUnpersistedExplicitId = 0n;
     });
   }

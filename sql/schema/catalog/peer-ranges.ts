@@ -45,7 +45,7 @@ export class PeerIdRanges {
 
   /** Handles the requests of other gateways. */
   registerHandlers(owner: IdRangeOwner): void {
-    this.#sync.onLost(() => {
+    this.#sync.onLeaseLost(() => {
       owner.dropAllCachedRanges();
       return false;
     });
@@ -78,7 +78,7 @@ export class PeerIdRanges {
   ): Promise<IdInterval | undefined> {
     const deadlineMs = this.#clock.monotonicMs() + MAX_WAIT_MS;
     while (this.#clock.monotonicMs() < deadlineMs) {
-      const response = await this.#sync.rpc.ask(gatewayId, request, RESPONSE_TIMEOUT_MS);
+      const response = await this.#sync.rpc.sendRequest(gatewayId, request, RESPONSE_TIMEOUT_MS);
       if (Array.isArray(response)) return { first: BigInt(response[0]), last: BigInt(response[1]) };
       if (!(await this.peers()).some((peer) => peer.gatewayId === gatewayId)) return undefined;
     }

@@ -46,7 +46,7 @@ export class GatewayRegistration implements CommitTsUpperBound {
   }
 
   /** Returns whether its transactions may commit at `commitTs` now. Throws if they never may. */
-  allows(commitTs: Ts): boolean {
+  allowsCommitAt(commitTs: Ts): boolean {
     let newest: GatewayRegistration = this;
     while (newest.outcome instanceof GatewayRegistration) newest = newest.outcome;
     if (newest.outcome !== undefined) throw newest.outcome;

@@ -8,7 +8,7 @@ export class RemoteLocks {
   readonly #lockRequests = new Map<string, ExclusiveLockRequest>();
 
   /** Requests newly listed locks, and releases those that are no longer listed. */
-  follow(others: Iterable<GatewayRecord>, local: LocalLocks): void {
+  reconcile(others: Iterable<GatewayRecord>, local: LocalLocks): void {
     const listed = new Set<string>();
     for (const { locks = [] } of others) {
       for (const lock of locks) {
@@ -20,7 +20,7 @@ export class RemoteLocks {
   }
 
   /** Returns the names of the locks that have been granted on this gateway. */
-  granted(): readonly string[] {
+  grantedLockNames(): readonly string[] {
     return [...this.#lockRequests].filter(([, claim]) => claim.isGranted()).map(([name]) => name);
   }
 

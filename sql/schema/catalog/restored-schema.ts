@@ -93,7 +93,7 @@ export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | und
  * false and does nothing if the cluster already has databases.
  */
 export function reserveTableIds(catalog: Catalog, last: bigint): Promise<boolean> {
-  return catalog.change((schema) => {
+  return catalog.changeSchema((schema) => {
     if (schema.snapshot.databases.size > 0) return false;
     schema.reserveIdsUpTo(last);
     return true;
@@ -105,7 +105,7 @@ export function reserveTableIds(catalog: Catalog, last: bigint): Promise<boolean
  * nothing if the cluster already has databases.
  */
 export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
-  return catalog.change(async (schema) => {
+  return catalog.changeSchema(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
     await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
     await checkTablesSupported(catalog, allTables(schema.databases()));
@@ -128,7 +128,7 @@ export async function resumeEvents(catalog: Catalog, ids: readonly number[]): Pr
 
 /** Sets TTL_ENABLE='OFF' on all tables, since the replayed binlog may have enabled it. */
 export function disableTtl(catalog: Catalog): Promise<void> {
-  return catalog.change((schema) => {
+  return catalog.changeSchema((schema) => {
     for (const { info, tables } of schema.snapshot.databases.values()) {
       for (const table of tables.values()) {
         const disabled = withTtlDisabled(table);
@@ -144,7 +144,7 @@ function updateScheduledEvents(
   catalog: Catalog,
   statusOf: (event: EventInfo, id: number) => EventInfo['status'],
 ): Promise<readonly number[]> {
-  return catalog.change((schema) => {
+  return catalog.changeSchema((schema) => {
     const changed: number[] = [];
     for (const { info, programs } of schema.snapshot.databases.values()) {
       for (const program of programs?.values() ?? []) {

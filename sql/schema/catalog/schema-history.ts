@@ -3,7 +3,7 @@
  * the objects that it changed. Undoing these diffs, starting from the latest schema, gives the schema as of an earlier
  * commit timestamp.
  *
- * The last `KEPT_VERSIONS` versions are retained, plus any that a reader of the history has pinned by calling `need`.
+ * The last `KEPT_VERSIONS` versions are retained, plus any that a reader of the history has pinned by calling `pin`.
  * The binlog writer pins the versions that it has not read yet.
  */
 
@@ -155,7 +155,7 @@ export class SchemaHistory {
    * Queues a version's commit timestamp, which its own transaction cannot know, to be persisted with the next change or
    * after a short delay. `recoverCommitTimes` recovers timestamps that a crash loses.
    */
-  committed(version: number, commitTs: Ts): void {
+  recordCommitTs(version: number, commitTs: Ts): void {
     this.#unwrittenVersionTimes.set(version, commitTs);
     this.#timer ??= this.#timers.after(VERSION_TIMES_FLUSH_DELAY_MS, () => {
       this.#pendingWrite = this.#writeVersionTimes();
@@ -185,7 +185,7 @@ export class SchemaHistory {
   }
 
   /** Resolves when nothing is left to write. */
-  async settled(): Promise<void> {
+  async flush(): Promise<void> {
     await this.#pendingWrite;
     await this.#writeVersionTimes();
   }
@@ -194,7 +194,7 @@ export class SchemaHistory {
    * Pins the history after `since` for the consumer `name`. Call it again to advance the pin, or with undefined to
    * remove it.
    */
-  need(name: string, since: Ts | undefined): Promise<void> {
+  pin(name: string, since: Ts | undefined): Promise<void> {
     const value = since === undefined ? undefined : encodeCounter(since);
     return changeKeys(this.#storage, [{ key: schemaHistoryPinKey(name), value }]);
   }
@@ -207,9 +207,9 @@ export class SchemaHistory {
       if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;
       const diff = await readRecord<SchemaDiff>(reader, schemaDiffKey(version));
       if (diff?.startTs === undefined) return;
-      this.committed(version, await this.#findFirstVisibleTs(schemaDiffKey(version), BigInt(diff.startTs), ts));
+      this.recordCommitTs(version, await this.#findFirstVisibleTs(schemaDiffKey(version), BigInt(diff.startTs), ts));
     }
-    await this.settled();
+    await this.flush();
   }
 
   /**
@@ -232,7 +232,7 @@ export class SchemaHistory {
    * the GC safe point. Returns undefined if the history does not go back that far.
    */
   async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
-    await this.settled();
+    await this.flush();
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
     const databases = new Map<number, DatabaseInfo>([...newest.databases.values()].map(({ info }) => [info.id, info]));
     const tables = new Map<number, TableInfo>(allTables(newest.databases).map((table) => [table.id, table]));

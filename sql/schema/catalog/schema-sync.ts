@@ -218,7 +218,7 @@ export class SchemaSync implements ClusterWideLocks {
    * Registers a callback for when this gateway finds that it was evicted and so has lost its cluster-wide locks.
    * It returns whether it held any, in which case no open transaction may commit.
    */
-  onLost(lost: () => boolean): void {
+  onLeaseLost(lost: () => boolean): void {
     this.#leaseLostListeners.push(lost);
   }
 
@@ -229,12 +229,12 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   /** Returns whether the local schema is valid for reads at `ts`. */
-  covers(ts: Ts): boolean {
+  leaseCovers(ts: Ts): boolean {
     return !this.#registration.isLost && ts <= this.#registration.allowedUntil;
   }
 
   /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
-  isRunning(): boolean {
+  isLeaseValid(): boolean {
     return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs;
   }
 
@@ -242,9 +242,9 @@ export class SchemaSync implements ClusterWideLocks {
    * Extends the lease past `ts`, or rejects with 'unavailable'. After an eviction, it registers again and loads the
    * current schema.
    */
-  async extend(ts: Ts): Promise<void> {
+  async extendLease(ts: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
-    while (!this.covers(ts)) {
+    while (!this.leaseCovers(ts)) {
       if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       await this.#poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
@@ -330,14 +330,14 @@ export class SchemaSync implements ClusterWideLocks {
     }
   }
 
-  async announce(lock: LockRecord): Promise<void> {
+  async publishLock(lock: LockRecord): Promise<void> {
     this.#locks = [...this.#locks, lock];
     await inTransaction(this.#storage, (transaction) => transaction.put(lastDdlLockKey, Buffer.from(lock.name)));
     await this.#poll();
   }
 
   /** Withdraws a lock. If the other gateways cannot be notified now, a later poll does it. */
-  async withdraw(name: string): Promise<void> {
+  async withdrawLock(name: string): Promise<void> {
     const left = this.#locks.filter((lock) => lock.name !== name);
     this.#locks = left.length === 0 ? NO_LOCKS : left;
     if (this.#isClosed) return;
@@ -368,14 +368,14 @@ export class SchemaSync implements ClusterWideLocks {
    * Resolves when every gateway has loaded `version` or later and has no open transaction that wrote the table under an
    * older version. `keepWaiting` is called periodically and can abort the wait by throwing.
    */
-  untilWritten(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+  untilOldWritersEnd(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const isDone = ({ schemaVersion, olderWrites }: GatewayRecord): boolean =>
       schemaVersion >= version && (olderWrites?.[tableId] ?? version) >= version;
     return this.#waitForOtherGateways(isDone, Number.POSITIVE_INFINITY, keepWaiting);
   }
 
   /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
-  published(version: number): Promise<void> {
+  untilVersionLoaded(version: number): Promise<void> {
     this.#pollQuickly();
     this.#storage.notices?.publish('schema');
     return this.#waitForOtherGateways(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
@@ -414,7 +414,7 @@ export class SchemaSync implements ClusterWideLocks {
 
   async #extendLeaseForCommit(registration: GatewayRegistration, commitTs: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
-    while (!registration.allows(commitTs)) {
+    while (!registration.allowsCommitAt(commitTs)) {
       if (this.#isClosed) throw locksLostError();
       if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       await this.#poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
@@ -447,7 +447,7 @@ export class SchemaSync implements ClusterWideLocks {
     for (const { gatewayId, claimId, tableId } of records.claims)
       if (gatewayId === this.gatewayId && !this.#ownDdlLockIds.has(claimId))
         await this.#releaseDdlLock([tableId], claimId);
-    this.rpc.receive(records.questions);
+    this.rpc.handleRequests(records.questions);
     await this.#removeExpired(ts, records);
     const isLow = physicalMsOf(ts) > this.#leaseRenewalTimeMs(own.leaseUntil);
     if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renewLease();
@@ -508,7 +508,7 @@ export class SchemaSync implements ClusterWideLocks {
 
   #takeOverRegistration(former: GatewayRegistration, records: SchemaRecords): void {
     for (const lost of this.#leaseLostListeners) if (lost()) former.outcome ??= locksLostError();
-    const hasOlderWrites = Object.keys(this.#requireCatalog().metadataLocks.olderWrites()).length > 0;
+    const hasOlderWrites = Object.keys(this.#requireCatalog().metadataLocks.staleSchemaVersionsByTable()).length > 0;
     former.outcome ??= former.whyCannotContinue(records, hasOlderWrites) ?? this.#registration;
     const { outcome } = former;
     const next = outcome instanceof GatewayRegistration ? 'continue' : `fail: ${outcome.message}`;
@@ -550,7 +550,7 @@ export class SchemaSync implements ClusterWideLocks {
         this.#remoteDdlLocks.set(key, { claimId, tableId, lock: host.metadataLocks.requestExclusive(tableId, own) });
     }
     for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
-    this.#otherGatewayLocks.follow(
+    this.#otherGatewayLocks.reconcile(
       [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId),
       host,
     );
@@ -574,14 +574,17 @@ export class SchemaSync implements ClusterWideLocks {
     const claims = [...this.#remoteDdlLocks.values()];
     const granted = new Set(claims.map(({ claimId }) => claimId));
     for (const { claimId, lock } of claims) if (!lock.isGranted()) granted.delete(claimId);
-    return [...granted, ...this.#otherGatewayLocks.granted()].sort();
+    return [...granted, ...this.#otherGatewayLocks.grantedLockNames()].sort();
   }
 
   #isRecordStale(): boolean {
     const written = this.#ownRecord;
     if (written === undefined || written.schemaVersion !== this.#requireCatalog().snapshot().version) return true;
     if ((written.locks ?? NO_LOCKS) !== this.#locks || written.accountsVersion !== this.#accountsVersion) return true;
-    if (JSON.stringify(written.olderWrites) !== JSON.stringify(this.#requireCatalog().metadataLocks.olderWrites()))
+    if (
+      JSON.stringify(written.olderWrites) !==
+      JSON.stringify(this.#requireCatalog().metadataLocks.staleSchemaVersionsByTable())
+    )
       return true;
     return written.acknowledged.join() !== this.#acknowledgedLockIds().join();
   }
@@ -599,7 +602,7 @@ export class SchemaSync implements ClusterWideLocks {
       acknowledged: this.#acknowledgedLockIds(),
       featureVersion: NEWEST_FEATURE_VERSION,
       holdsUpgrade: this.holdsUpgrade ? true : undefined,
-      olderWrites: this.#requireCatalog().metadataLocks.olderWrites(),
+      olderWrites: this.#requireCatalog().metadataLocks.staleSchemaVersionsByTable(),
       locks: this.#locks === NO_LOCKS ? undefined : this.#locks,
     };
   }
@@ -725,7 +728,7 @@ export class SchemaSync implements ClusterWideLocks {
     const ts = await this.#storage.currentTs();
     const reader = this.#storage.snapshot(ts);
     const records = await readSchemaRecords(reader);
-    await this.features.follow(reader, records.gateways.values());
+    await this.features.refresh(reader, records.gateways.values());
     return { ts, records };
   }
 

@@ -74,7 +74,7 @@ export class ServerLocks {
   }
 
   /** Runs DDL or an account change. Rejects with 1205 if it cannot start in time. */
-  async define<T>(wait: LockWaitOptions, change: () => Promise<T>): Promise<T> {
+  async runDdl<T>(wait: LockWaitOptions, change: () => Promise<T>): Promise<T> {
     const { own } = wait;
     const isBlockedBy = (mode: ServerLockMode): boolean => {
       const locks = this.#locks[mode];
@@ -97,7 +97,7 @@ export class ServerLocks {
   }
 
   /** Requests a lock. The lock, or the pending request, lasts until `release`. */
-  claim(mode: ServerLockMode, holder: string): ExclusiveLockRequest {
+  requestLock(mode: ServerLockMode, holder: string): ExclusiveLockRequest {
     const locks = this.#locks[mode];
     locks.add(holder);
     this.#wakeWaiters();

@@ -48,7 +48,7 @@ export class TableStatistics {
     this.#addRowCounts(tableId, difference, Math.abs(difference));
   }
 
-  updated(tableId: number, rows: number): void {
+  recordUpdatedRows(tableId: number, rows: number): void {
     this.#addRowCounts(tableId, 0, rows);
   }
 

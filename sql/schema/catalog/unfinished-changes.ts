@@ -61,7 +61,7 @@ export class UnfinishedChanges {
     ]);
     for (const id of ids) {
       if (this.#cleanupTask.isClosed) return;
-      await this.#catalog.withExclusiveTableLocks([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
+      await this.#catalog.withExclusiveTableLocks([id], { timeoutMs: LOCK_WAIT_MS }, () => this.cleanUpTable(id));
     }
   }
 
@@ -72,10 +72,10 @@ export class UnfinishedChanges {
   }
 
   /** Cleans up one table. The caller must hold it exclusively. */
-  async settle(tableId: number): Promise<void> {
+  async cleanUpTable(tableId: number): Promise<void> {
     if (!(await this.needsCleanup(tableId))) return;
     const copies = (await this.#readUnfinishedCopies()).filter((copy) => copy.of === tableId);
-    await this.#catalog.change((schema) => {
+    await this.#catalog.changeSchema((schema) => {
       for (const { id } of copies) {
         endTableCopy(schema, id);
         schema.discardRange(tableRange(id));
@@ -92,7 +92,7 @@ export class UnfinishedChanges {
     const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
     // Where it is safe, the rows go first, because the change may have failed on a full disk.
     const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#catalog.storage, ids.map(rangeOf)));
-    await this.#catalog.change(async (schema) => {
+    await this.#catalog.changeSchema(async (schema) => {
       const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
       for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
         endTableCopy(schema, id);

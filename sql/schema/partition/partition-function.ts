@@ -84,7 +84,7 @@ export class PartitionFunction {
   }
 
   /** Returns error 1526 for a row that no partition accepts. */
-  refusal(row: Row, zone: TimeZone): SqlError {
+  noPartitionError(row: Row, zone: TimeZone): SqlError {
     const { expression } = this.partitions;
     if (expression === undefined) return sqlErrors.noPartitionForGivenValue('from column_list');
     const value = compileExpression(expression).evaluateRow(this.#inUtc(row, zone), PLAIN_EVALUATION);

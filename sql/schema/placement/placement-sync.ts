@@ -47,7 +47,7 @@ export class PlacementSync implements PlacementHook {
    * Validates a schema change before it commits. Throws 8239 for an unknown policy and 8236 for rules that PD rejects.
    * The returned function must be called after the commit.
    */
-  async follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
+  async prepareSchemaChange(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
     const { tables } = schema.touched;
     const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
     const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));

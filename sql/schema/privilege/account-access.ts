@@ -30,12 +30,12 @@ export interface SessionAccess extends StatementAccess {
   /** Checks that the session may USE the database. Throws 1044. */
   checkDatabase(database: string): void;
   /** Called on USE. It captures the privileges on the database, which then apply until the next USE. */
-  enter(database: string): void;
+  setCurrentDatabase(database: string): void;
   /**
    * Implements SET ROLE. Roles are given as user@host, and undefined means DEFAULT. Throws 3530 for a role that is not
    * granted.
    */
-  activate(roles: readonly string[] | undefined): void;
+  activateRoles(roles: readonly string[] | undefined): void;
   roleText(): string;
 }
 
@@ -80,7 +80,7 @@ export class AccountAccess implements SessionAccess, Principal {
   activeRoles(): readonly string[] {
     if (this.#roles.length === 0) return this.#roles;
     const granted = this.grantedRoles();
-    return this.#roles.filter((role) => granted.includes(role) && this.#store.named(role) !== undefined);
+    return this.#roles.filter((role) => granted.includes(role) && this.#store.getByName(role) !== undefined);
   }
 
   grantedRoles(): readonly string[] {
@@ -92,7 +92,7 @@ export class AccountAccess implements SessionAccess, Principal {
     return roleListText(this.activeRoles());
   }
 
-  activate(roles: readonly string[] | undefined): void {
+  activateRoles(roles: readonly string[] | undefined): void {
     const account = this.#store.get(this.user, this.host);
     const granted = this.grantedRoles();
     const missing = roles?.find((role) => !granted.includes(role));
@@ -100,14 +100,14 @@ export class AccountAccess implements SessionAccess, Principal {
     this.#roles = roles ?? account?.defaultRoles.filter((role) => granted.includes(role)) ?? [];
     if (account !== undefined) this.#globalPrivileges = globalPrivileges([account]);
     this.#clearCache();
-    if (this.#currentDatabase !== undefined) this.enter(this.#currentDatabase.name);
+    if (this.#currentDatabase !== undefined) this.setCurrentDatabase(this.#currentDatabase.name);
   }
 
   checkDatabase(database: string): void {
     checkPrivilege({ kind: 'presence', database }, this, this.#store);
   }
 
-  enter(database: string): void {
+  setCurrentDatabase(database: string): void {
     this.#clearCache();
     this.#currentDatabase = { name: database, privileges: this.rights.onDatabase(database) };
   }
@@ -141,7 +141,7 @@ export class AccountAccess implements SessionAccess, Principal {
     return this.#rights;
   }
 
-  inDatabase(database: string): Privileges {
+  databasePrivileges(database: string): Privileges {
     return this.#currentDatabase?.name === database
       ? this.#currentDatabase.privileges
       : this.rights.onDatabase(database);
@@ -149,13 +149,13 @@ export class AccountAccess implements SessionAccess, Principal {
 
   // ---- StatementAccess ------------------------------------------------------------------------------------------------
 
-  holdsGlobally(...anyOf: readonly string[]): boolean {
+  hasGlobalPrivilege(...anyOf: readonly string[]): boolean {
     const { global } = this.rights;
     return anyOf.some((name) => global.has(name));
   }
 
   hasDatabasePrivilege(database: string, privilege: string): boolean {
-    return this.rights.global.has(privilege) || this.inDatabase(database).has(privilege);
+    return this.rights.global.has(privilege) || this.databasePrivileges(database).has(privilege);
   }
 
   holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
@@ -168,7 +168,7 @@ export class AccountAccess implements SessionAccess, Principal {
     return (
       rights.global.has('SHOW DATABASES') ||
       rights.holdsOnDatabases() ||
-      this.inDatabase(database).size > 0 ||
+      this.databasePrivileges(database).size > 0 ||
       rights.hasAnyInDatabase(database)
     );
   }
@@ -177,17 +177,17 @@ export class AccountAccess implements SessionAccess, Principal {
     return (
       isInformationSchema(database) ||
       isReadableByAll(database, table) ||
-      this.rights.hasAnyOnTable({ database, table, inDatabase: this.inDatabase(database) })
+      this.rights.hasAnyOnTable({ database, table, inDatabase: this.databasePrivileges(database) })
     );
   }
 
   tablePrivileges(database: string, table: string): Privileges {
-    return this.rights.onWholeTable({ database, table, inDatabase: this.inDatabase(database) });
+    return this.rights.onWholeTable({ database, table, inDatabase: this.databasePrivileges(database) });
   }
 
   columnPrivileges(database: string, table: string, column: string): readonly string[] {
     if (isInformationSchema(database) || isReadableByAll(database, table)) return ['SELECT'];
-    return this.rights.columnPrivileges(column, { database, table, inDatabase: this.inDatabase(database) });
+    return this.rights.columnPrivileges(column, { database, table, inDatabase: this.databasePrivileges(database) });
   }
 }
 
@@ -198,13 +198,13 @@ export const INTERNAL_ACCOUNT = 'root@localhost';
 export const fullAccess: SessionAccess = {
   account: undefined,
   checkDatabase: () => undefined,
-  enter: () => undefined,
-  activate: () => undefined,
+  setCurrentDatabase: () => undefined,
+  activateRoles: () => undefined,
   activeRoles: () => [],
   grantedRoles: () => [],
   roleText: () => 'NONE',
   check: () => undefined,
-  holdsGlobally: () => true,
+  hasGlobalPrivilege: () => true,
   hasDatabasePrivilege: () => true,
   holdsOnRoutine: () => true,
   seesDatabase: () => true,

@@ -234,7 +234,7 @@ export class AccountStore {
   }
 
   /** The account `user@host`. */
-  named(name: string): Account | undefined {
+  getByName(name: string): Account | undefined {
     return this.#accounts.get(name);
   }
 

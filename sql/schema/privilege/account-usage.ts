@@ -45,7 +45,7 @@ export class AccountUsage {
   }
 
   /** Records a login attempt. Throws 3955 if this or earlier failures have blocked the account. */
-  tried({ user, host, policy, unlocking }: Account, isRight: boolean): void {
+  recordLoginAttempt({ user, host, policy, unlocking }: Account, isRight: boolean): void {
     const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
     if (failedAttempts === 0 || lockDays === 0) return;
     const name = accountName(user, host);
@@ -70,7 +70,7 @@ export class AccountUsage {
   }
 
   /** Counts one use of an hourly resource. Throws 1226 if the limit for this hour is reached. */
-  use({ user, host, limits }: Account, what: HourlyLimit): void {
+  chargeHourlyLimit({ user, host, limits }: Account, what: HourlyLimit): void {
     const limit = limits?.[what] ?? 0;
     if (limit === 0) return;
     const name = accountName(user, host);

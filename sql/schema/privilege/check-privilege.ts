@@ -40,7 +40,7 @@ export interface Principal {
   /** The client's host, which errors about tables show. */
   readonly clientHost: string;
   /** Returns the database-level privileges currently in effect. */
-  inDatabase(database: string): Privileges;
+  databasePrivileges(database: string): Privileges;
 }
 
 type Check<Need> = (need: Need, holder: Principal, store: AccountStore) => void;
@@ -87,7 +87,8 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalRequi
   if (isAllOf === true) {
     if (!anyOf.every(holds)) throw sqlErrors.severalAccessDenied(anyOf.join(' and '));
   } else if (!anyOf.some(holds)) {
-    if (orOnSystem !== undefined && (holds(orOnSystem) || holder.inDatabase(SYSTEM_DATABASE).has(orOnSystem))) return;
+    if (orOnSystem !== undefined && (holds(orOnSystem) || holder.databasePrivileges(SYSTEM_DATABASE).has(orOnSystem)))
+      return;
     if (isForXa === true) throw sqlErrors.xaerRmerr();
     throw sqlErrors.specificAccessDenied(named ?? privilegeAlternativesText(anyOf));
   }
@@ -116,7 +117,7 @@ function accessDenied({ user, host, clientHost }: Principal, store: AccountStore
 }
 
 function checkDatabase({ database, privileges, isPattern }: DatabaseRequirement, holder: Principal): void {
-  const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.inDatabase(database);
+  const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.databasePrivileges(database);
   const holds = (name: string): boolean => inDatabase.has(name) || holder.rights.global.has(name);
   if (isInformationSchema(database) || !privileges.every(holds)) {
     throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
@@ -141,7 +142,7 @@ function checkTable(need: TableRequirement, holder: Principal): void {
     return;
   }
   if (onlyReads && isReadableByAll(database, table)) return;
-  const where = { database, table, inDatabase: holder.inDatabase(database) };
+  const where = { database, table, inDatabase: holder.databasePrivileges(database) };
   const missing = rights.missingOnTable(privileges, where, need.isOnWhole !== true);
   if (need.orAnythingOnTable === true && rights.onTable(database, table) !== undefined) return;
   if (missing.length === 0 || (anyOfFor !== undefined && missing.length < privileges.length)) return;
@@ -155,7 +156,7 @@ function checkTable(need: TableRequirement, holder: Principal): void {
 
 function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnRequirement, holder: Principal): void {
   if (isInformationSchema(database) || (privilege === 'SELECT' && isReadableByAll(database, table))) return;
-  const where = { database, table, inDatabase: holder.inDatabase(database) };
+  const where = { database, table, inDatabase: holder.databasePrivileges(database) };
   if (holder.rights.missingOnTable([privilege], where, false).length === 0) return;
   const granted = holder.rights.onTable(database, table)?.columns.get(privilege);
   const names = [...columns];
@@ -170,7 +171,7 @@ export function hasRoutinePrivilege(
   { type, database, name }: RoutineName,
   privilege: string,
 ): boolean {
-  if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return true;
+  if (holder.rights.global.has(privilege) || holder.databasePrivileges(database).has(privilege)) return true;
   return holder.rights.onTable(database, routineObjectName(type, name))?.privileges.has(privilege) === true;
 }
 
@@ -189,7 +190,7 @@ function checkRoutine(need: RoutineRequirement, holder: Principal): void {
 
 /** An account with SYSTEM_USER is changed only by others that have it. */
 function checkSystemUser(account: string | undefined, { rights }: Principal, store: AccountStore): void {
-  const target = account === undefined ? undefined : store.named(account);
+  const target = account === undefined ? undefined : store.getByName(account);
   if (target === undefined || rights.global.has('SYSTEM_USER')) return;
   if (globalPrivileges([target]).has('SYSTEM_USER')) throw sqlErrors.specificAccessDenied('SYSTEM_USER');
 }
@@ -202,7 +203,7 @@ function checkAccount(
   const isOwn = account === undefined || account === accountName(holder.user, holder.host);
   if (isOwn && mayBeOwn) return;
   checkGlobal({ kind: 'global', anyOf, orOnSystem }, holder);
-  if (ifUnlocked !== undefined && (account === undefined || store.named(account)?.locked === false)) {
+  if (ifUnlocked !== undefined && (account === undefined || store.getByName(account)?.locked === false)) {
     checkGlobal({ kind: 'global', anyOf: [ifUnlocked] }, holder);
   }
   if (!isOwn) checkSystemUser(account, holder, store);
@@ -214,7 +215,7 @@ function checkDefiner({ account }: DefinerRequirement, holder: Principal, store:
     { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
     holder,
   );
-  if (store.named(account) === undefined && !holder.rights.global.has('SET_USER_ID'))
+  if (store.getByName(account) === undefined && !holder.rights.global.has('SET_USER_ID'))
     checkGlobal({ kind: 'global', anyOf: ['SUPER', 'ALLOW_NONEXISTENT_DEFINER'] }, holder);
   checkSystemUser(account, holder, store);
 }
@@ -261,7 +262,7 @@ function checkExplainOfView({ database, view, needs }: ViewRequirement, holder: 
 const NO_SUCH_DEFINER = 1449;
 
 function definerOf(definer: string, invoker: Principal, store: AccountStore): Principal {
-  const account = store.named(definer);
+  const account = store.getByName(definer);
   if (account === undefined) {
     const { global } = invoker.rights;
     if (!global.has('SUPER') && !global.has('SET_USER_ID')) {
@@ -281,5 +282,5 @@ function principalFor(account: Account, store: AccountStore): Principal {
   );
   const rights = new EffectivePrivileges({ own: [account], roles });
   const { user, host } = account;
-  return { rights, user, host, clientHost: host, inDatabase: (database) => rights.onDatabase(database) };
+  return { rights, user, host, clientHost: host, databasePrivileges: (database) => rights.onDatabase(database) };
 }

@@ -29,7 +29,7 @@ export function definerPrivileges(program: ProgramInfo, table: string | undefine
 
 /** Whether the account may read the body of a routine. */
 export function mayReadRoutineBody(access: StatementAccess, { definer }: ProgramInfo): boolean {
-  return definer === access.account || access.holdsGlobally('SELECT', 'SHOW_ROUTINE');
+  return definer === access.account || access.hasGlobalPrivilege('SELECT', 'SHOW_ROUTINE');
 }
 
 /** Whether the account may know that a routine exists. */

@@ -23,7 +23,7 @@ export function requiredPrivileges(
   catalog: CatalogSnapshot,
 ): readonly PrivilegeRequirement[] {
   const needs = statementPrivileges(statement, database).filter((need) => !isWaivedForTemporaryTable(need, catalog));
-  return [...needs, ...catalogPrivileges(statement, database, catalog.stored)];
+  return [...needs, ...catalogPrivileges(statement, database, catalog.withoutTemporaryTables)];
 }
 
 function isWaivedForTemporaryTable(need: PrivilegeRequirement, catalog: CatalogSnapshot): boolean {

@@ -49,7 +49,7 @@ export function withInherited(store: AccountStore, roles: readonly string[]): re
   const reached = new Map<string, Account>();
   const pending = [...roles];
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
-    const account = reached.has(name) ? undefined : store.named(name);
+    const account = reached.has(name) ? undefined : store.getByName(name);
     if (account === undefined) continue;
     reached.set(name, account);
     for (const { role } of account.roles) pending.push(role);

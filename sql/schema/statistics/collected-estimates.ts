@@ -206,7 +206,7 @@ class CollectedColumnEstimates implements ColumnEstimates {
 
   rowsIn(values: readonly Expression[]): number {
     const rows = this.#rowsIn(values);
-    if (this.#isSkewed()) this.#planValues.remember(values, rows, () => this.#rowsIn(values));
+    if (this.#isSkewed()) this.#planValues.recordEstimate(values, rows, () => this.#rowsIn(values));
     return rows;
   }
 
@@ -229,7 +229,7 @@ class CollectedColumnEstimates implements ColumnEstimates {
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
     const rows = this.#rowsBetween(low, high);
     const values = [low, high].flatMap((bound) => (bound === undefined ? [] : [bound.value]));
-    this.#planValues.remember(values, rows, () => this.#rowsBetween(low, high));
+    this.#planValues.recordEstimate(values, rows, () => this.#rowsBetween(low, high));
     return rows;
   }
 
@@ -247,7 +247,7 @@ class CollectedColumnEstimates implements ColumnEstimates {
 
   rowsLike(pattern: Expression): number {
     const rows = this.#rowsLike(pattern);
-    this.#planValues.remember([pattern], rows, () => this.#rowsLike(pattern));
+    this.#planValues.recordEstimate([pattern], rows, () => this.#rowsLike(pattern));
     return rows;
   }
 

@@ -94,7 +94,7 @@ export class StatementPlanValues implements PlanTimeValues {
     return this.#hasParameters && expression.index < this.#evaluation.parameters.length;
   }
 
-  remember(values: readonly Expression[], rows: number, again: () => number): void {
+  recordEstimate(values: readonly Expression[], rows: number, again: () => number): void {
     const about = values.find((value) => hasParameter(value) && this.#isKnownAtPlanTime(value));
     if (about === undefined) return;
     if (this.#recordedEstimates.size < MAX_RECORDED_ESTIMATES || this.#recordedEstimates.has(about))
@@ -119,7 +119,7 @@ export class StatementPlanValues implements PlanTimeValues {
   }
 
   /** Returns true if the plan also suits these parameter values and the current state of the tables. */
-  fits(parameters: readonly Datum[]): boolean {
+  isPlanReusableFor(parameters: readonly Datum[]): boolean {
     if (this.isOutdated()) return false;
     if (this.#recordedEstimates.size === 0 && this.#parameterConditionIsFalse.size === 0) return true;
     this.#evaluation.parameters = parameters;

@@ -176,9 +176,9 @@ export class StatisticsManager {
   }
 
   /** Returns the estimates for a table. `known` provides the values of the statement's expressions. */
-  figures(table: TableInfo, known: PlanTimeValues = constantPlanValues): TableEstimates {
+  estimatesOf(table: TableInfo, known: PlanTimeValues = constantPlanValues): TableEstimates {
     const rows = this.#options.catalog.statistics.rows(table.id);
-    const collected = this.collected(table);
+    const collected = this.collectedStatistics(table);
     if (collected === undefined) return new DefaultEstimates(rows ?? DEFAULT_ROW_COUNT, known);
     return new CollectedEstimates(table, collected, rows ?? collected.rows, known);
   }
@@ -192,7 +192,7 @@ export class StatisticsManager {
   }
 
   /** Returns undefined if nothing was collected, or if the statistics are still loading from a remote store. */
-  collected(table: TableInfo): CollectedTable | undefined {
+  collectedStatistics(table: TableInfo): CollectedTable | undefined {
     const identity = stableTableId(table);
     this.#lookForNewIndexes(table);
     if (!this.#lastCollections.has(identity)) return undefined;
@@ -281,7 +281,7 @@ export class StatisticsManager {
   }
 
   async #loadStatistics(table: TableInfo): Promise<CollectedTable | undefined> {
-    const known = this.collected(table);
+    const known = this.collectedStatistics(table);
     const identity = stableTableId(table);
     if (known !== undefined || !this.#lastCollections.has(identity)) return known;
     return this.#cacheStatistics(table, await this.#options.catalog.storage.getLatest(tableStatisticsKey(identity)));
@@ -528,7 +528,7 @@ export class StatisticsManager {
     const isUncommitted =
       before > rows * UNCOMMITTED_ROWS_FRACTION &&
       nowSeconds - since < MAX_UNCOMMITTED_WAIT_SECONDS &&
-      writers.some((writer) => catalog.metadataLocks.holds(writer, tableId));
+      writers.some((writer) => catalog.metadataLocks.holdsSharedLock(writer, tableId));
     const isFilling = isGrowing || isUncommitted;
     if (isFilling) this.#bulkLoadStartTimes.set(tableId, since);
     else this.#bulkLoadStartTimes.delete(tableId);

@@ -74,14 +74,14 @@ export interface PlanTimeValues {
   /** Returns undefined if the value is known only at execution. */
   valueOf(expression: Expression): Datum | undefined;
   /** Records an estimate that depends on `values`. `again` recomputes it for later parameter values. */
-  remember(values: readonly Expression[], rows: number, again: () => number): void;
+  recordEstimate(values: readonly Expression[], rows: number, again: () => number): void;
   /** Returns true if the condition is false or NULL. The plan is then reused only for values with the same result. */
   isFalse(condition: Expression): boolean;
 }
 
 export const constantPlanValues: PlanTimeValues = {
   valueOf: (expression) => (expression.kind === 'constant' ? expression.value : undefined),
-  remember: () => undefined,
+  recordEstimate: () => undefined,
   isFalse: (condition) => condition.kind === 'constant' && !condition.value,
 };
 
@@ -90,6 +90,6 @@ export function sumOfLimitValues(known: PlanTimeValues, values: readonly Express
   const sum = (): number => values.reduce((rows, value) => rows + Number(known.valueOf(value)), 0);
   const rows = sum();
   if (!(rows >= 0)) return undefined;
-  known.remember(values, rows, sum);
+  known.recordEstimate(values, rows, sum);
   return rows;
 }

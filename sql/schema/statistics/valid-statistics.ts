@@ -21,27 +21,27 @@ class Validator {
   wasRepaired = false;
 
   /** Returns `figure` if it is a number from 0 to `max`, otherwise `fallback`. */
-  amount(figure: unknown, fallback: number, max = MAX_STATISTIC_VALUE): number {
+  validNumber(figure: unknown, fallback: number, max = MAX_STATISTIC_VALUE): number {
     if (typeof figure === 'number' && figure >= 0 && figure <= max) return figure;
     this.wasRepaired = true;
     return fallback;
   }
 
   rows(figure: unknown, fallback: number): number {
-    return this.amount(Number.isInteger(figure) ? figure : undefined, fallback);
+    return this.validNumber(Number.isInteger(figure) ? figure : undefined, fallback);
   }
 
-  share(figure: unknown): number {
-    return this.amount(figure, 0, 1);
+  validFraction(figure: unknown): number {
+    return this.validNumber(figure, 0, 1);
   }
 
   distribution({ distinct, nullShare, frequent, bounds, spread }: Distribution): Distribution {
     return {
-      distinct: this.amount(distinct, frequent.length + new Set(bounds).size),
-      nullShare: this.share(nullShare),
-      frequent: frequent.map(({ key, share }) => ({ key, share: this.share(share) })),
+      distinct: this.validNumber(distinct, frequent.length + new Set(bounds).size),
+      nullShare: this.validFraction(nullShare),
+      frequent: frequent.map(({ key, share }) => ({ key, share: this.validFraction(share) })),
       bounds,
-      spread: spread.map((share) => this.share(share)),
+      spread: spread.map((share) => this.validFraction(share)),
     };
   }
 }
@@ -54,14 +54,14 @@ export function validateTableStatistics(table: CollectedTable): Validated<Collec
     ([id, column]) => [id, { ...column, distribution: check.distribution(column.distribution) }] as const,
   );
   const indexes = [...table.indexes].map(([id, index]) => {
-    const distinct = index.distinct.map((count) => check.amount(count, rows));
-    return [id, { ...index, distinct, entryBytes: check.amount(index.entryBytes, 0) }] as const;
+    const distinct = index.distinct.map((count) => check.validNumber(count, rows));
+    return [id, { ...index, distinct, entryBytes: check.validNumber(index.entryBytes, 0) }] as const;
   });
   const value: CollectedTable = {
     rows,
     sampledRows,
-    rowBytes: check.amount(table.rowBytes, 0),
-    atSeconds: check.amount(table.atSeconds, 0),
+    rowBytes: check.validNumber(table.rowBytes, 0),
+    atSeconds: check.validNumber(table.atSeconds, 0),
     columns: new Map(columns),
     indexes: new Map(indexes),
   };
@@ -81,16 +81,16 @@ export function validateCount(count: TableRowCount): Validated<TableRowCount> {
     const rows = check.rows(summary.rows, sampledRows);
     const indexes = Object.entries(summary.indexes).map(([id, { distinct, entryBytes }]) => [
       id,
-      { distinct: distinct.map((one) => check.amount(one, rows)), entryBytes: check.amount(entryBytes, 0) },
+      { distinct: distinct.map((one) => check.validNumber(one, rows)), entryBytes: check.validNumber(entryBytes, 0) },
     ]);
-    const rowBytes = check.amount(summary.rowBytes, 0);
+    const rowBytes = check.validNumber(summary.rowBytes, 0);
     summary = { ...summary, rows, sampledRows, rowBytes, indexes: Object.fromEntries(indexes) };
   }
   const value: TableRowCount = {
     ...count,
     rows: hasValidRows ? count.rows : undefined,
     changed: hasValidChanges ? count.changed : 0,
-    collected: check.amount(count.collected, 0),
+    collected: check.validNumber(count.collected, 0),
     summary,
   };
   return { value, wasRepaired: check.wasRepaired || !hasValidRows || !hasValidChanges };

@@ -143,7 +143,7 @@ export class ForeignKeys {
 
   async #hasParent(session: WriteSession, { table, offsets, wanted }: RowKey): Promise<boolean> {
     const search = { table, offsets, wanted, limit: 1, needsRows: false, locksGaps: false };
-    const { hasSharedLocks, sharesParents, locksGaps } = session.locks;
+    const { hasSharedLocks, canShareLockParents: sharesParents, locksGaps } = session.locks;
     if (sharesParents && !hasSharedLocks) {
       if (await requireParent(session, search)) return true;
     } else if ((await findRows(session, search, session.forUpdateTs)).length > 0) return true;
@@ -257,7 +257,7 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
   const { table, limit, locksGaps } = search;
   const { locks } = session;
   const needsRows = search.needsRows || !locks.hasSharedLocks;
-  locks.advance(ts);
+  locks.advanceReadView(ts);
   const mode = needsRows ? 'exclusive' : 'shared';
   const reader = new LockingReader(locks, { mode, isCheck: true, locksGaps, onlyWaits: !locks.hasSharedLocks });
   const codec = tableCodec(table);

@@ -118,7 +118,7 @@ export async function lockNewRows(
       const value = values.get(key);
       const written = transaction.buffered(key);
       if (value === undefined || written === null) isCertain = false;
-      else if (!locks.sharesParents) exclusive.add(key);
+      else if (!locks.canShareLockParents) exclusive.add(key);
       else if (isCertain) shared.set(key, value);
     }
     if (!isReady && exclusive.size > 0) {
@@ -168,7 +168,7 @@ export async function lockChildRows(
 ): Promise<number> {
   const { locks, lockedSince } = session;
   if (!locks.hasSharedLocks || lockedSince === undefined || locks.first.reader.prefetcher?.hasRanges !== true) return 0;
-  locks.advance(lockedSince);
+  locks.advanceReadView(lockedSince);
   const { ts } = locks.latest;
   const reader = new LockingReader(locks, { mode: 'exclusive', isCheck: true, locksGaps: true });
   const searches: ChildRowSearch[] = [];

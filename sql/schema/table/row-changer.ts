@@ -141,11 +141,11 @@ export class RowChanger {
    * Computes generated columns and evaluates checks. `rowNumber` counts the statement's rows from 1. Throws error 3819,
    * or RowSkipped under IGNORE.
    */
-  complete(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
+  computeGeneratedAndCheck(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
     finishRow(this.rules, values, session.evaluation, rowNumber);
   }
 
-  /** Computes the generated columns for BEFORE triggers to see. `complete` computes them again afterwards. */
+  /** Computes the generated columns for BEFORE triggers to see. `computeGeneratedAndCheck` computes them again afterwards. */
   previewGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
     previewGeneratedColumns(this.table, this.rules, values, session.evaluation, rowNumber);
   }
@@ -160,7 +160,7 @@ export class RowChanger {
 
   /** Inserts a complete row. Throws errors 1062 and 1452. */
   insert(session: WriteSession, row: NewRow): ValueOrPromise<void> {
-    const claimed = this.writer.claim(session, row);
+    const claimed = this.writer.lockUniqueKeys(session, row);
     return isPromise(claimed) ? claimed.then(() => this.insertLocked(session, row)) : this.insertLocked(session, row);
   }
 
@@ -218,7 +218,7 @@ export class RowChanger {
 
   #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
     if (isSameRow(row.values, values)) return false;
-    this.complete(session, values, rowNumber);
+    this.computeGeneratedAndCheck(session, values, rowNumber);
     const handle = this.handleAfterUpdate(session, row, values);
     if (isPromise(handle)) return handle.then((moved) => this.overwrite(session, row, { handle: moved, values }));
     return this.overwrite(session, row, { handle, values });
@@ -249,7 +249,7 @@ export class RowChanger {
   /** Like `update`, for values that are complete and checked. It fires no triggers and returns true. */
   overwrite(session: WriteSession, row: StoredRow, after: StoredRow): ValueOrPromise<boolean> {
     const { values } = after;
-    this.#relatedChangers.homeOf(this.table).statistics.updated(this.table.id, 1);
+    this.#relatedChangers.homeOf(this.table).statistics.recordUpdatedRows(this.table.id, 1);
     const replaced = this.#replace(session, after, firstCascadeStep(this.table, row, values));
     if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
     return chain(replaced, () => chain(this.#advanceAutoIncrement(row.values, values), () => true));
@@ -262,8 +262,8 @@ export class RowChanger {
     const id = after[autoIncrement.offset] ?? null;
     if (id === null || id === before[autoIncrement.offset]) return;
     const { ids } = this.#relatedChangers.homeOf(this.table);
-    return chain(ids.release(this.#autoIncrementKey, idAsBigInt(before[autoIncrement.offset] ?? 0)), () =>
-      ids.follow(this.table, counterValueOfId(autoIncrement, idAsBigInt(id))),
+    return chain(ids.recordDeletedId(this.#autoIncrementKey, idAsBigInt(before[autoIncrement.offset] ?? 0)), () =>
+      ids.advancePast(this.table, counterValueOfId(autoIncrement, idAsBigInt(id))),
     );
   }
 
@@ -276,7 +276,9 @@ export class RowChanger {
       const id = values[autoIncrement.offset] as number | bigint | null;
       if (id !== null && id > largest) largest = id;
     }
-    const released = this.#relatedChangers.homeOf(this.table).ids.release(this.#autoIncrementKey, idAsBigInt(largest));
+    const released = this.#relatedChangers
+      .homeOf(this.table)
+      .ids.recordDeletedId(this.#autoIncrementKey, idAsBigInt(largest));
     return chain(released, () => this.writer.remove(session, rows));
   }
 
@@ -413,7 +415,7 @@ export class RowChanger {
   /** Applies a parent's change (`cause`) to a row of this table. */
   async #cascadeToChild(session: WriteSession, key: ChildKey, found: StoredRow, cause: CascadeStep): Promise<void> {
     // The cascades of a sibling row may already have changed or deleted this row.
-    const row = this.writer.current(session, found);
+    const row = this.writer.currentRow(session, found);
     if (row === undefined) return;
     const { foreignKey } = key;
     const depth = cause.depth + 1;
@@ -434,7 +436,7 @@ export class RowChanger {
     });
     for (const { offset, value } of dependentGeneratedColumns(this.table, this.rules, key.own))
       after[offset] = value(after, session.evaluation, 1);
-    statistics.updated(this.table.id, 1);
+    statistics.recordUpdatedRows(this.table.id, 1);
     const changed = { handle: await this.handleAfterUpdate(session, row, after), values: after };
     await this.#replace(session, changed, { table: this.table, row, after, foreignKey, cause, depth, order });
   }

@@ -35,7 +35,7 @@ export interface StatementLocksOptions {
   readonly readsMore: boolean;
   /** The statement reads one key and its locks end with it, so a lock on a missing key would protect nothing. */
   readonly skipsMissingKey?: boolean;
-  /** `forUpdateTs` is older than the statement, which has to call `refresh` before it reads from a view. */
+  /** `forUpdateTs` is older than the statement, which has to call `refreshForUpdateTs` before it reads from a view. */
   readonly isStale?: boolean;
 }
 
@@ -93,7 +93,7 @@ export class StatementLocks {
   }
 
   /** Foreign key checks need not lock a parent exclusively. On TiKV, the commit then checks that it still exists. */
-  get sharesParents(): boolean {
+  get canShareLockParents(): boolean {
     return this.hasSharedLocks || (this.protectsRanges && this.transaction.references?.acceptsParents === true);
   }
 
@@ -103,12 +103,12 @@ export class StatementLocks {
   }
 
   /** Makes `latest` at least as new as `ts`. */
-  advance(ts: Ts): void {
+  advanceReadView(ts: Ts): void {
     if (ts > this.latest.ts) this.latest = { ts, reader: this.transaction.currentReader(ts) };
   }
 
   /** Replaces a stale `forUpdateTs` with the statement's own. */
-  refresh(): ValueOrPromise<void> {
+  refreshForUpdateTs(): ValueOrPromise<void> {
     if (!this.isStale) return undefined;
     return chain(this.advanceToNow(), () => {
       this.isStale = false;
@@ -118,7 +118,7 @@ export class StatementLocks {
   }
 
   advanceToNow(): ValueOrPromise<void> {
-    return chain(this.#statementTransaction.freshTs?.() ?? this.forUpdateTs, (ts) => this.advance(ts));
+    return chain(this.#statementTransaction.freshTs?.() ?? this.forUpdateTs, (ts) => this.advanceReadView(ts));
   }
 
   /** Call it before reading a range at `readTs` of which `lockRanges` will be asked for parts. */
@@ -145,7 +145,7 @@ export class StatementLocks {
       reportsChanges: instant?.reportsChanges,
     };
     return chain(ranges?.lock(locks, options), (changedTs) => {
-      if (changedTs !== undefined) this.advance(changedTs);
+      if (changedTs !== undefined) this.advanceReadView(changedTs);
       return changedTs === undefined;
     });
   }
@@ -156,7 +156,7 @@ export class StatementLocks {
    */
   async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
     try {
-      return await this.first.reader.prefetcher?.keys(keys, MAX_PREFETCH_BYTES);
+      return await this.first.reader.prefetcher?.prefetchKeys(keys, MAX_PREFETCH_BYTES);
     } catch (error) {
       if (error instanceof BatchTooLargeError) return undefined;
       throw error;

@@ -167,7 +167,7 @@ class PartitionedTableCodec extends TableCodec {
   /** Throws 1526. */
   override handle(row: readonly Datum[], rowId: number | bigint, zone: TimeZone): Handle {
     const id = this.#encodedPartitionIds[this.#partitionFunction.leafOf(row, zone)];
-    if (id === undefined) throw this.#partitionFunction.refusal(row, zone);
+    if (id === undefined) throw this.#partitionFunction.noPartitionError(row, zone);
     return super.handle(row, rowId, zone) + id;
   }
 

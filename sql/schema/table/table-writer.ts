@@ -117,7 +117,7 @@ export class TableWriter {
   }
 
   /** Locks the unique keys of the row. Throws 1062 when one is taken. */
-  claim(session: WriteSession, row: NewRow): ValueOrPromise<void> {
+  lockUniqueKeys(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     return this.#lockUniqueKeys(session, row, this.uniqueKeys(row));
   }
 
@@ -169,7 +169,7 @@ export class TableWriter {
 
   #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
     const key = this.codec.recordKey(handle);
-    session.change(key, value, order);
+    session.writeRecord(key, value, order);
     if (this.#hasNonTemporaryIndexes) session.statement.transaction.noteWrite?.(this, key);
   }
 
@@ -221,7 +221,7 @@ export class TableWriter {
   /** Updates only the FULLTEXT entries whose word or count has changed. */
   #replaceFulltextEntries(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts) {
-      if (before.handle === after.handle && !index.touches(before.values, after.values)) continue;
+      if (before.handle === after.handle && !index.hasChangedColumns(before.values, after.values)) continue;
       const gone = new Set(index.keys(before.values, before.handle, zone));
       for (const key of index.keys(after.values, after.handle, zone))
         if (!gone.delete(key)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
@@ -259,7 +259,7 @@ export class TableWriter {
    * Writes a row to a shadow table that no statement can see yet. Unique keys are checked but not locked. It is not a
    * logged row change, so it has no order number. Throws error 1062.
    */
-  async copy(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
+  async putShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
     const record = this.codec.recordKey(row.handle);
     if (!this.codec.hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
     transaction.put(record, this.codec.encodeRow(row.values, zone));
@@ -388,7 +388,7 @@ export class TableWriter {
    * Returns the row's current values, which a cascade or another target of the statement may have changed since it was
    * read. Returns undefined if it was deleted.
    */
-  current(session: WriteSession, row: StoredRow): StoredRow | undefined {
+  currentRow(session: WriteSession, row: StoredRow): StoredRow | undefined {
     const value = session.transaction.buffered(this.codec.recordKey(row.handle));
     if (value === undefined) return row;
     return value === null ? undefined : this.decode(session, row.handle, value);
@@ -434,7 +434,7 @@ export class TableWriter {
     failsIfChanged = false,
   ): ValueOrPromise<StoredRow | undefined> {
     if (record === undefined) return this.read(session, handle, failsIfChanged);
-    return this.current(session, this.decode(session, handle, record));
+    return this.currentRow(session, this.decode(session, handle, record));
   }
 
   /** Locks and reads the row at `handle`. Returns undefined if it does not exist. */
@@ -511,7 +511,7 @@ export class TableWriter {
       if (!(error instanceof TransactionError)) throw error;
       // The key is newer than the transaction. Running the whole statement again would repeat its side effects.
       if (error.kind === 'write-conflict' && session.locks.isStale)
-        return chain(session.locks.refresh(), () => this.#lockUniqueKeys(session, row, keys));
+        return chain(session.locks.refreshForUpdateTs(), () => this.#lockUniqueKeys(session, row, keys));
       if (error.kind !== 'key-exists') throw error;
       const taken = keys.find(({ key }) => key === error.key) ?? keys.find(({ key }) => open.includes(key));
       return chain(taken && shareLockDuplicate(session, taken.key), () => {

@@ -53,7 +53,7 @@ export class FulltextIndex {
     return keys;
   }
 
-  touches(before: readonly Datum[], after: readonly Datum[]): boolean {
+  hasChangedColumns(before: readonly Datum[], after: readonly Datum[]): boolean {
     return this.#columnOffsets.some((offset) => (before[offset] ?? null) !== (after[offset] ?? null));
   }
 

@@ -107,7 +107,7 @@ export class WriteSession {
   }
 
   /** Records that the statement may replace rows of a table that foreign keys reference. */
-  replaces(): void {
+  recordReplace(): void {
     const note = this.statement.changeNotes;
     if (note?.session?.tellsWrites !== true) return;
     this.#statementMetadata = { kind: 'statement', ...(this.#statementMetadata ?? note.statement), replaces: true };
@@ -186,7 +186,7 @@ export class WriteSession {
       return;
     }
     this.#binlogMetadata = this.statement.changeNotes;
-    this.#session = this.#binlogMetadata?.session?.noted(this.evaluation.usesTimeZone === true);
+    this.#session = this.#binlogMetadata?.session?.sessionMetadata(this.evaluation.usesTimeZone === true);
     this.#initialWriteSequence = this.transaction.beginStatement(this.#session?.number);
     if (outermost !== undefined) outermost.firstWrites = this;
   }
@@ -228,7 +228,7 @@ export class WriteSession {
   }
 
   /** Writes a row's record, or deletes it if `value` is undefined. */
-  change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
+  writeRecord(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     const { transaction } = this;
     const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
     if (earlier?.order === undefined || earlier.order === order || !this.#isBinlogged()) return;

@@ -93,11 +93,11 @@ export class RoutedStorage implements Storage {
   }
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
-    return this.join(this.#main.begin(startTs, options));
+    return this.wrapTransaction(this.#main.begin(startTs, options));
   }
 
   /** Extends a running cluster transaction to the session's temporary tables. */
-  join(transaction: Transaction): Transaction {
+  wrapTransaction(transaction: Transaction): Transaction {
     return new RoutedTransaction(transaction, this.#temporary.begin(transaction.startTs, transaction));
   }
 
@@ -127,7 +127,7 @@ export class RoutedStorage implements Storage {
   }
 }
 
-/** Checkpoints of routed transactions are numbered from here. Smaller ones were made before `join`. */
+/** Checkpoints of routed transactions are numbered from here. Smaller ones were made before `wrapTransaction`. */
 const FIRST_SAVEPOINT_ID = 2 ** 48;
 
 interface RoutedSavepoint {

@@ -24,7 +24,7 @@ class SessionSchema extends CatalogSnapshot {
     this.#temporarySchema = own;
   }
 
-  override get stored(): CatalogSnapshot {
+  override get withoutTemporaryTables(): CatalogSnapshot {
     return this.#baseSchema;
   }
 
@@ -120,9 +120,11 @@ export class TemporaryTables {
   }
 
   /** Adds a database of the cluster to the session's catalog, so that it can hold temporary tables. */
-  async enter(database: DatabaseInfo): Promise<void> {
+  async addDatabase(database: DatabaseInfo): Promise<void> {
     if (this.catalog.snapshot().database(database.name) !== undefined) return;
-    await this.catalog.change((schema) => schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId }));
+    await this.catalog.changeSchema((schema) =>
+      schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId }),
+    );
   }
 
   /** Frees the memory of dropped tables immediately, because no other session can read them. */

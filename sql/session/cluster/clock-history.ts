@@ -93,7 +93,7 @@ export class ClockHistory {
 
   async #recordSample(sample: ClockSample): Promise<void> {
     if (this.#openSkewPeriod === undefined && isSkewed(sample)) {
-      const onsetMs = Math.min(this.skew.onsetMs(sample), this.#lastSample?.monotonicMs ?? sample.monotonicMs);
+      const onsetMs = Math.min(this.skew.skewStartMs(sample), this.#lastSample?.monotonicMs ?? sample.monotonicMs);
       this.#openSkewPeriod = { noticed: sample, onsetMs, stored: undefined };
     }
     this.#lastSample = sample;

@@ -99,7 +99,7 @@ export class ClockSkew {
    * Returns the monotonic time from which timestamps were wrong, assuming the wall clock of `now` is correct. It goes
    * back by at most the size of the skew, so that months of slow drift do not invalidate that whole time.
    */
-  onsetMs(now: ClockSample): number {
+  skewStartMs(now: ClockSample): number {
     let onsetMs = now.monotonicMs;
     for (const { afterMs, first } of this.#intervals.toReversed()) {
       if (!isSkewed({ ...first, wallMs: now.wallMs - (now.monotonicMs - first.monotonicMs) })) break;

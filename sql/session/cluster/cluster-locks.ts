@@ -39,7 +39,7 @@ export interface ClusterLocksOptions {
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'isRegistered' | 'onLost'>;
+  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'isRegistered' | 'onLeaseLost'>;
   readonly local: UserLocks;
   /** Closes a connection whose locks were lost. */
   readonly cut: (connectionId: number) => void;
@@ -56,7 +56,7 @@ export class ClusterUserLocks {
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
     this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#readLockHolder(reader, name) });
-    options.gateways.onLost(() => this.#onLeaseLost());
+    options.gateways.onLeaseLost(() => this.#onLeaseLost());
   }
 
   /** Returns 1 if the lock was acquired, and 0 on timeout or abort. Throws 3058 if waiting would be a deadlock. */

@@ -124,7 +124,7 @@ export class GatewayGroup {
     const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
     const question: GatewayRequest = { kind: 'kill', connectionId, target };
-    const isKilled = await this.#sync.rpc.ask(gateway.gatewayId, question, RPC_TIMEOUT_MS);
+    const isKilled = await this.#sync.rpc.sendRequest(gateway.gatewayId, question, RPC_TIMEOUT_MS);
     if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
@@ -181,7 +181,11 @@ export class GatewayGroup {
     const { gatewayId: own } = this.#sync;
     const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
     const answers = others.map(async ({ gatewayId }) => {
-      const list = await this.#sync.rpc.ask(gatewayId, { kind: 'globals' } satisfies GatewayRequest, RPC_TIMEOUT_MS);
+      const list = await this.#sync.rpc.sendRequest(
+        gatewayId,
+        { kind: 'globals' } satisfies GatewayRequest,
+        RPC_TIMEOUT_MS,
+      );
       if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
       return list as (readonly [name: string, value: string])[];
     });
@@ -225,7 +229,7 @@ export class GatewayGroup {
         const { gatewayId, address } = gateway;
         const list = isOwn(gateway)
           ? await this.#handleRequest(question)
-          : await this.#sync.rpc.ask(gatewayId, question, RPC_TIMEOUT_MS);
+          : await this.#sync.rpc.sendRequest(gatewayId, question, RPC_TIMEOUT_MS);
         return [address, (Array.isArray(list) ? list : []) as unknown as List] as const;
       }),
     );
@@ -259,7 +263,7 @@ export class GatewayGroup {
       return true;
     }
     if (question.kind === 'replica-moved') {
-      replicas.moved(question.replica);
+      replicas.stopDumpsOf(question.replica);
       return true;
     }
     const process = processes.find(question.connectionId);

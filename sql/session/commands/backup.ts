@@ -23,7 +23,7 @@ function requireBackups({ server }: Session, what: string): Backups {
 
 /** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
 async function checkDirectory({ access, server: { files } }: Session, target: string): Promise<void> {
-  if (files === undefined || /^s3:\/\//i.test(target) || access.holdsGlobally('SUPER')) return;
+  if (files === undefined || /^s3:\/\//i.test(target) || access.hasGlobalPrivilege('SUPER')) return;
   if (await files.containsDirectory(target.replace(/^(?:local|file):\/\//i, ''))) return;
   throw sqlErrors.optionPreventsStatement('--secure-file-priv');
 }
@@ -59,7 +59,7 @@ export async function runBackup(session: Session, statement: BackupStatement): P
   const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
   if (action !== 'stop-log') await checkDirectory(session, target);
-  if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
+  if (action !== 'stop-log' && !session.access.hasGlobalPrivilege('SUPER')) {
     const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
     await withSqlError(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
   }

@@ -57,7 +57,7 @@ async function applyBindingEdit(
 
 /** Parses and normalizes one of the statements inside a binding statement. */
 function parseBindingSql(session: Session, sql: string): { readonly statement: Statement; readonly text: string } {
-  const statement = parse(sql, session.plans.parsing);
+  const statement = parse(sql, session.plans.parseOptions);
   if (!isBindable(statement)) throw sqlErrors.statementNotBindable();
   return { statement, text: planBindingText(sql, session.state.sqlMode) };
 }
@@ -90,7 +90,7 @@ async function checkHints(session: Session, statement: Statement, source: Buffer
   const obeyedHints = new Set<Hint | IndexHint>();
   const types = new Array<undefined>(countParameters(statement)).fill(undefined);
   const request = { ...plans.request(types), findBinding: undefined, obeyedHints };
-  const plan = await plans.made(request, () => planner.plan(statement, source, request));
+  const plan = await plans.runPlanner(request, () => planner.plan(statement, source, request));
   access.check(plan.needs);
   for (const site of hintableNodes(statement)) {
     const hints = site.kind === 'table' ? site.indexHints : site.kind === 'join' ? [] : site.hints;

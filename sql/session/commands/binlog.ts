@@ -17,8 +17,8 @@ export async function runBinlog(session: Session, { text }: BinlogStatement): Pr
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   decoders.set(session, decoder);
   const events = decoder.decode(bytesOf(text));
-  if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(requiredPrivilege));
-  if (events.length > 0) await session.statements.replay(events);
+  if (!session.access.hasGlobalPrivilege('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(requiredPrivilege));
+  if (events.length > 0) await session.statements.applyRowEvents(events);
 }
 
 /** An account with REPLICATION_APPLIER alone changes only what it could change with statements. */

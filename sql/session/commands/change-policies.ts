@@ -27,7 +27,7 @@ export async function runPlacementPolicy(session: Session, statement: PlacementP
   const { catalog } = session.planner;
   const settings = settingsOf(statement);
   if (statement.action !== 'drop') compilePolicy(settings);
-  const followed = await catalog.change((schema) => applyPolicyChange(session, schema, statement, settings));
+  const followed = await catalog.changeSchema((schema) => applyPolicyChange(session, schema, statement, settings));
   await followed?.();
 }
 

@@ -32,7 +32,7 @@ export async function createInTransaction(
   answer: ResultDestination,
 ): Promise<void> {
   const { gtidNext, state, transaction } = session;
-  if (gtidNext.isGiven && !gtidNext.shouldApplyChanges) return session.ok(answer);
+  if (gtidNext.isExplicit && !gtidNext.shouldApplyChanges) return session.ok(answer);
   const gtid = state.variables.getByName('gtid_next');
   const setGtid = (value: typeof gtid): void => {
     state.variables.setByName('gtid_next', value);
@@ -50,5 +50,5 @@ export async function createInTransaction(
     setGtid(gtid);
   }
   await transaction.start({ snapshot: false });
-  await tell?.(await transaction.lockable());
+  await tell?.(await transaction.transactionForLocking());
 }

@@ -48,7 +48,7 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Resul
   prepared.isRunning = true;
   return withFinally(
     () =>
-      session.server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+      session.server.runningStatementMemory.withMemoryCharged(prepared.memoryBytes, () =>
         session.statements.runPrepared(prepared, parameters, answer),
       ),
     () => {

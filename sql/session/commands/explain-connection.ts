@@ -22,7 +22,7 @@ export function explainConnection(
   const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
   const target = session.server.processes.find(connectionId);
   if (target === undefined) throw sqlErrors.noSuchThread(connectionId);
-  if (!session.process.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
+  if (!session.process.ownsConnectionsOf(target.user) && !session.access.hasGlobalPrivilege('PROCESS', 'SUPER')) {
     throw sqlErrors.accessDenied(session.process.user, session.process.host, true);
   }
   const text = target.statementText();

@@ -61,7 +61,7 @@ const LARGE_FILE_BYTES = 1024 * 1024;
 export async function runLoadData(session: Session, given: LoadData, answer: ResultDestination): Promise<void> {
   const statement = withImportOptions(session, given);
   // local_infile protects the client's files. A stream names no file, so it needs no such protection.
-  if (statement.local && !isImportStream(statement) && session.state.number('local_infile') === 0)
+  if (statement.local && !isImportStream(statement) && session.state.numericVariable('local_infile') === 0)
     throw sqlErrors.clientLocalFilesDisabled();
   const totals = new LoadTotals();
   const load = (hidden?: HiddenTable): Promise<void> =>
@@ -88,7 +88,7 @@ async function createTableAndLoad(
   const { schema, name } = statement.table;
 
   const source = Buffer.from(`CREATE TABLE ${quoteQualified(schema?.name, name.name)} (${statement.newColumns})`);
-  const definition = parse(source, unpreparedParseOptions(plans.parsing));
+  const definition = parse(source, unpreparedParseOptions(plans.parseOptions));
   if (definition.kind !== 'create-table' || definition.as !== undefined || definition.options.length > 0)
     throw sqlErrors.invalidImportOption('create_table');
   session.access.check(planner.requiredPrivilegesOf(definition, state.database));
@@ -171,7 +171,7 @@ async function openFile(session: Session, statement: LoadData): Promise<SourceFi
   const file = await requireServerFiles(session.server).open(statement.file);
   // The file may be a pipe with a slow writer, so the wait must be interruptible.
   const waits = new InterruptibleWaits(session.env.timers);
-  return { next: async () => waits.until(file.next(), () => session.checkKilled()), close: () => file.close() };
+  return { next: async () => waits.waitFor(file.next(), () => session.checkKilled()), close: () => file.close() };
 }
 
 /** The destination of a field. */

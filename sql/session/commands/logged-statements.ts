@@ -22,7 +22,7 @@ export function statementTextLogger(
   const { functions, state, env } = session;
   const { connectionId } = session.identity;
   if (state.changeNotes === undefined && session.replicatedStep === undefined) return undefined;
-  const fixed = state.number('timestamp');
+  const fixed = state.numericVariable('timestamp');
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
   const variables = ddlSessionSettings(variable, state.database, micros);

@@ -68,8 +68,8 @@ async function runKill(session: Session, statement: KillStatement, source: Buffe
  */
 async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
   const { access, server } = session;
-  const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
-  if (isAdministrator && access.holdsGlobally('SYSTEM_USER')) return true;
+  const isAdministrator = access.hasGlobalPrivilege('SUPER', 'CONNECTION_ADMIN');
+  if (isAdministrator && access.hasGlobalPrivilege('SYSTEM_USER')) return true;
   const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
   // A connection that no gateway has listed is not killed: its gateway may only have failed to respond.
   if (found === undefined) throw sqlErrors.noSuchThread(connectionId);

@@ -214,7 +214,7 @@ async function storeVariableValue(session: Session, { scope, definition }: SetTa
  * 1227 and 1231.
  */
 function checkLogSetting({ access, server }: Session, name: string, value: Datum): void {
-  if (name.startsWith('audit_log_') && !access.holdsGlobally('AUDIT_ADMIN')) {
+  if (name.startsWith('audit_log_') && !access.hasGlobalPrivilege('AUDIT_ADMIN')) {
     throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
   }
   const isWrong =

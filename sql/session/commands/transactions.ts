@@ -133,7 +133,7 @@ function runSavepoint(
   const { name } = statement.name;
   if (statement.kind === 'savepoint') {
     const { changeNotes, database } = session.state;
-    const { written } = transaction;
+    const { transactionWithWrites: written } = transaction;
     // The statement is logged between the row events. It is omitted if no rows precede it.
     if (written !== undefined && changeNotes !== undefined && changeNotes.transaction?.isHidden !== true) {
       written.beginStatement();
@@ -141,7 +141,7 @@ function runSavepoint(
         kind: 'query',
         text: `SAVEPOINT ${quoteIdentifier(name)}`,
         database: database ?? undefined,
-        variables: changeNotes.session?.noted(false)?.settings,
+        variables: changeNotes.session?.sessionMetadata(false)?.settings,
       });
     }
     transaction.savepoint(name);

@@ -60,7 +60,7 @@ async function runXaStart(session: Session, xid: Xid, option: XaStatement['optio
   try {
     await session.server.branches.reserve(opened);
   } catch (error) {
-    await session.xa.leave();
+    await session.xa.onSessionEnd();
     throw error;
   }
   await session.transaction.start({ snapshot: false });
@@ -90,11 +90,11 @@ async function prepare(session: Session, xid: Xid): Promise<void> {
       branch.phase = 'rollback only';
       throw sqlErrors.xaRbdeadlock();
     }
-    branch.transaction = transaction.handOver();
+    branch.transaction = transaction.detach();
     if (isDurable) await prepareDurably(session, branch);
     else prepareInMemory(session, branch);
   });
-  const isKept = session.plans.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
+  const isKept = session.plans.temporary !== undefined || session.state.numericVariable('xa_detach_on_prepare') === 0;
   if (isKept) transaction.attach(undefined);
   else xa.detach();
 }
@@ -132,7 +132,7 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
       : !mayCommitOrRollback(own, isCommit, option) || !isSameXid(own.xid, xid)
   )
     throw xa.wrongStateError();
-  const branch = own ?? server.branches.volatile(xid);
+  const branch = own ?? server.branches.findVolatile(xid);
   if (branch === undefined || branch.preparedTs !== undefined) return finishDurable(session, xid, isCommit, own);
   const { isRolledBack } = xa;
   const wasPrepared = branch.phase === 'prepared';
@@ -147,7 +147,7 @@ async function commitOrRollbackXa(session: Session, { action, option }: XaStatem
     if (!isCommit || isRolledBack) await rollback(session, xid, wasPrepared);
     else await commit(session, xid, !wasPrepared);
   } finally {
-    await server.branches.forget(branch);
+    await server.branches.releaseXid(branch);
   }
   if (isCommit && isRolledBack) throw sqlErrors.xaRbdeadlock();
 }
@@ -183,7 +183,7 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 /** Commits a transaction that has no locks in the store yet. */
 async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
   const note = binlogMetadataOf(session, xid, { isOnePhase });
-  const { written } = session.transaction;
+  const { transactionWithWrites: written } = session.transaction;
   if (note !== undefined && written !== undefined) putBinlogMetadata(written, 0, note);
   await session.transaction.commit();
 }
@@ -196,7 +196,7 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   const { transaction, server } = session;
   const note = wasPrepared ? rollbackMetadataOf(session, xid) : undefined;
   if (note === undefined) return transaction.rollback();
-  const branch = transaction.handOver();
+  const branch = transaction.detach();
   try {
     const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
     if ((await commitMetadata(server.storage, log, loggingTransactionLimits(server))).commitTs !== undefined)
@@ -226,11 +226,11 @@ function binlogMetadataOf(
 ): XaMetadataRecord | undefined {
   const { changeNotes } = session.state;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
-  const endedAs = how.isOnePhase || !hasExactBinlog(session) ? undefined : session.gtidNext.owned;
+  const endedAs = how.isOnePhase || !hasExactBinlog(session) ? undefined : session.gtidNext.ownedGtid;
   const settings = {
-    ...changeNotes.session?.noted(false)?.settings,
-    foreign_key_checks: session.state.number('foreign_key_checks'),
-    unique_checks: session.state.number('unique_checks'),
+    ...changeNotes.session?.sessionMetadata(false)?.settings,
+    foreign_key_checks: session.state.numericVariable('foreign_key_checks'),
+    unique_checks: session.state.numericVariable('unique_checks'),
   };
   return { kind: 'xa', ...xid, ...how, endedAs, settings, recordsCascades: true };
 }

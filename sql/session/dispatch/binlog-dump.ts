@@ -99,6 +99,6 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
     await reader.read(binlog);
   } finally {
     session.process.reader = undefined;
-    replicas.leave(session.process.connectionId);
+    replicas.remove(session.process.connectionId);
   }
 }

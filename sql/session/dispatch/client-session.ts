@@ -61,7 +61,7 @@ export class ClientSession implements SqlSession {
     const { process, server } = this.session;
     const text = this.#toUtf8(sql);
     return this.#runClientCommand('Query', text, () => {
-      server.runningStatementMemory.admit(text.length);
+      server.runningStatementMemory.checkHeapForSql(text.length);
       return process.run(text, () => this.#dispatcher.runQuery(text, writer));
     });
   }
@@ -76,7 +76,7 @@ export class ClientSession implements SqlSession {
     const prepared = this.session.prepared.get(id);
     const run = (): ValueOrPromise<void> => {
       server.runningStatementMemory.checkHeapForParameters(parameters);
-      return server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+      return server.runningStatementMemory.withMemoryCharged(prepared.memoryBytes, () =>
         this.#dispatcher.runPrepared(prepared, parameters, { writer, more: false }),
       );
     };
@@ -120,8 +120,8 @@ export class ClientSession implements SqlSession {
     return this.session.state.resultCharset;
   }
 
-  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
-    return this.session.holdRows(types);
+  createRowBuffer(types: readonly FieldType[]): SpillableRowBuffer {
+    return this.session.createRowBuffer(types);
   }
 
   takeStateChanges(): readonly SessionStateChange[] | undefined {

@@ -29,11 +29,11 @@ export class LoadedAccounts implements AccountSource {
   }
 
   /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
-  holdsGlobally(user: string, host: string, privilege: string): boolean {
+  hasGlobalPrivilege(user: string, host: string, privilege: string): boolean {
     const account = this.match(user, host);
     return (
       account !== undefined &&
-      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
+      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).hasGlobalPrivilege(privilege)
     );
   }
 
@@ -44,7 +44,7 @@ export class LoadedAccounts implements AccountSource {
     return {
       ...credentialsOf(account),
       isExpired: globals.number('disconnect_on_expired_password') === 1 && isPasswordExpired(this.#server, account),
-      tried: (isRight) => usage.tried(account, isRight),
+      tried: (isRight) => usage.recordLoginAttempt(account, isRight),
     };
   }
 }

@@ -96,7 +96,7 @@ export class PlannedStatements {
   #mayUsePlanCache(origin: TextOrigin): boolean {
     const { gtidNext, locks, login, transaction, xa } = this.#session;
     const needsChecks =
-      locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.checksEveryStatement;
+      locks.hasTables || gtidNext.isExplicit || xa.branch !== undefined || login.limits?.checksEveryStatement;
     if (isInSystemDump(this.#session)) return false;
     return (
       (origin === 'server' || needsChecks !== true) && !this.#isStaleRead() && transaction.olderSnapshot === undefined
@@ -114,7 +114,7 @@ export class PlannedStatements {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
-    const { sqlMode, maxMemoryBytes } = this.#session.plans.parsing;
+    const { sqlMode, maxMemoryBytes } = this.#session.plans.parseOptions;
     const parsed = (): MeasuredStatement =>
       parseWithMemorySize(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
@@ -124,7 +124,7 @@ export class PlannedStatements {
       return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
-    const key = { hash, skeleton: normalizer.skeleton() };
+    const key = { hash, skeleton: normalizer.copyNormalizedBytes() };
     const isRepeated = plans.shouldCache(hash);
     const { version } = planner.schema();
     if (origin === 'client') this.#startStatement();
@@ -134,7 +134,7 @@ export class PlannedStatements {
       const ignore = hasIgnoreModifier(statement);
       const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
       if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
-        plans.keep(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
+        plans.add(key, literals, state.planning.settings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done)
@@ -143,10 +143,10 @@ export class PlannedStatements {
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(
-        this.#session.plans.made(request, () => planner.plan(statement, text, request)),
+        this.#session.plans.runPlanner(request, () => planner.plan(statement, text, request)),
         run,
       );
-    return this.#session.server.runningStatementMemory.hold(memoryBytes, planAndRun);
+    return this.#session.server.runningStatementMemory.withMemoryCharged(memoryBytes, planAndRun);
   }
 
   runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
@@ -204,7 +204,7 @@ export class PlannedStatements {
     if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
     if (this.#mayYield(statement)) return this.#planWithYields(statement, source, request, run);
     return chain(
-      plans.made(request, () => planner.plan(statement, source, request)),
+      plans.runPlanner(request, () => planner.plan(statement, source, request)),
       run,
     );
   }
@@ -225,7 +225,7 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     const { plans, planner } = this.#session;
     const { version } = planner.schema();
-    const plan = plans.made(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
+    const plan = plans.runPlanner(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
     return chain(plan, (ready) => {
       if (planner.schema().version !== version) throw new SchemaChangedError();
       return run(ready);
@@ -242,7 +242,7 @@ export class PlannedStatements {
   }
 
   /** Applies binlog row events as one statement, in the open transaction or with autocommit. */
-  replay(events: readonly ReplayedRows[], given?: Partial<ReplaySettings>): ValueOrPromise<void> {
+  applyRowEvents(events: readonly ReplayedRows[], given?: Partial<ReplaySettings>): ValueOrPromise<void> {
     const settings: ReplaySettings = {
       conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
       isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
@@ -251,7 +251,7 @@ export class PlannedStatements {
     };
     const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);
     const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.replay(events, given)) : done;
+    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.applyRowEvents(events, given)) : done;
   }
 
   /** Returns whether the session's settings or transaction make statements use stale reads. */
@@ -276,22 +276,22 @@ export class PlannedStatements {
     if (sourceTs !== undefined) {
       return this.#writeFromStaleRead(sourceTs, async (past) => {
         const request = { ...plans.request(types, settings), past };
-        await run(await plans.made(request, () => plans.planner.plan(statement, source, request)));
+        await run(await plans.runPlanner(request, () => plans.planner.plan(statement, source, request)));
       });
     }
     const past = await historicalReadOf(this.#session, statement, { source, parameters });
     const request = plans.request(types, settings);
     if (past === undefined) {
-      const plan = plans.made(request, () => planner.plan(statement, source, request));
+      const plan = plans.runPlanner(request, () => planner.plan(statement, source, request));
       const done = Promise.resolve(chain(plan, run));
       return this.#retryOnSchemaChange(done, () => this.#runStaleRead(prepared, parameters, answer));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
-    const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
+    const plan = await plans.runPlanner(request, () => planner.planAt(statement, source, request, schema));
     if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
     const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
-    await transaction.mode.withHistoricalRead(past, () => statements.describing(described, () => run(plan)));
+    await transaction.mode.withHistoricalRead(past, () => statements.withDescribedSchema(described, () => run(plan)));
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
@@ -328,7 +328,7 @@ export class PlannedStatements {
       this.#runner.run(plan, parameters, kind, hasIgnoreModifier(statement), answer);
     const done = withDdlSideEffects(this.#session, statement, run);
     return this.#session.locks.hasTables && traitsOf(statement).commitsImplicitly
-      ? chain(done, () => this.#session.locks.follow())
+      ? chain(done, () => this.#session.locks.refreshAfterDdl())
       : done;
   }
 

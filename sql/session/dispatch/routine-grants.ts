@@ -36,7 +36,7 @@ export async function withCreatorGrants(
   if (server.globals.number('automatic_sp_privileges') !== 1) return;
   if (CREATOR_PRIVILEGES.every((privilege) => access.holdsOnRoutine(routine, privilege))) return;
   await server.accounts.refresh();
-  const account = server.accounts.named(session.currentAccount);
+  const account = server.accounts.getByName(session.currentAccount);
   if (account === undefined) return;
   const level = { schema: routine.database, object: routineObjectName(routine.type, routine.name) };
   const privileges = CREATOR_PRIVILEGES.map((name) => ({ name, columns: [] }));

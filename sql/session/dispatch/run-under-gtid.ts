@@ -47,7 +47,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
   const commitsHere =
     statement.kind === 'commit' ||
     (isXa && (statement.action === 'commit' || statement.action === 'prepare' || wasPrepared));
-  if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.owned !== undefined)
+  if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.ownedGtid !== undefined)
     await recordGtidInTransaction(session);
   try {
     await run();
@@ -62,22 +62,22 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
 }
 
 function addToRecentGtids({ gtidNext, server }: Session): void {
-  const { owned } = gtidNext;
+  const { ownedGtid: owned } = gtidNext;
   if (owned === undefined) return;
   server.recentGtids.set(owned, true);
 }
 
 /** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */
 async function recordGtidInTransaction(session: Session): Promise<void> {
-  const gtid = session.gtidNext.owned;
+  const gtid = session.gtidNext.ownedGtid;
   if (gtid === undefined) return;
-  const transaction = await session.transaction.lockable();
+  const transaction = await session.transaction.transactionForLocking();
   const note = { kind: 'transaction', gtid } as const;
   transaction.put(binlogMetadataKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogMetadata(note));
 }
 
 async function commitEmptyTransaction(session: Session): Promise<void> {
-  if (session.gtidNext.owned === undefined || session.server.binlog === undefined) return;
+  if (session.gtidNext.ownedGtid === undefined || session.server.binlog === undefined) return;
   await session.transaction.start({ snapshot: false });
   await recordGtidInTransaction(session);
   await session.transaction.commit();

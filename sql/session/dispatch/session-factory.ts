@@ -78,7 +78,7 @@ export class SqlSessionFactory implements SessionFactory {
 
   refused({ user, host, connectionId, database, tls, attributes }: RefusedLogin, { errno, message }: SqlError): void {
     const session = { connectionId, user, host, account: `${user}@${host}`, database: database ?? null };
-    this.#server.logs.refused(session, { tls, errno, attributes }, message);
+    this.#server.logs.logRefusedLogin(session, { tls, errno, attributes }, message);
   }
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
@@ -89,18 +89,18 @@ export class SqlSessionFactory implements SessionFactory {
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
     const isNew = processes.find(identity.connectionId) === undefined;
     const isFull = isNew && processes.size >= this.maxConnections - 1;
-    if (isFull && !access.holdsGlobally('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
+    if (isFull && !access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
     if (identity.database !== undefined) {
       access.checkDatabase(identity.database);
       if (!sharedPlanner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
-      access.enter(identity.database);
+      access.setCurrentDatabase(identity.database);
     }
     checkConnections(this.#server, account);
     const login = { account: access.account, access, limits: new AccountLimits(this.#server, account) };
     const session = new ClientSession(this.#server, { identity, control, login });
     const { process } = session.session;
     processes.add(process);
-    this.#server.logs.connected(process.logFields, { tls: identity.tls, errno: 0, attributes: identity.attributes });
+    this.#server.logs.logConnect(process.logFields, { tls: identity.tls, errno: 0, attributes: identity.attributes });
     activities.of(identity.user, identity.host).connections++;
     status.connections++;
     status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
@@ -124,7 +124,7 @@ export class SqlSessionFactory implements SessionFactory {
     const { process } = session.session;
     this.#server.processes.add(process);
     if (connectionId !== INTERNAL_CONNECTION_ID) {
-      this.#server.logs.connected(process.logFields, { tls: false, errno: 0, attributes: identity.attributes });
+      this.#server.logs.logConnect(process.logFields, { tls: false, errno: 0, attributes: identity.attributes });
       this.#server.activities.of(identity.user, identity.host).connections++;
     }
     return session;

@@ -101,7 +101,7 @@ export class StatementDispatcher implements StatementRunner {
   };
 
   #unpreparedParseOptions(): ParseOptions {
-    return unpreparedParseOptions(this.#session.plans.parsing);
+    return unpreparedParseOptions(this.#session.plans.parseOptions);
   }
 
   #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
@@ -142,7 +142,7 @@ export class StatementDispatcher implements StatementRunner {
     answer: ResultDestination,
   ): ValueOrPromise<void> {
     const run = (): ValueOrPromise<void> => this.#run(statement, text, answer);
-    return this.#session.server.runningStatementMemory.hold(memoryBytes, () =>
+    return this.#session.server.runningStatementMemory.withMemoryCharged(memoryBytes, () =>
       chain(this.#yieldAfterParsing(statement), run),
     );
   }
@@ -194,11 +194,11 @@ export class StatementDispatcher implements StatementRunner {
     const mayCommit = answer.more || hasEffectBeyondSession(statement, traits);
     if (mayCommit !== undefined) session.process.declareMayCommit(mayCommit);
     const isCounted = limits?.checksEveryStatement === true && session.programs.running.length === 0;
-    if (isCounted && statement.kind !== 'execute') limits.admit(statement);
+    if (isCounted && statement.kind !== 'execute') limits.checkAndCountStatement(statement);
     if (traits.keepsDiagnostics) return run();
     session.state.startDiagnostics();
     // CREATE TABLE ... START TRANSACTION passes its GTID on to the rows that follow it.
-    if (!session.gtidNext.isGiven || startsTransaction(statement))
+    if (!session.gtidNext.isExplicit || startsTransaction(statement))
       return chain(this.#checkStateAndCommitImplicitly(statement, traits), run);
     return runUnderGtid(session, statement, answer, () =>
       chain(this.#checkStateAndCommitImplicitly(statement, traits), run),
@@ -241,7 +241,7 @@ export class StatementDispatcher implements StatementRunner {
     state.startDiagnostics();
     const prepared = this.parsePrepared(text);
     if (options?.followsSession === true) prepared.settings = undefined;
-    const described = server.runningStatementMemory.hold(prepared.memoryBytes, () =>
+    const described = server.runningStatementMemory.withMemoryCharged(prepared.memoryBytes, () =>
       chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
     );
     return chain(described, ({ parameterTypes, columns }) => ({
@@ -254,11 +254,11 @@ export class StatementDispatcher implements StatementRunner {
 
   parsePrepared(text: Buffer): CachedPreparedStatement {
     const { login, planner, plans, server, state } = this.#session;
-    server.runningStatementMemory.admit(text.length);
+    server.runningStatementMemory.checkHeapForSql(text.length);
     // Temporary tables can shadow table names, so a session that has any does not share texts.
     const settings = plans.temporary === undefined ? state.planning.settings : undefined;
     const prepared = new CachedPreparedStatement(
-      server.preparedTexts.get(text, plans.parsing, settings),
+      server.preparedTexts.get(text, plans.parseOptions, settings),
       state.planning.settings,
     );
     const { statement } = prepared;
@@ -322,7 +322,7 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.runCached(Buffer.from(sql), answer, (text) => this.runText(text, answer), 'server');
   }
 
-  describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+  withDescribedSchema(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
     const outer = this.described;
     this.described = schema;
     return withFinally(run, () => {
@@ -346,7 +346,7 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.loadRows(statement, ignore, batch);
   }
 
-  replay(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void> {
-    return this.#planned.replay(events, settings);
+  applyRowEvents(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void> {
+    return this.#planned.applyRowEvents(events, settings);
   }
 }

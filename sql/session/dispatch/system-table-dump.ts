@@ -85,7 +85,7 @@ class SystemTableDumpLoader {
 
   async #apply({ account, sql, provides, loss }: DumpedStatement): Promise<boolean> {
     const isCreation = provides === account;
-    if (isCreation && this.#session.server.accounts.named(account) !== undefined) {
+    if (isCreation && this.#session.server.accounts.getByName(account) !== undefined) {
       this.warn(`The account ${account}`, 'it exists already, and keeps its password and privileges');
       return false;
     }
@@ -129,7 +129,7 @@ class SystemTableDumpLoader {
   /** Stores a grant on an object that comes later in the dump. It is not logged, because a replica would refuse it. */
   async #grantBeforeObjectExists(name: string, { on, privileges, grantOption }: GrantPrivileges): Promise<void> {
     const { accounts } = this.#session.server;
-    const account = accounts.named(name);
+    const account = accounts.getByName(name);
     if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
     const grants = addGrant(account.grants, levelOf(on, null), privileges, grantOption);
     await accounts.change([[name, { ...account, grants }]]);
@@ -204,7 +204,9 @@ async function loadRows(
   if (reason !== undefined) dump.warn(`The table mysql.${name}`, reason);
   if (translate === undefined) return;
   // The statement is parsed again, because the first parse leaves long lists of rows unread.
-  const { columns, source } = parse(text.subarray(start, end), { sqlMode: session.plans.parsing.sqlMode }) as Insert;
+  const { columns, source } = parse(text.subarray(start, end), {
+    sqlMode: session.plans.parseOptions.sqlMode,
+  }) as Insert;
   const names =
     columns?.map((column) => column.name.name) ?? (dump.columns?.table === name ? dump.columns.names : undefined);
   if (names === undefined)

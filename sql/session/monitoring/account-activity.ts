@@ -29,7 +29,7 @@ export class StatementTotals {
   }
 
   /** Adds the counts of `other`. */
-  join(other: StatementTotals): void {
+  merge(other: StatementTotals): void {
     this.count += other.count;
     this.errors += other.errors;
     this.warnings += other.warnings;

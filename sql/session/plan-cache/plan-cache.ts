@@ -138,7 +138,7 @@ export class PlanCache {
   }
 
   /** Caches a plan. `key` must come from the normalization of this statement. */
-  keep(
+  add(
     key: { readonly hash: number; readonly skeleton: Uint8Array },
     { types, values }: LiteralValues,
     settings: PlanSettings,

@@ -29,11 +29,11 @@ export class RunningStatementMemory {
   }
 
   /** Checks the free heap before a text of this size is parsed. Throws error 1037. */
-  admit(textBytes: number): void {
+  checkHeapForSql(textBytes: number): void {
     if (textBytes * SQL_TEXT_COPIES >= COUNTED_BYTES) requireHeap(this.#host, textBytes * SQL_TEXT_COPIES);
   }
 
-  /** Like `admit`, for the parameters of an execution, of which one copy already exists. */
+  /** Like `checkHeapForSql`, for the parameters of an execution, of which one copy already exists. */
   checkHeapForParameters(parameters: readonly TypedValue[]): void {
     let characters = 0;
     for (const { value } of parameters) if (typeof value === 'string') characters += value.length;
@@ -41,7 +41,7 @@ export class RunningStatementMemory {
   }
 
   /** Charges the memory while `run` executes. Throws error 1037 if the running statements leave too little. */
-  hold<T>(memoryBytes: number, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
+  withMemoryCharged<T>(memoryBytes: number, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
     if (memoryBytes < COUNTED_BYTES) return run();
     requireHeap(this.#host, memoryBytes * POST_PARSE_MEMORY_FRACTION);
     this.#account.consume(memoryBytes);

@@ -69,7 +69,7 @@ export class BinlogDumpReader implements DumpClient {
     wake?.();
   }
 
-  get place(): LogPosition {
+  get position(): LogPosition {
     return { file: this.#file, position: this.#position };
   }
 

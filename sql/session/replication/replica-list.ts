@@ -35,22 +35,22 @@ export class ReplicaList {
    * yet.
    */
   startDump(connectionId: number, reading: ActiveDump): void {
-    this.moved(reading);
+    this.stopDumpsOf(reading);
     this.#activeDumps.set(connectionId, reading);
   }
 
   /** Stops the replica's readers, because it has reconnected here or on another gateway. */
-  moved(replica: ReplicaIdentity): void {
+  stopDumpsOf(replica: ReplicaIdentity): void {
     for (const other of this.#activeDumps.values()) if (isSameReplica(other, replica)) other.reader.stop('taken over');
   }
 
   /** By connection id. */
-  get reading(): ReadonlyMap<number, ActiveDump> {
+  get activeDumps(): ReadonlyMap<number, ActiveDump> {
     return this.#activeDumps;
   }
 
   /** Removes a connection that has closed or stopped reading. */
-  leave(connectionId: number): void {
+  remove(connectionId: number): void {
     this.#registered.delete(connectionId);
     this.#activeDumps.delete(connectionId);
   }

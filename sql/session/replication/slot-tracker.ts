@@ -75,9 +75,9 @@ export class SlotTracker {
   #readers(): ReadonlyMap<string, SlotReader> {
     const { processes, replicas } = this.#server;
     const readers = new Map<string, SlotReader>();
-    for (const [id, { reader }] of replicas.reading) {
+    for (const [id, { reader }] of replicas.activeDumps) {
       const user = processes.find(id)?.user;
-      const { place } = reader;
+      const { position: place } = reader;
       if (user === undefined || place.file === '') continue;
       const other = readers.get(user);
       if (other === undefined || !isAtOrAfter(place, other)) readers.set(user, { ...place, seconds: reader.seconds });

@@ -150,7 +150,7 @@ export class ResourceGroupStore {
   // ---- quotas ---------------------------------------------------------------------------------------------------------
 
   /** Publishes one gateway's demand, and returns the demands of all gateways. */
-  exchange<T>(gateway: string, demand: T): Promise<ReadonlyMap<string, T>> {
+  exchangeDemands<T>(gateway: string, demand: T): Promise<ReadonlyMap<string, T>> {
     return inTransaction(this.#storage, async (transaction) => {
       const all = new Map<string, T>();
       for (const { key, value } of await scanAll(transaction, prefixRange(keyOf(DEMAND_PREFIX)))) {

@@ -83,7 +83,7 @@ export class ResourceControl {
   /** Applies innodb_thread_concurrency. */
   setConcurrencyLimit(limit: number): void {
     this.gate.limit = limit;
-    this.gate.admit();
+    this.gate.startQueuedStatements();
     this.groupsChanged();
   }
 
@@ -240,7 +240,7 @@ export class ResourceControl {
     if (Object.keys(units).length === 0) return;
     const own: GatewayDemand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
     const { address } = this.#options;
-    const demands = await this.groups.exchange(address, own);
+    const demands = await this.groups.exchangeDemands(address, own);
     const others = [...demands].filter(([gateway]) => gateway !== address);
     const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * DEMAND_EXPIRY_SECONDS);
     await this.groups.deleteDemands(gone.map(([gateway]) => gateway));

@@ -207,6 +207,6 @@ export function createGroupText(group: ResourceGroup): string {
 }
 
 /** The RESOURCE_GROUP hint needs the same privilege as SET RESOURCE GROUP. */
-export function mayChooseGroup(access: Pick<StatementAccess, 'holdsGlobally'>): boolean {
-  return access.holdsGlobally(...SET_RESOURCE_GROUP_PRIVILEGES);
+export function mayChooseGroup(access: Pick<StatementAccess, 'hasGlobalPrivilege'>): boolean {
+  return access.hasGlobalPrivilege(...SET_RESOURCE_GROUP_PRIVILEGES);
 }

@@ -39,12 +39,12 @@ export class StatementConcurrencyLimiter {
     this.#runningCount++;
     return withFinally(work, () => {
       this.#runningCount--;
-      this.admit();
+      this.startQueuedStatements();
     });
   }
 
   /** Starts waiting statements while slots are free. Call it after raising the limit. */
-  admit(): void {
+  startQueuedStatements(): void {
     for (const begin of this.#queuedStatements) {
       if (this.limit !== 0 && this.#runningCount >= this.limit) return;
       begin();

@@ -23,7 +23,7 @@ export function checkConnections({ globals, processes, usage }: ServerContext, a
       ? sqlErrors.userLimitReached(account.user, 'max_user_connections', own)
       : sqlErrors.tooManyUserConnections(account.user);
   }
-  usage.use(account, 'max_connections_per_hour');
+  usage.chargeHourlyLimit(account, 'max_connections_per_hour');
 }
 
 export class AccountLimits {
@@ -41,7 +41,7 @@ export class AccountLimits {
     this.isExpired = isPasswordExpired(server, account);
   }
 
-  /** Whether `admit` has to see every statement. */
+  /** Whether `checkAndCountStatement` has to see every statement. */
   get checksEveryStatement(): boolean {
     return this.isExpired || this.#hasHourlyLimits;
   }
@@ -58,10 +58,11 @@ export class AccountLimits {
   }
 
   /** Counts a statement of the client. Throws 1226 and 1820. */
-  admit(statement: Statement): void {
+  checkAndCountStatement(statement: Statement): void {
     this.checkPassword(statement);
-    this.#usage.use(this.#account, 'max_queries_per_hour');
+    this.#usage.chargeHourlyLimit(this.#account, 'max_queries_per_hour');
     const { logged, refusedOnReadOnlyServer } = traitsOf(statement);
-    if (logged === 'rows' || refusedOnReadOnlyServer) this.#usage.use(this.#account, 'max_updates_per_hour');
+    if (logged === 'rows' || refusedOnReadOnlyServer)
+      this.#usage.chargeHourlyLimit(this.#account, 'max_updates_per_hour');
   }
 }

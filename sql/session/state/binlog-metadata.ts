@@ -62,12 +62,12 @@ class SessionSettingsSnapshot implements LoggedSession {
     this.#timeZone = String(variables.getByName('time_zone'));
   }
 
-  noted(usesTimeZone: boolean): SessionMetadata | undefined {
+  sessionMetadata(usesTimeZone: boolean): SessionMetadata | undefined {
     if (usesTimeZone) {
-      this.#metadataWithZone ??= this.#settingsInterner.of({ ...this.#settings, time_zone: this.#timeZone });
+      this.#metadataWithZone ??= this.#settingsInterner.intern({ ...this.#settings, time_zone: this.#timeZone });
       return this.#metadataWithZone;
     }
-    if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#settingsInterner.of(this.#settings);
+    if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#settingsInterner.intern(this.#settings);
     return this.#metadata;
   }
 

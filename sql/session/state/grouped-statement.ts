@@ -57,7 +57,7 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
     const start = (): ValueOrPromise<void> => this.#start(begin);
     if (gate.limit === 0) return start();
     const { transaction, access } = this.#session;
-    const passes = transaction.inTransaction || access.holdsGlobally('CONNECTION_ADMIN', 'SUPER');
+    const passes = transaction.inTransaction || access.hasGlobalPrivilege('CONNECTION_ADMIN', 'SUPER');
     return gate.enter(passes, start, (leave) => {
       this.#leaveAdmissionQueue = leave;
     });

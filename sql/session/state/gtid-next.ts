@@ -17,12 +17,12 @@ export class GtidNext {
   #gtid = '';
 
   /** Whether GTID_NEXT names a GTID, so that statements need special handling. */
-  get isGiven(): boolean {
+  get isExplicit(): boolean {
     return this.#state !== 'automatic';
   }
 
   /** The GTID that the next commit gets. */
-  get owned(): string | undefined {
+  get ownedGtid(): string | undefined {
     return this.#state === 'owned' ? this.#gtid : undefined;
   }
 
@@ -67,7 +67,7 @@ export class GtidNext {
 
   /** Marks the transaction as ended, whether or not it committed. */
   end(): void {
-    if (this.isGiven) this.#state = 'spent';
+    if (this.isExplicit) this.#state = 'spent';
   }
 
   reset(): void {
@@ -76,7 +76,7 @@ export class GtidNext {
 }
 
 function checkTagAllowed({ access, server }: Session): void {
-  if (!access.holdsGlobally('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
+  if (!access.hasGlobalPrivilege('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
   server.logSettings?.requireTags();
 }
 

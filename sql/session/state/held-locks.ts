@@ -47,7 +47,7 @@ export class HeldLocks implements ExplicitSessionLocks {
     return this.#serverWideLocks.backup?.name;
   }
 
-  covers(tableId: number): boolean {
+  holdsTableLock(tableId: number): boolean {
     return this.#tableLock?.tables.has(tableId) === true;
   }
 
@@ -78,7 +78,7 @@ export class HeldLocks implements ExplicitSessionLocks {
   /** The options for a wait under lock_wait_timeout. */
   get patience(): LockWaitOptions {
     return {
-      timeoutMs: this.#session.state.number('lock_wait_timeout') * 1000,
+      timeoutMs: this.#session.state.numericVariable('lock_wait_timeout') * 1000,
       checkInterrupted: () => this.#session.planRunner.checkInterrupted(),
       waitsFor: (stage) => {
         this.stage = stage;
@@ -88,7 +88,7 @@ export class HeldLocks implements ExplicitSessionLocks {
   }
 
   /** Waits while another session's LOCK TABLES … WRITE blocks the query. Returns undefined if there is no wait. */
-  untilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
+  waitUntilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
     const { metadataLocks } = this.#session.planner.catalog;
     if (!metadataLocks.hasWriteLocks || tableIds === undefined) return undefined;
     if (metadataLocks.isReadable(tableIds, this.name)) return undefined;
@@ -110,13 +110,13 @@ export class HeldLocks implements ExplicitSessionLocks {
   }
 
   /** Updates the locks after the session's own DDL has renamed or replaced locked tables. */
-  async follow(): Promise<void> {
+  async refreshAfterDdl(): Promise<void> {
     if (!this.hasTables) return;
     const before = this.#tableLock;
     const tables = refreshLockedTables(this.#tables, this.#session.planner.schema());
     if (tables.length === 0) return this.unlockTables();
     this.#tables = tables;
-    const isSame = tables.every(({ table }) => table.view !== undefined || this.covers(table.id));
+    const isSame = tables.every(({ table }) => table.view !== undefined || this.holdsTableLock(table.id));
     if (isSame) return;
     await this.#acquireTableLocks((schema) => refreshLockedTables(tables, schema));
     await before?.release();

@@ -105,7 +105,7 @@ export class PlanRunner {
     // The writes of an open transaction would be rolled back anyway if its client left.
     const writes = (plan.isWrite && kind !== 'select') || (plan.lockedTables?.length ?? 0) > 0;
     this.#session.process.declareMayCommit(answer.more || (writes && this.#session.transaction.isAutocommit));
-    const wait = this.#session.locks.untilReadable(plan.readTables);
+    const wait = this.#session.locks.waitUntilReadable(plan.readTables);
     if (wait !== undefined) return this.#runAfter(wait, () => this.run(plan, parameters, kind, ignore, answer));
     const { state, transaction } = this.#session;
     const outer = this.#running;
@@ -224,7 +224,7 @@ export class PlanRunner {
     const ids = plan.locksReads === undefined ? [...(plan.namedTables ?? plan.readTables ?? [])] : [];
     const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
     if (tables.size === 0) return undefined;
-    return chain(this.#session.transaction.lockable(), (transaction) => {
+    return chain(this.#session.transaction.transactionForLocking(), (transaction) => {
       const wait = lockTables(this.#session.planner.catalog.metadataLocks, tables, transaction, run);
       return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
     });
@@ -361,7 +361,7 @@ export class PlanRunner {
     if (run.sentRows === 0) this.#session.transaction.prepareRetry();
     this.#undoVariablesAndWarnings(run);
     this.waits.restart();
-    if (this.waits.isOverdue) run.expire();
+    if (this.waits.isOverdue) run.expireDeadline();
     await this.#runAttempt(plan, run, answer, attempt);
   }
 }

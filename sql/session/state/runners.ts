@@ -20,7 +20,7 @@ export interface StatementRunner {
    * which consumes these values in order.
    */
   unbound: readonly BoundParameter[];
-  /** The schema that information_schema shows during `describing`. */
+  /** The schema that information_schema shows during `withDescribedSchema`. */
   readonly described: CatalogSnapshot | undefined;
   /** Resets the counters of one statement. Call it before each statement of a procedure. */
   begin(): void;
@@ -37,13 +37,13 @@ export interface StatementRunner {
   /** Like `runText`, for a query that is likely to recur with other literals. It uses the plan cache. */
   runCachedText(sql: string, answer: ResultDestination): ValueOrPromise<void>;
   /** Calls `run` with information_schema describing `schema`, or the cluster's current schema if it is undefined. */
-  describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void>;
+  withDescribedSchema(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void>;
   /** Returns the value of `SELECT expression`. */
   evaluate(expression: string | Buffer): Promise<TypedValue>;
   /** Inserts one batch of LOAD DATA as a statement of the open transaction. */
   loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void>;
   /** Applies the row events of a BINLOG statement as one statement. */
-  replay(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void>;
+  applyRowEvents(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void>;
   /**
    * Checks the privileges of a command. `PlanRunner` checks those of planned statements. Where MySQL looks an object up
    * first, a missing object gives its own error.

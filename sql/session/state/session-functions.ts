@@ -79,7 +79,7 @@ export class SessionFunctionsView implements SessionFunctions {
   isNewWarning({ message }: { readonly message: string }): boolean {
     const { warnings } = this.#session.state.diagnostics;
     return (
-      warnings.length < this.#session.state.number('max_error_count') &&
+      warnings.length < this.#session.state.numericVariable('max_error_count') &&
       warnings.every((old) => old.message !== message)
     );
   }
@@ -142,42 +142,46 @@ export class SessionFunctionsView implements SessionFunctions {
     const { connectionId } = this.#session.identity;
     if (clusterLocks === undefined) return this.#waits().getLock(userLocks, name, connectionId, timeoutSeconds);
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS);
-    return Number(this.#waits().ask((signal) => clusterLocks.take(name, connectionId, timeoutMs, signal)));
+    return Number(this.#waits().suspendUntil((signal) => clusterLocks.take(name, connectionId, timeoutMs, signal)));
   }
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
     const { server } = this.#session;
-    return this.#waits().ask((signal) => readThenCatchUp(server, waitForGtids(server, gtids, timeoutSeconds, signal)));
+    return this.#waits().suspendUntil((signal) =>
+      readThenCatchUp(server, waitForGtids(server, gtids, timeoutSeconds, signal)),
+    );
   }
 
   waitForSourcePosition(wait: SourcePositionWait): number | null {
     const { server } = this.#session;
-    return this.#waits().ask((signal) => readThenCatchUp(server, waitForPosition(server, wait, signal)));
+    return this.#waits().suspendUntil((signal) => readThenCatchUp(server, waitForPosition(server, wait, signal)));
   }
 
   loadFile(name: string): FileContents {
     const { access } = this.#session;
-    return this.#waits().ask(() =>
-      loadFile(this.#session.server, access, name, this.#session.state.number('max_allowed_packet')),
+    return this.#waits().suspendUntil(() =>
+      loadFile(this.#session.server, access, name, this.#session.state.numericVariable('max_allowed_packet')),
     );
   }
 
   releaseLock(name: string): number | null {
     const { clusterLocks, userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
-    if (clusterLocks === undefined) return this.#waits().once(() => userLocks.release(name, connectionId));
-    return this.#waits().ask(() => clusterLocks.release(name, connectionId));
+    if (clusterLocks === undefined) return this.#waits().runOnce(() => userLocks.release(name, connectionId));
+    return this.#waits().suspendUntil(() => clusterLocks.release(name, connectionId));
   }
 
   releaseAllLocks(): number {
     const { clusterLocks, userLocks } = this.#session.server;
     const { connectionId } = this.#session.identity;
-    if (clusterLocks === undefined) return Number(this.#waits().once(() => userLocks.releaseAll(connectionId)));
-    return Number(this.#waits().ask(() => clusterLocks.releaseAll(connectionId)));
+    if (clusterLocks === undefined) return Number(this.#waits().runOnce(() => userLocks.releaseAll(connectionId)));
+    return Number(this.#waits().suspendUntil(() => clusterLocks.releaseAll(connectionId)));
   }
 
   lockHolder(name: string): number | null {
     const { clusterLocks, userLocks } = this.#session.server;
-    return clusterLocks === undefined ? userLocks.holder(name) : this.#waits().ask(() => clusterLocks.holder(name));
+    return clusterLocks === undefined
+      ? userLocks.holder(name)
+      : this.#waits().suspendUntil(() => clusterLocks.holder(name));
   }
 }

@@ -66,7 +66,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     }),
     snapshot: () => state.snapshot,
     serverError: () => readOnlyServerError(server.globals, session.access),
-    lockWaitTimeoutMs: () => state.number('innodb_lock_wait_timeout') * 1000,
+    lockWaitTimeoutMs: () => state.numericVariable('innodb_lock_wait_timeout') * 1000,
     features: () => server.sharedPlanner.catalog.features,
     maxBytes: server.transactionBytes,
     spill: server.memory.files && {
@@ -77,7 +77,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     checkInterrupted: () => session.planRunner.checkInterrupted(),
     waits: new InterruptibleWaits(env.timers),
     schema: () => session.planner.schema(),
-    followSchema: (ts) => session.planner.followSchema(ts),
+    followSchema: (ts) => session.planner.reloadSchemaAt(ts),
     reads: () => state.reads,
     joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.transferLocks(transaction, joined),
     ended: (transaction) => server.sharedPlanner.catalog.metadataLocks.release(transaction),

@@ -45,9 +45,12 @@ export class SessionPlans {
     this.cache = session.server.sharedPlans;
   }
 
-  get parsing(): ParseOptions {
+  get parseOptions(): ParseOptions {
     const { server, state } = this.#session;
-    const maxMemoryBytes = Math.min(server.runningStatementMemory.limitBytes, state.number('parser_max_mem_size'));
+    const maxMemoryBytes = Math.min(
+      server.runningStatementMemory.limitBytes,
+      state.numericVariable('parser_max_mem_size'),
+    );
     return { sqlMode: state.sqlMode, maxMemoryBytes };
   }
 
@@ -92,7 +95,7 @@ export class SessionPlans {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
     if (!isQuery || locksRows(statement)) return this.plan(statement, source, request);
     try {
-      return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
+      return this.runPlanner(request, () => this.planner.planBehind(statement, source, request, behind));
     } catch (error) {
       const { locks, transaction } = this.#session;
       // In a trigger or function, the outer statement rolls the transaction back.
@@ -107,7 +110,7 @@ export class SessionPlans {
     // The whole schema is in the heap of every server.
     const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
     if (mayGrow) requireHeap(this.#session.server.env.host, DDL_HEAP_HEADROOM_BYTES);
-    return this.made(request, () => this.planner.plan(statement, source, request));
+    return this.runPlanner(request, () => this.planner.plan(statement, source, request));
   }
 
   /** Runs the planning steps, and yields between them. */
@@ -119,7 +122,7 @@ export class SessionPlans {
    * Runs `plan`. If planning fails, privileges are checked first, so that the error reveals nothing to an unauthorized
    * user.
    */
-  made(request: PlanRequest, plan: () => ValueOrPromise<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+  runPlanner(request: PlanRequest, plan: () => ValueOrPromise<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
     const refused = (error: unknown): never => {
       this.#session.access.check([...request.needs]);
       throw error;
@@ -170,7 +173,7 @@ export class SessionPlans {
       prepared: settings.prepared,
       countFoundRows: settings.countFoundRows,
       parameterTypes,
-      fixedNowMicros: Math.round(state.number('timestamp') * 1e6) || undefined,
+      fixedNowMicros: Math.round(state.numericVariable('timestamp') * 1e6) || undefined,
       needs: [],
       variable: (scope, name) => {
         const known = scope === 'global' ? undefined : settings.variables.get(name.toLowerCase());

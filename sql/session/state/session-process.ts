@@ -97,16 +97,16 @@ export class SessionProcess implements Process {
   logCommand(command: GeneralCommand, text: string): void {
     const { server, state } = this.#session;
     if (this.connectionId === INTERNAL_CONNECTION_ID || state.variables.getByName('sql_log_off') === 1) return;
-    server.logs.heard(this.logFields, command, loggedText(text, state));
+    server.logs.logCommand(this.logFields, command, loggedText(text, state));
   }
 
   get isSystemUser(): boolean {
-    return this.#session.login.access.holdsGlobally('SYSTEM_USER');
+    return this.#session.login.access.hasGlobalPrivilege('SYSTEM_USER');
   }
 
   /** The resource group of the session's statements, chosen by SET RESOURCE GROUP or by the account. */
   get groupName(): string {
-    return this.resourceGroup ?? this.#session.server.accounts.named(this.account)?.resourceGroup ?? DEFAULT_GROUP;
+    return this.resourceGroup ?? this.#session.server.accounts.getByName(this.account)?.resourceGroup ?? DEFAULT_GROUP;
   }
 
   /** Whether the connections of `user` count as the current account's own, for KILL and EXPLAIN FOR CONNECTION. */
@@ -312,13 +312,13 @@ export class SessionProcess implements Process {
     };
     const { readsWholeTable, rowsExamined } = planRunner;
     const metrics = { tookMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
-    server.logs.ended(this.logFields, state, new StatementEnd(executed, metrics, state));
+    server.logs.logStatementEnd(this.logFields, state, new StatementEnd(executed, metrics, state));
   }
 
   close(): void {
     const { logs, processes, replicas } = this.#session.server;
-    if (this.connectionId !== INTERNAL_CONNECTION_ID) logs.disconnected(this.logFields);
+    if (this.connectionId !== INTERNAL_CONNECTION_ID) logs.logDisconnect(this.logFields);
     processes.remove(this);
-    replicas.leave(this.connectionId);
+    replicas.remove(this.connectionId);
   }
 }

@@ -132,8 +132,8 @@ export class SessionState {
     this.autocommit = this.variables.getByName('autocommit') === 1;
     this.readStalenessSeconds = Number(this.variables.getByName('tidb_read_staleness'));
     this.selectLimit = Number(this.variables.getByName('sql_select_limit'));
-    this.maxExecutionMs = this.number('max_execution_time');
-    this.longQueryMs = this.number('long_query_time') * 1000;
+    this.maxExecutionMs = this.numericVariable('max_execution_time');
+    this.longQueryMs = this.numericVariable('long_query_time') * 1000;
     this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
     this.changeNotes = changeMetadataOf(this.variables, this.#shared.kinds, this.clientCollation);
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
@@ -142,14 +142,14 @@ export class SessionState {
   }
 
   get minExaminedRows(): number {
-    return this.number('min_examined_row_limit');
+    return this.numericVariable('min_examined_row_limit');
   }
 
   get database(): string | null {
     return this.#database;
   }
 
-  number(name: string): number {
+  numericVariable(name: string): number {
     return Number(this.variables.getByName(name) ?? 0);
   }
 
@@ -157,7 +157,7 @@ export class SessionState {
    * Starts recording changes to user variables and warnings. The returned function stops the recording, and returns a
    * function that replays the effects when the statement restarts.
    */
-  record(): () => () => void {
+  recordSideEffects(): () => () => void {
     const outer = this.userVariables.enterNestedStatement();
     const { diagnostics } = this;
     const recorded = new Diagnostics();
@@ -168,7 +168,7 @@ export class SessionState {
       this.diagnostics = diagnostics;
       return () => {
         for (const [name, value] of set) this.userVariables.set(name, value);
-        this.diagnostics.addAll(recorded, this.number('max_error_count'));
+        this.diagnostics.addAll(recorded, this.numericVariable('max_error_count'));
       };
     };
   }
@@ -188,8 +188,8 @@ export class SessionState {
   }
 
   warn(warning: SqlWarning): void {
-    if (warning.level === 'Note' && this.number('sql_notes') === 0) return;
-    this.diagnostics.add(warning, this.number('max_error_count'));
+    if (warning.level === 'Note' && this.numericVariable('sql_notes') === 0) return;
+    this.diagnostics.add(warning, this.numericVariable('max_error_count'));
   }
 
   get warnings(): readonly SqlWarning[] {

@@ -133,12 +133,12 @@ export class Session implements RunningSession {
     if (name === '') throw sqlErrors.noDb();
     this.access.checkDatabase(name);
     if (!this.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
-    this.access.enter(name);
+    this.access.setCurrentDatabase(name);
     this.state.useDatabase(name);
   }
 
   /** Returns a buffer for rows that outlive their statement. It is closed with the session at the latest. */
-  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+  createRowBuffer(types: readonly FieldType[]): SpillableRowBuffer {
     const rows = new SpillableRowBuffer(types, this.server.memory.cursorBufferContext, () =>
       this.#openRowBuffers.delete(rows),
     );
@@ -154,7 +154,7 @@ export class Session implements RunningSession {
 
   /** COM_RESET_CONNECTION. */
   async reset(): Promise<void> {
-    const released = this.xa.leave();
+    const released = this.xa.onSessionEnd();
     await this.transaction.rollback();
     await released;
     await this.#releaseLocks();
@@ -170,7 +170,7 @@ export class Session implements RunningSession {
 
   close(): ValueOrPromise<void> {
     this.process.close();
-    const leftXa = this.xa.leave();
+    const leftXa = this.xa.onSessionEnd();
     this.locks.close();
     this.state.userVariables.clear();
     this.prepared.clear();

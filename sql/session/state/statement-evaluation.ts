@@ -130,7 +130,7 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
   }
 
   get maxAllowedPacket(): number {
-    return this.#session.state.number('max_allowed_packet');
+    return this.#session.state.numericVariable('max_allowed_packet');
   }
 
   findTimeZone(name: string): TimeZone | undefined {

@@ -46,7 +46,7 @@ export interface StatementPlanner {
    * Loads other servers' schema changes, and returns the schema at `ts`. Returns undefined if there are no other
    * servers.
    */
-  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
+  reloadSchemaAt(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
   /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of this call. */

@@ -37,7 +37,7 @@ export class StatementSpill implements SpillSpace {
     this.#heldBytes = heldBytes;
   }
 
-  isDue(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
+  shouldSpill(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
     const { memory, statementMemoryBytes: quotaBytes } = this.#session.server;
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;

@@ -96,7 +96,7 @@ export class StatementWaits {
   }
 
   /** Returns the result of `act`, which runs only once, however often the statement restarts. */
-  once(act: () => number | null): number | null {
+  runOnce(act: () => number | null): number | null {
     const known = this.#recordedResult();
     return known === undefined ? this.#recordResult(act()) : (known as number | null);
   }
@@ -116,7 +116,7 @@ export class StatementWaits {
       action();
       if (this.#recordedResults.length > own + 1) this.#recordedResults.length = own + 1;
     });
-    const stop = this.#session.state.record();
+    const stop = this.#session.state.recordSideEffects();
     const isOver = (): void => {
       this.#nextResultIndex = own + 1;
       this.#deferredSideEffects ??= new Map();
@@ -142,7 +142,7 @@ export class StatementWaits {
   /**
    * Suspends the statement until `request` resolves, and returns its result after the restart. KILL aborts the signal.
    */
-  ask<Value extends WaitResult>(request: (signal: AbortSignal) => Promise<Value>): Value {
+  suspendUntil<Value extends WaitResult>(request: (signal: AbortSignal) => Promise<Value>): Value {
     const known = this.#recordedResult();
     if (known !== undefined) return known as Value;
     const controller = new AbortController();

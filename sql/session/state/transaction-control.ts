@@ -120,7 +120,7 @@ export class TransactionControl implements StatementTransaction {
     this.#storage = storage;
     const transaction = this.#transaction;
     if (transaction === undefined) return;
-    const joined = storage.join(transaction);
+    const joined = storage.wrapTransaction(transaction);
     if (this.#view.reader !== undefined)
       this.#view.reader = this.#view.reader === transaction ? joined : storage.wrapReader(this.#view.reader);
     this.#statement.reader = undefined;
@@ -167,7 +167,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** The open storage transaction if it has written something, so that binlog metadata can be added to it. */
-  get written(): Transaction | undefined {
+  get transactionWithWrites(): Transaction | undefined {
     return (this.#transaction?.activity?.writeCount ?? 0) > 0 ? this.#transaction : undefined;
   }
 
@@ -228,7 +228,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.checkpoint = this.#transaction?.checkpoint(
       this.#statement.outer === undefined && this.savepoints.isEmpty,
     );
-    if (this.isAutocommit) this.mode.replace(undefined);
+    if (this.isAutocommit) this.mode.swapCharacteristics(undefined);
     else if (readTables !== undefined) this.#view.noteReads(readTables);
     this.#statement.locksReads = this.#statement.ts === undefined && this.#needsLockingReads(plan, isExpression);
   }
@@ -249,7 +249,7 @@ export class TransactionControl implements StatementTransaction {
     return value;
   }
 
-  acceptSchema(): void {
+  adoptCurrentSchemaVersion(): void {
     this.#statement.schemaVersion = this.#settings.schema().version;
   }
 
@@ -290,7 +290,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   #lockingReader(): ValueOrPromise<Reader> {
-    return chain(this.lockable(), (transaction) =>
+    return chain(this.transactionForLocking(), (transaction) =>
       chain(this.forUpdateTs(), (forUpdateTs) => {
         const locks = new StatementLocks({ transaction, forUpdateTs, control: this, readsMore: false });
         return new LockingReader(locks, { mode: 'shared' });
@@ -382,7 +382,7 @@ export class TransactionControl implements StatementTransaction {
 
   /** Gets a new timestamp. The wait ends if the statement is killed or times out. */
   freshTs(): ValueOrPromise<Ts> {
-    return this.#settings.waits.until(this.#storage.currentTs(), this.#checkInterrupted);
+    return this.#settings.waits.waitFor(this.#storage.currentTs(), this.#checkInterrupted);
   }
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
@@ -390,7 +390,7 @@ export class TransactionControl implements StatementTransaction {
     return isPromise(value) ? value.then((late) => this.#checkSchemaVersion(late)) : value;
   }
 
-  lockable(): ValueOrPromise<Transaction> {
+  transactionForLocking(): ValueOrPromise<Transaction> {
     return this.#transaction ?? this.#begin();
   }
 
@@ -401,12 +401,13 @@ export class TransactionControl implements StatementTransaction {
     if (this.mode.isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
   }
 
-  writable(): ValueOrPromise<Transaction> {
-    if (this.#statement.writesOwnOnly) return this.lockable();
+  transactionForWriting(): ValueOrPromise<Transaction> {
+    if (this.#statement.writesOwnOnly) return this.transactionForLocking();
     this.refuseWhenReadOnly();
     const { serverLocks, heldLocks } = this.#settings;
-    if (serverLocks.isClosed) return serverLocks.untilCommitsAllowed(heldLocks.patience).then(() => this.writable());
-    return this.lockable();
+    if (serverLocks.isClosed)
+      return serverLocks.untilCommitsAllowed(heldLocks.patience).then(() => this.transactionForWriting());
+    return this.transactionForLocking();
   }
 
   get continuesTransaction(): boolean {
@@ -556,7 +557,7 @@ export class TransactionControl implements StatementTransaction {
   /** Begins the next transaction like the one that just ended (AND CHAIN). */
   startChained(previous: TransactionCharacteristics): void {
     this.#isExplicitTransaction = true;
-    this.mode.replace(previous);
+    this.mode.swapCharacteristics(previous);
   }
 
   #resetState(): void {
@@ -566,7 +567,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.checkpoint = undefined;
     this.#statement.releaseReader();
     this.#statement.forUpdateTs = undefined;
-    this.mode.replace(undefined);
+    this.mode.swapCharacteristics(undefined);
     this.#isExplicitTransaction = false;
     this.#hasReadWithoutTransaction = false;
     this.#temporaryTableChanges = undefined;
@@ -586,7 +587,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Detaches the open transaction from the session, for XA PREPARE. */
-  handOver(): Transaction | undefined {
+  detach(): Transaction | undefined {
     const transaction = this.#transaction;
     this.#resetState();
     return transaction;
@@ -609,11 +610,11 @@ export class TransactionControl implements StatementTransaction {
   /** Rolls the storage transaction back, while the session's transaction stays open. */
   #rollBackStorageTransaction(): ValueOrPromise<void> {
     const kept = [this.#isExplicitTransaction, this.inTransaction, this.#temporaryTableChanges] as const;
-    const characteristics = this.mode.replace(undefined);
+    const characteristics = this.mode.swapCharacteristics(undefined);
     const restoreSavepoints = this.savepoints.enterScope();
     const ended = this.rollback();
     restoreSavepoints();
-    this.mode.replace(characteristics);
+    this.mode.swapCharacteristics(characteristics);
     [this.#isExplicitTransaction, this.#hasReadWithoutTransaction, this.#temporaryTableChanges] = kept;
     return ended;
   }

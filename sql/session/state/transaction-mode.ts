@@ -101,7 +101,7 @@ export class TransactionMode {
   }
 
   /** Replaces the fixed characteristics and returns them. With undefined, the next use fixes them again. */
-  replace(characteristics: TransactionCharacteristics | undefined): TransactionCharacteristics | undefined {
+  swapCharacteristics(characteristics: TransactionCharacteristics | undefined): TransactionCharacteristics | undefined {
     const previous = this.#characteristics;
     this.#characteristics = characteristics;
     return previous;

@@ -40,11 +40,11 @@ export class XaState {
   }
 
   /** Called when the session ends or is reset. The caller rolls back a transaction that is not prepared. */
-  leave(): Promise<void> | undefined {
+  onSessionEnd(): Promise<void> | undefined {
     const { branch } = this;
     this.detach();
     if (branch === undefined || branch.phase === 'preparing' || branch.phase === 'prepared') return undefined;
-    return this.#branches.forget(branch);
+    return this.#branches.releaseXid(branch);
   }
 
   /**

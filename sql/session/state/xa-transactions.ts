@@ -158,7 +158,7 @@ export class XaTransactions {
     return branch;
   }
 
-  /** Reserves the XID in the cluster. Throws error 1440. After a failure the caller must call `forget`. */
+  /** Reserves the XID in the cluster. Throws error 1440. After a failure the caller must call `releaseXid`. */
   async reserve(branch: XaBranch): Promise<void> {
     const { xid } = branch;
     const name = uniqueNameOf(xid);
@@ -181,7 +181,7 @@ export class XaTransactions {
   }
 
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
-  async forget(branch: XaBranch): Promise<void> {
+  async releaseXid(branch: XaBranch): Promise<void> {
     if (!this.#remove(branch) || this.#options.gateways === undefined) return;
     await this.#updateRecord(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
@@ -251,7 +251,7 @@ export class XaTransactions {
   // XA COMMIT, XA ROLLBACK and XA RECOVER.
 
   /** Returns the transaction with this XID if it is prepared only in memory and no session has it. */
-  volatile(xid: Xid): XaBranch | undefined {
+  findVolatile(xid: Xid): XaBranch | undefined {
     const branch = this.#branches.get(uniqueNameOf(xid));
     return branch?.isVolatile === true && !branch.isAttached && isSameXid(branch.xid, xid) ? branch : undefined;
   }

@@ -12,6 +12,7 @@ const SUPER_READ_ONLY = requireVariable('super_read_only');
 export function readOnlyServerError(globals: GlobalVariables, access: StatementAccess): SqlError | undefined {
   const isSuper = globals.get(SUPER_READ_ONLY) === 1;
   if (!isSuper && globals.get(READ_ONLY) !== 1) return undefined;
-  if (access.account === undefined || (!isSuper && access.holdsGlobally('SUPER', 'CONNECTION_ADMIN'))) return undefined;
+  if (access.account === undefined || (!isSuper && access.hasGlobalPrivilege('SUPER', 'CONNECTION_ADMIN')))
+    return undefined;
   return sqlErrors.optionPreventsStatement(isSuper ? '--super-read-only' : '--read-only');
 }

@@ -20,7 +20,7 @@ test('an interrupted wait rejects within 100 ms, and a later rejection of the aw
   const fails = pause(timers, 5000).then(() => {
     throw new Error('too late to matter');
   });
-  const wait = Promise.resolve(waits.until(fails, check)).then(assert.fail, (error: unknown) => error);
+  const wait = Promise.resolve(waits.waitFor(fails, check)).then(assert.fail, (error: unknown) => error);
   await world.run(1000);
   isKilled = true;
   const killedAtMs = world.queue.nowMs;
@@ -32,11 +32,11 @@ test('an interrupted wait rejects within 100 ms, and a later rejection of the aw
 test('interrupting one wait does not affect the others', async () => {
   const { world, timers, waits } = newWaits();
   const killed = Promise.resolve(
-    waits.until(pause(timers, 1000), () => {
+    waits.waitFor(pause(timers, 1000), () => {
       throw KILLED;
     }),
   );
-  const other = waits.until(
+  const other = waits.waitFor(
     pause(timers, 1000).then(() => 7),
     () => undefined,
   );
@@ -46,7 +46,7 @@ test('interrupting one wait does not affect the others', async () => {
 
 test('the timer that checks waits for interruption stops when no wait is pending', async () => {
   const { world, timers, waits } = newWaits();
-  await world.settle(Promise.resolve(waits.until(pause(timers, 250), () => undefined)));
+  await world.settle(Promise.resolve(waits.waitFor(pause(timers, 250), () => undefined)));
   await world.run(1000);
   let timersSet = 0;
   const counting = new InterruptibleWaits({
@@ -58,11 +58,11 @@ test('the timer that checks waits for interruption stops when no wait is pending
     nextTurn: (callback) => timers.nextTurn(callback),
     scheduler: timers.scheduler,
   });
-  await world.settle(Promise.resolve(counting.until(pause(timers, 250), () => undefined)));
+  await world.settle(Promise.resolve(counting.waitFor(pause(timers, 250), () => undefined)));
   await world.run(10_000);
   assert.equal(timersSet, 3);
   assert.equal(
-    counting.until(1, () => undefined),
+    counting.waitFor(1, () => undefined),
     1,
   );
 });

@@ -32,7 +32,7 @@ test('beyond 4 GiB, positions wrap around in event headers, but the binlog posit
     const ts = (START_TS + 5n) as Ts;
     await files.append(entryOf({ ts, settings, pieces: [100, 100, 100] }));
     await files.append(entryOf({ ts, settings, pieces: [100] }));
-    files.reached(ts);
+    files.markResolved(ts);
     await files.close();
     const again = await openLog(realEnv, { directory });
     const client = new CollectingClient();

@@ -113,10 +113,10 @@ export async function writeHistory(
   for (const [i, commit] of history.entries()) {
     if (commit.ts <= after) continue;
     await between();
-    log.use(commit.settings);
+    log.applySettings(commit.settings);
     if (commit.pieces.length > 0) await log.append(entryOf(commit));
     if (commit.rotates === true) await log.rotate(commit.ts);
-    if ((history[i + 1]?.ts ?? 0n) !== commit.ts) log.reached(commit.ts);
+    if ((history[i + 1]?.ts ?? 0n) !== commit.ts) log.markResolved(commit.ts);
   }
 }
 

@@ -22,7 +22,7 @@ test('a large transaction is synced incrementally while it is written', async ()
   const tail = tailWith(async (file) => void syncedMb.push((await file.size()) / MB));
   for (let i = 0; i < 64; i++) {
     tail.put(Buffer.alloc(MB));
-    await tail.room();
+    await tail.waitIfBacklogged();
   }
   await tail.sync();
   await tail.close();
@@ -39,7 +39,7 @@ test('syncing the binlog file fails if a background sync that is still running f
     throw new Error('lost');
   });
   tail.put(Buffer.alloc(8 * MB));
-  await tail.room();
+  await tail.waitIfBacklogged();
   while (syncs === 0) await yieldNow(realEnv.timers);
   await assert.rejects(tail.sync(), /lost/);
   await tail.close();

@@ -10,7 +10,7 @@ test('binlog positions are found by timestamp, in whatever order they were added
   const known: number[] = [];
   for (let i = 0; i < 3000; i++) {
     const position = random.below(2 ** 30);
-    if (!places.isWanted(7, position)) continue;
+    if (!places.shouldIndex(7, position)) continue;
     places.add(7, { position, ts: BigInt(position) as Ts, executed: GtidSet.empty });
     known.push(position);
   }
@@ -18,12 +18,12 @@ test('binlog positions are found by timestamp, in whatever order they were added
   for (let i = 0; i < 1000; i++) {
     const wanted = random.below(2 ** 30);
     const expected = Math.max(...known.filter((position) => position <= wanted));
-    const found = places.last(7, ({ ts }) => ts <= BigInt(wanted));
+    const found = places.findLast(7, ({ ts }) => ts <= BigInt(wanted));
     assert.equal(found?.position, expected < 0 ? undefined : expected);
   }
-  places.forget(7);
+  places.removeFile(7);
   assert.equal(
-    places.last(7, () => true),
+    places.findLast(7, () => true),
     undefined,
   );
 });
@@ -32,6 +32,6 @@ test('the position index still finds recent positions after 100,000 entries were
   const places = new PositionIndex();
   const at = (position: number) => ({ position, ts: BigInt(position) as Ts, executed: GtidSet.empty });
   for (let i = 1; i <= 100_000; i++) places.add(i % 10, at(i * 2 ** 20));
-  const last = places.last(3, () => true);
+  const last = places.findLast(3, () => true);
   assert.ok(last !== undefined && last.position > 99_000 * 2 ** 20);
 });

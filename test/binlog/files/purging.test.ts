@@ -53,7 +53,7 @@ test('purging removes binlog files and their index entries, and marks their GTID
     again.files.map(({ number }) => number),
     [Number(last.slice(7))],
   );
-  assert.equal(String(again.executed), String(executed));
+  assert.equal(String(again.executedGtids), String(executed));
 });
 
 test('a binlog file that is being read is not purged', async () => {
@@ -79,7 +79,7 @@ test('files that a replication slot has not read are not purged, unless they exc
   const settings = { ...SETTINGS, slots: 'debezium,canal' };
   const { world, files, log } = await open({ slots: () => Promise.resolve(slots), settings });
   await world.settle(writeHistory(files, history));
-  files.use(settings);
+  files.applySettings(settings);
   const last = files.files.at(-1)?.number ?? 0;
   assert.ok(last > 9);
   const purge = async (): Promise<number | undefined> => {
@@ -89,7 +89,7 @@ test('files that a replication slot has not read are not purged, unless they exc
   assert.equal(await purge(), 3);
   slots.delete('debezium');
   assert.equal(await purge(), 5);
-  files.use({ ...settings, slotMaxBytes: 5000 });
+  files.applySettings({ ...settings, slotMaxBytes: 5000 });
   assert.equal(await purge(), last);
 });
 
@@ -112,7 +112,7 @@ test('files expire after binlog_expire_logs_seconds', async () => {
   const settings = { ...SETTINGS, expireSeconds: 3600 };
   const { world, files } = await open({ clock, settings });
   await world.settle(writeHistory(files, history));
-  files.use(settings);
+  files.applySettings(settings);
   await world.run(3000);
   assert.equal(files.files[0]?.number, 1);
   nowMs = START_MS + 3600_000 + 10_000;
@@ -141,5 +141,5 @@ test('a binlog reset ends running dumps and removes all old files', async () => 
     (await world.settle(machine.disk.list('/binlog'))).filter((name) => name.startsWith('binlog.0')),
     ['binlog.000030'],
   );
-  assert.equal(String(again.executed), `${UUID}:1-5`);
+  assert.equal(String(again.executedGtids), `${UUID}:1-5`);
 });

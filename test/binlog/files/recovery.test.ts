@@ -46,7 +46,7 @@ test('a binlog that is closed on a full disk resumes without losing transactions
   machine.disk.capacityBytes = 1e9;
   const again = await world.settle(openLog(machine));
   await world.settle(writeHistory(again, history));
-  assert.equal(String(again.executed), String(files.executed));
+  assert.equal(String(again.executedGtids), String(files.executedGtids));
 });
 
 test('a dump stops with error 1236 at a corrupt event, and does not send it', async () => {
@@ -146,7 +146,7 @@ test('when the index file is lost, binlog files up to a damaged one are no longe
   await world.settle(machine.disk.remove('/binlog/binlog.index'));
   const again = await world.settle(openLog(machine));
   assert.equal(again.files[0]?.number, 4);
-  assert.equal(String(again.executed), String(files.executed));
+  assert.equal(String(again.executedGtids), String(files.executedGtids));
 });
 
 test('a partly written transaction leaves no events in the binlog', async () => {
@@ -161,13 +161,13 @@ test('a partly written transaction leaves no events in the binlog', async () => 
     ++pieces < 3 ? Promise.resolve(entry.next()) : Promise.reject(new Error('the spool is gone'));
   await assert.rejects(world.settle(Promise.resolve(files.append({ ...entry, next }))), /the spool is gone/);
   assert.deepEqual(log.written.position, written.position);
-  assert.throws(() => files.reached(ts));
+  assert.throws(() => files.markResolved(ts));
   await world.settle(files.close());
   const again = await world.settle(openLog(machine));
   await world.settle(writeHistory(again, history));
   const calm = await open();
   await calm.world.settle(writeHistory(calm.files, history));
-  assert.equal(String(again.executed), String(calm.files.executed));
+  assert.equal(String(again.executedGtids), String(calm.files.executedGtids));
   assert.deepEqual(
     again.files.map((file) => file.end),
     calm.files.files.map((file) => file.end),

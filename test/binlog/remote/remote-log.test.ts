@@ -76,7 +76,7 @@ test('a request skips a node whose port is open but whose binlog does not run', 
   const nodes = [await startNode(), await startNode()] as const;
   context.after(() => Promise.all(nodes.map((one) => one.stop())));
   for (const { server } of nodes) {
-    server.reserve(binlogpb.BinaryLogDefinition);
+    server.addPlaceholderService(binlogpb.BinaryLogDefinition);
     assert.equal((await log.files()).length, 1);
     addBinlogService(server, node);
   }

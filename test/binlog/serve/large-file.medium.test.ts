@@ -23,7 +23,7 @@ async function open() {
     for (let i = 0; i < count; i++) {
       const ts = (files.resumeAfter + 1n) as Ts;
       await files.append(entryOf({ ts, settings, pieces: PIECES }));
-      files.reached(ts);
+      files.markResolved(ts);
     }
   };
   return { world, machine, files, log, write };

@@ -28,7 +28,7 @@ test('one hour of metrics is recorded even if the dashboard is not open', async 
   exportMetric(metrics, 'shoal_replication_lag_seconds', () => new Map(Object.entries({ a: 3, b: 7 })));
   history.start(metrics);
   for (let minute = 0; minute < 62; minute++) {
-    queries.answered(2);
+    queries.recordLatency(2);
     await world.run(MINUTE_MS);
   }
   const { samples } = await history.report(0);

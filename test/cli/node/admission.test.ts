@@ -13,7 +13,7 @@ test('a node cannot join with the address of another node, during an upgrade, or
   const server = new GrpcServer();
   context.after(() => server.close());
   server.add(nodepb.NodeDefinition, { identify: () => ({ token: 'right', waitsFor: '' }) });
-  addAdmissionService(server, { driver: driver as unknown as PlacementDriver }, realEnv);
+  addAdmissionService(server, { placementDriver: driver as unknown as PlacementDriver }, realEnv);
   const address = `127.0.0.1:${(await server.listen({ host: '127.0.0.1', port: 0 })).port}`;
   const admit = (token: string): Promise<unknown> =>
     callOnce({ ...realEnv, address }, nodepb.AdmissionDefinition, (pd) =>

@@ -127,7 +127,7 @@ export async function runS3(words: readonly string[]): Promise<number> {
   let [passed, failed] = [0, 0];
   try {
     const client = new S3Client(realEnv, s3LocationOf(urlOf(store.endpoint, ''), {}));
-    await client.ask({ method: 'PUT' });
+    await client.request({ method: 'PUT' });
     for (const [name, check] of checks()) {
       if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
       const failure = await check(store.endpoint).then(

@@ -27,7 +27,7 @@ test('the bit-parallel LIKE matcher agrees with an equivalent regular expression
       );
       const expected = new RegExp(`^${pattern.replaceAll('_', '.').replaceAll('%', '.*')}$`, 'i').test(text);
       assert.equal(
-        new BitParallelMatcher(elements, (left, right) => left.toLowerCase() === right).fits(text),
+        new BitParallelMatcher(elements, (left, right) => left.toLowerCase() === right).matches(text),
         expected,
       );
     }),

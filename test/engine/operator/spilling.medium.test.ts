@@ -130,7 +130,7 @@ const memory = {
 function tight(limitBytes: number): EvaluationContext {
   return testContext({
     memory,
-    spill: { isDue: (_use, heldBytes, more) => heldBytes + more > limitBytes, create: () => files.create() },
+    spill: { shouldSpill: (_use, heldBytes, more) => heldBytes + more > limitBytes, create: () => files.create() },
   });
 }
 
@@ -306,7 +306,7 @@ test('exceeding the spill quota fails the statement with error 1114 and removes 
   const small = await TemporaryFiles.open(realEnv.disk, { directory: join(directory, 'small'), quotaBytes: 20_000 });
   const context = testContext({
     memory,
-    spill: { isDue: (_use, bytes) => bytes > 10_000, create: () => small.create() },
+    spill: { shouldSpill: (_use, bytes) => bytes > 10_000, create: () => small.create() },
   });
   for (const operator of [
     new Sort(table(), [{ expression: key(1), descending: false }], context),

@@ -31,12 +31,12 @@ test('the two halves of a split replace the original region in either heartbeat 
 
 test('the region tree is complete only when its ranges leave no gap', () => {
   const tree = new RegionTree();
-  assert.ok(!tree.isWhole);
+  assert.ok(!tree.coversKeySpace);
   tree.put(info({ id: 1, end: 'm' }));
   tree.put(info({ id: 3, start: 't' }));
-  assert.ok(!tree.isWhole);
+  assert.ok(!tree.coversKeySpace);
   tree.put(info({ id: 2, start: 'm', end: 't' }));
-  assert.ok(tree.isWhole);
+  assert.ok(tree.coversKeySpace);
 });
 
 test('a merged region replaces its source, whose late heartbeats are rejected', () => {

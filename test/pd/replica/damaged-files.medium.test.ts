@@ -27,7 +27,7 @@ async function runMember(context: TestContext) {
   const older: DirectoryImage[] = [];
   for (const first of [2, 6]) {
     const { journal, rounds } = await open(directory);
-    await journal.begin({ ...rounds[0]!, hardState: rounds.at(-1)!.hardState });
+    await journal.rotate({ ...rounds[0]!, hardState: rounds.at(-1)!.hardState });
     for (let term = first; term < first + 4; term++) {
       await journal.append(vote(term));
       if (term === first) older.push(imageOf(directory));
@@ -59,7 +59,7 @@ test('a PD member can open its Raft log after an older version has appended to i
   for (let life = 0; life < 3; life++) {
     const { journal, rounds } = await open(directory);
     assert.equal(rounds.at(-1)?.hardState.term, 9 + life);
-    await journal.begin({ ...rounds[0]!, hardState: vote(10 + life).hardState });
+    await journal.rotate({ ...rounds[0]!, hardState: vote(10 + life).hardState });
     await journal.close();
     writeFileSync(join(directory, 'journal-end'), recordedEnd);
   }

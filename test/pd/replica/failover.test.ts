@@ -36,7 +36,7 @@ async function start(seed: number) {
     const timers = { ...env.timers, after };
     replicas.push(await world.settle(Replica.start({ ...env, ...opened, timers, memberId, transport: { send } })));
   }
-  const leading = (): Replica | undefined => replicas.find((one) => one.leads);
+  const leading = (): Replica | undefined => replicas.find((one) => one.isServingLeader);
   assert.ok(await world.run(10_000, () => leading() !== undefined));
   await world.run(2000);
   /** Isolates the leader and returns how long there was no leader. */
@@ -44,8 +44,8 @@ async function start(seed: number) {
     const former = leading() ?? assert.fail('somebody leads');
     lost.add(former.memberId);
     const beganMs = world.queue.nowMs;
-    assert.ok(await world.run(10_000, () => replicas.some((one) => one !== former && one.leads)));
-    assert.ok(!former.leads, 'two lead');
+    assert.ok(await world.run(10_000, () => replicas.some((one) => one !== former && one.isServingLeader)));
+    assert.ok(!former.isServingLeader, 'two lead');
     return world.queue.nowMs - beganMs;
   };
   return { world, counts, leading, failOver };

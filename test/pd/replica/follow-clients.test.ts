@@ -30,8 +30,8 @@ test('PD leadership moves to the node that clients use, at most once in 30 s, an
     const options = { env: world.machine(name), directory: '/pd', name, connect: () => ({ send }) };
     group.push(await world.settle(ReplicatedPd.open({ ...options, beginning: { kind: 'group', members } })));
   }
-  const leader = (): number => group.findIndex(({ driver }) => driver !== undefined) + 1;
-  const driver = () => group[leader() - 1]?.driver ?? assert.fail('a member leads');
+  const leader = (): number => group.findIndex(({ placementDriver: driver }) => driver !== undefined) + 1;
+  const driver = () => group[leader() - 1]?.placementDriver ?? assert.fail('a member leads');
   await world.run(5000);
   const region = aRegion({ id: 10, peers: [aPeer(11, 1)] });
   await world.settle(driver().bootstrap(aStore(1), region));

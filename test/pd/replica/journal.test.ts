@@ -27,7 +27,7 @@ test('after a power cut, the PD journal returns all synced records and none from
   await world.settle(machine.disk.makeDirectory('/pd'));
   let { journal, rounds } = await open();
   assert.deepEqual(rounds, []);
-  await world.settle(journal.begin(FIRST));
+  await world.settle(journal.rotate(FIRST));
   let expected = [FIRST];
   for (let life = 0; life < 12; life++) {
     for (let i = 0; i < 5; i++) {
@@ -42,7 +42,7 @@ test('after a power cut, the PD journal returns all synced records and none from
     ({ journal, rounds } = await open());
     if (rounds.length > expected.length) expected.push(lost);
     assert.deepEqual(rounds, expected, `life ${life}`);
-    await world.settle(journal.begin(FIRST));
+    await world.settle(journal.rotate(FIRST));
     expected = [FIRST];
   }
 });
@@ -52,10 +52,10 @@ test('the preallocated journal accepts appends when the disk is full', async () 
   const { disk } = world.machine('pd');
   await world.settle(disk.makeDirectory('/pd'));
   const { journal } = await world.settle(Journal.open(disk, '/pd'));
-  for (let turn = 0; turn < 2; turn++) await world.settle(journal.begin(FIRST));
+  for (let turn = 0; turn < 2; turn++) await world.settle(journal.rotate(FIRST));
   disk.capacityBytes = disk.usedBytes;
   for (let i = 0; i < 100; i++) await world.settle(journal.append(round(2 + i, 'x'.repeat(1000))));
-  await world.settle(journal.begin(FIRST));
+  await world.settle(journal.rotate(FIRST));
   await world.settle(journal.append(round(2, 'more')));
   const { rounds } = await world.settle(Journal.open(disk, '/pd'));
   assert.deepEqual(rounds, [FIRST, round(2, 'more')]);

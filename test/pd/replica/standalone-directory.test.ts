@@ -24,9 +24,9 @@ function open(machine: SimulatedMachine, initialCluster = 'pd=127.0.0.1:2379'): 
 }
 
 async function leading(world: SimulatedWorld, member: ReplicatedPd): Promise<PlacementDriver> {
-  await world.run(5000, () => member.driver !== undefined);
-  assert.ok(member.driver !== undefined, 'the only member leads');
-  return member.driver;
+  await world.run(5000, () => member.placementDriver !== undefined);
+  assert.ok(member.placementDriver !== undefined, 'the only member leads');
+  return member.placementDriver;
 }
 
 test('a standalone PD directory of an earlier version keeps its state, and repeats no timestamp or id', async () => {

@@ -40,7 +40,7 @@ function busyFirst(rates: readonly number[], reports = 3): { readonly view: Clus
   const hot = new HotRegions();
   for (const id of rates.keys()) regions.put(infoOf(id, FIRST));
   for (let n = 0; n < reports; n++)
-    hot.heard(
+    hot.recordHeartbeat(
       heartbeatOf(
         FIRST,
         rates.map((rate, id) => reads(id, rate)),
@@ -62,7 +62,7 @@ function carriedOut(
     assert.ok(step?.kind === 'transfer-leader');
     const info = infoOf(regionId, step.to);
     view.regions.put(info);
-    view.hot.moved(info);
+    view.hot.updatePlacement(info);
     moved.push([regionId, step.to]);
   }
   return moved;
@@ -74,10 +74,10 @@ test('a heavily read region becomes hot, and its rate decays when the reads stop
   assert.deepEqual({ ...hot.get(region)?.read }, { bytes: 100_000, keys: 1000, requests: 1000, degree: 3 });
   const load = hot.loadOf(FIRST);
   assert.ok(load > 1000);
-  hot.heard(heartbeatOf(FIRST, []), view.regions);
+  hot.recordHeartbeat(heartbeatOf(FIRST, []), view.regions);
   const cooler = hot.get(region)?.read.requests ?? 0;
   assert.ok(cooler > 500 && cooler < 1000, `${cooler}`);
-  for (let n = 0; n < 10; n++) hot.heard(heartbeatOf(FIRST, []), view.regions);
+  for (let n = 0; n < 10; n++) hot.recordHeartbeat(heartbeatOf(FIRST, []), view.regions);
   assert.equal(hot.size, 0);
   assert.equal(hot.loadOf(FIRST), 0);
 });
@@ -86,10 +86,10 @@ test('the load of a hot region moves with its leader, and reports of the former 
   const { view, hot } = busyFirst([1000]);
   const info = infoOf(0, SECOND);
   view.regions.put(info);
-  hot.moved(info);
+  hot.updatePlacement(info);
   assert.equal(hot.loadOf(FIRST), 0);
   assert.ok(hot.loadOf(SECOND) > 1000);
-  hot.heard(heartbeatOf(FIRST, []), view.regions);
+  hot.recordHeartbeat(heartbeatOf(FIRST, []), view.regions);
   assert.equal(hot.get(0 as RegionId)?.read.requests, 1000, 'the former leader knows nothing of it any more');
 });
 

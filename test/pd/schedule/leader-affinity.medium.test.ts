@@ -37,7 +37,8 @@ async function start(initial: Partial<Load>, schedule: Partial<ScheduleConfig> =
     const { regions } = cluster;
     for (const [index, meter] of meters.entries()) {
       for (const [at, region] of regions.entries()) {
-        for (let n = load.requests(index + 1, at) + (at === 0 ? 4 : 0); n > 0; n--) meter.noteDemand(region.regionId);
+        for (let n = load.requests(index + 1, at) + (at === 0 ? 4 : 0); n > 0; n--)
+          meter.countGatewayRequest(region.regionId);
         if (at === 0 || at >= load.together || cluster.leaderOf(region) !== index + 1) continue;
         for (let n = 0; n < 3; n++) meter.countCrossRegionCommit(region.regionId, regions[at - 1]!.range.start);
       }
@@ -64,7 +65,7 @@ test('leaders move to the node that clients use after two load reports, and stay
   const { cluster, load, run } = await start({ requests: clientsOn(2) });
   await run(22);
   assert.equal(cluster.leadersOn(2), 30);
-  assert.equal(cluster.driver.admin.pdHome, aStore(2).address);
+  assert.equal(cluster.driver.admin.preferredPdLeader, aStore(2).address);
   load.requests = () => 0;
   await run(300);
   assert.equal(cluster.instructions, 20);
@@ -77,7 +78,7 @@ test('when clients switch to another node, region leaders move there only after 
   load.requests = clientsOn(3);
   await run(22);
   assert.match(await cluster.why(), /belongs on store 3.*placed recently/);
-  assert.equal(cluster.driver.admin.pdHome, undefined);
+  assert.equal(cluster.driver.admin.preferredPdLeader, undefined);
   await run(10);
   assert.equal(cluster.leadersOn(3), 30);
 });
@@ -95,7 +96,7 @@ for (const [condition, [load, schedule]] of Object.entries(STILL)) {
   test(`no leader moves if ${condition}`, async () => {
     const { cluster, run } = await start(load, schedule);
     await run(60);
-    assert.deepEqual([cluster.instructions, cluster.driver.admin.pdHome], [0, undefined]);
+    assert.deepEqual([cluster.instructions, cluster.driver.admin.preferredPdLeader], [0, undefined]);
   });
 }
 
@@ -128,7 +129,10 @@ test('if the clients of each node use different regions, each node gets the lead
 test('a node under leader eviction receives no leaders even if clients use it', async () => {
   const { cluster, run } = await start({ requests: clientsOn(2) }, { evictLeaderStores: [2 as StoreId] });
   await run(90);
-  assert.deepEqual([cluster.leadersOn(2), cluster.instructions, cluster.driver.admin.pdHome], [0, 10, undefined]);
+  assert.deepEqual(
+    [cluster.leadersOn(2), cluster.instructions, cluster.driver.admin.preferredPdLeader],
+    [0, 10, undefined],
+  );
   assert.match(await cluster.why(), /gets no leaders now/);
 });
 
@@ -167,7 +171,7 @@ test('staggered load reports from equally loaded nodes do not make PD prefer one
       const activeSeconds = Math.max(0, Math.min(nowS, startS + 30) - Math.max(nowS - 10, startS));
       const gatewayRequests = 1000 * activeSeconds + 20;
       const demand = new Map([[1 as RegionId, gatewayRequests]]);
-      activities.heard(storeId, anActivity({ activeSeconds, gatewayRequests, demand }), 1000 * nowS);
+      activities.recordReport(storeId, anActivity({ activeSeconds, gatewayRequests, demand }), 1000 * nowS);
       assert.equal(leaderDemandOf(activities, storeId).regions.size, 0);
     }
   }

@@ -14,9 +14,9 @@ const NEWCOMER = STORES + 1;
 class WatchedTree extends RegionTree {
   searchedStores = 0;
 
-  override leadersInTurn(...args: Parameters<RegionTree['leadersInTurn']>) {
+  override nextLeadersOn(...args: Parameters<RegionTree['nextLeadersOn']>) {
     this.searchedStores++;
-    return super.leadersInTurn(...args);
+    return super.nextLeadersOn(...args);
   }
 }
 

@@ -81,10 +81,10 @@ test('after the timestamp oracle is advanced past the clock, timestamps stay abo
   const open = () => LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
   const oracle = await world.settle(open());
   const toMs = machine.clock.nowMs() + 3_600_000;
-  await world.settle(oracle.raise(toMs));
+  await world.settle(oracle.advanceTo(toMs));
   const first = await world.settle(Promise.resolve(oracle.getTs()));
   assert.ok(first >= composeTs(toMs, 0));
-  await world.settle(oracle.raise(toMs - 1000));
+  await world.settle(oracle.advanceTo(toMs - 1000));
   assert.ok((await world.settle(Promise.resolve(oracle.getTs()))) > first);
   machine.crash();
   const next = await world.settle(open());

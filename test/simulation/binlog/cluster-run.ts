@@ -327,7 +327,7 @@ class BinlogClusterRun {
   /** Describes what each node is waiting for, for a failure message. */
   #holdUps(): string {
     const held = this.#nodes.map(({ host, node }) => {
-      const { regionId, transaction } = node?.holdUp ?? {};
+      const { regionId, transaction } = node?.feedStall ?? {};
       return `${host.name} waits for region ${regionId}, ${transaction?.startTs}`;
     });
     return [...held, state(this.cluster)].join('; ');

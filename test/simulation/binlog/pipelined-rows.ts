@@ -57,7 +57,7 @@ async function called<T>(
       return await call(region);
     } catch (error) {
       if (!isRetryable(error)) throw error;
-      regions.failed(region, error);
+      regions.onRequestFailed(region, error);
       if (attempt === ATTEMPTS) throw new TransactionError('undetermined', String(error));
     }
   }

@@ -26,7 +26,7 @@ export function feedFor(
     pd,
     timers: host.machine.timers,
     connect: (storeId, follower) => new Connection(cluster, host, cluster.store(storeId), follower),
-    settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
+    settleLocks: (range, upTo, isWanted) => storage.resolveLocks(range, upTo, isWanted),
     tikv: storage.isTikv ? { pendingBytes: PENDING_BYTES } : undefined,
   });
 }
@@ -47,7 +47,7 @@ class Connection implements FeedStream, FeedSubscriber {
     this.#life = store?.host.life ?? 0;
     this.#follower = follower;
     this.#stream = store?.life?.node.servedFeeds.connect(this);
-    if (this.#stream === undefined) this.lost();
+    if (this.#stream === undefined) this.onStreamLost();
     else this.#watch();
   }
 
@@ -59,16 +59,16 @@ class Connection implements FeedStream, FeedSubscriber {
     this.#toStore((stream) => stream.deregister(requestId));
   }
 
-  hurry(): void {
-    this.#toStore((stream) => stream.hurry());
+  requestResolvedTs(): void {
+    this.#toStore((stream) => stream.requestResolvedTs());
   }
 
-  pushed(transactions: Parameters<FeedStream['pushed']>[0]): void {
-    this.#toStore((stream) => stream.pushed(transactions));
+  notifyMinCommitTsPushed(transactions: Parameters<FeedStream['notifyMinCommitTsPushed']>[0]): void {
+    this.#toStore((stream) => stream.notifyMinCommitTsPushed(transactions));
   }
 
-  decided(transaction: Parameters<FeedStream['decided']>[0]): void {
-    this.#toStore((stream) => stream.decided(transaction));
+  notifyTxnDecided(transaction: Parameters<FeedStream['notifyTxnDecided']>[0]): void {
+    this.#toStore((stream) => stream.notifyTxnDecided(transaction));
   }
 
   close(): void {
@@ -91,17 +91,19 @@ class Connection implements FeedStream, FeedSubscriber {
     });
   }
 
-  lost(): void {
+  onStreamLost(): void {
     if (!this.#isOpen) return;
     this.close();
-    this.#host.machine.events.schedule(SILENCE_MS, () => this.#follower.lost(new Error('the connection ended')));
+    this.#host.machine.events.schedule(SILENCE_MS, () =>
+      this.#follower.onStreamLost(new Error('the connection ended')),
+    );
   }
 
   #watch(): void {
     this.#host.machine.events.schedule(SILENCE_MS, () => {
       if (!this.#isOpen) return;
       if (this.#isSameLife) this.#watch();
-      else this.lost();
+      else this.onStreamLost();
     });
   }
 
@@ -117,7 +119,7 @@ class Connection implements FeedStream, FeedSubscriber {
     to.machine.events.schedule(waitedMs === 0 ? 1 : RESEND_MS, () => {
       if (!this.#isOpen) return;
       if (!this.#cluster.fabric.isCut(from, to)) arrive();
-      else if (waitedMs > PATIENCE_MS) this.lost();
+      else if (waitedMs > PATIENCE_MS) this.onStreamLost();
       else this.#send(from, to, arrive, waitedMs + RESEND_MS);
     });
   }

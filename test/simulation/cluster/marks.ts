@@ -123,8 +123,8 @@ export class ClusterMarks {
           );
         return reply;
       },
-      serving: (context) => {
-        const region = own.serving(context);
+      findServingRegion: (context) => {
+        const region = own.findServingRegion(context);
         if (region !== undefined) this.#note('local shortcut');
         return region;
       },

@@ -267,7 +267,7 @@ class TransactionsRun {
     if (feed === undefined || session === undefined) return;
     let isReached = false;
     const reach = async (): Promise<void> => {
-      await feed.subscription.reach(await session.storage.currentTs());
+      await feed.subscription.waitForResolvedTs(await session.storage.currentTs());
       isReached = true;
     };
     reach().catch((error: unknown) => cluster.fail(error));

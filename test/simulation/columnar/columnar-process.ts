@@ -183,7 +183,7 @@ export class ColumnarProcess {
     const copies = this.#copies;
     if (copy?.isReady !== true) return undefined;
     try {
-      await copy.reach(ts);
+      await copy.untilCaughtUp(ts);
     } catch {
       return undefined;
     }
@@ -191,7 +191,7 @@ export class ColumnarProcess {
     await new Promise<void>((resolve) => this.host.machine.events.schedule(0, resolve));
     const view = copies?.view(this.#table.id, ts);
     if (copies === undefined || view === undefined) return undefined;
-    const release = copies.holds.hold();
+    const release = copies.holds.beginQuery();
     try {
       // The query runs while blocks are sealed, merged and deleted.
       await pause(this.host.machine.timers, this.host.random.below(LONGEST_QUERY_MS));

@@ -171,7 +171,7 @@ class ColumnarRun {
     }
     const table = replicaOf(TABLE, ts);
     table.load(packedRowsOf(encodePairs(pairs)));
-    table.resolve(ts);
+    table.advanceResolvedTs(ts);
     return rowsOf(table.view(ts), TABLE);
   }
 

@@ -107,7 +107,7 @@ export class DriverClient {
     if (target === undefined) return undefined;
     try {
       return await fabric.call(host, target.host, TIMEOUT_MS, async () => {
-        const driver = target.member?.driver;
+        const driver = target.member?.placementDriver;
         if (driver === undefined) throw new PdError('unavailable', 'not leader');
         const answer = await request(driver);
         // As over a network, the response is sent in a later event-loop iteration.

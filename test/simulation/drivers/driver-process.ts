@@ -61,7 +61,7 @@ export class DriverProcess {
 
   /** While it leads. */
   get driver(): PlacementDriver | undefined {
-    return this.#member?.driver;
+    return this.#member?.placementDriver;
   }
 
   /** Changes each time this member becomes the leader. */
@@ -108,7 +108,7 @@ export class DriverProcess {
   }
 
   async handOver(): Promise<void> {
-    await this.#member?.handOver();
+    await this.#member?.transferLeadership();
   }
 
   crash(): void {

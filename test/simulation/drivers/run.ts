@@ -150,20 +150,20 @@ class DriversRun {
   }
 
   get #leading(): readonly DriverProcess[] {
-    return this.#drivers.filter(({ member }) => member?.driver !== undefined);
+    return this.#drivers.filter(({ member }) => member?.placementDriver !== undefined);
   }
 
   /** Returns true if all current members have the same state. */
   #areEqual(): boolean {
     const [leader] = this.#leading;
     if (leader?.member === undefined) return false;
-    const { map, appliedIndex } = leader.member.replica;
+    const { replicatedState: map, appliedIndex } = leader.member.replica;
     const names = leader.member.members.map(({ name }) => name);
     return this.#drivers
       .filter(({ host }) => names.includes(host.name))
       .every(({ member }) => {
         if (member === undefined || member.replica.appliedIndex !== appliedIndex) return false;
-        const other = member.replica.map;
+        const other = member.replica.replicatedState;
         return other.size === map.size && [...map].every(([name, value]) => other.get(name) === value);
       });
   }
@@ -320,7 +320,7 @@ class DriversRun {
       }
       case 'hand-over':
         this.trace.note('the leader hands over');
-        this.#leading[0]?.member?.handOver().catch((error: unknown) => this.#fail(error));
+        this.#leading[0]?.member?.transferLeadership().catch((error: unknown) => this.#fail(error));
         return;
       case 'join':
         this.#join();

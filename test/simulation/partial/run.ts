@@ -238,7 +238,7 @@ class PartialRun {
     const peers = stores.flatMap((store) => store.peers);
     return (
       pd.machines.every(({ member }) => member?.replica.health.report.trouble === undefined) &&
-      stores.every(({ life }) => life?.store.health.troubles.length === 0) &&
+      stores.every(({ life }) => life?.store.health.faults.length === 0) &&
       peers.length === 3 * COUNTERS.length &&
       peers.every(({ peer, leader }) => peer.role === 'voter' && leader !== undefined)
     );

@@ -61,8 +61,8 @@ class BlindLockTable extends LockTable {
     this.#random = random;
   }
 
-  override written(key: Key): Lock | undefined {
-    return this.#random.below(5) === 0 ? undefined : super.written(key);
+  override prewriteOrOnePhaseLock(key: Key): Lock | undefined {
+    return this.#random.below(5) === 0 ? undefined : super.prewriteOrOnePhaseLock(key);
   }
 }
 

@@ -17,8 +17,8 @@ export function carelessReads(what: 'stale' | 'follower', service: KvService, st
   const isMeant = ({ staleRead, replicaRead }: RequestContext): boolean =>
     what === 'stale' ? staleRead === true : replicaRead === true && staleRead !== true;
   return {
-    check: (context) => service.check(context),
-    lead: (context) => service.lead(context),
+    requireReplica: (context) => service.requireReplica(context),
+    requireLeader: (context) => service.requireLeader(context),
     handle: async <M extends RegionMethod>(
       context: RequestContext,
       method: M,
@@ -27,7 +27,7 @@ export function carelessReads(what: 'stale' | 'follower', service: KvService, st
       if (!isMeant(context) || readTsOfCall(method, args) === undefined) {
         return await service.handle(context, method, args);
       }
-      const { isLeader } = service.check(context);
+      const { isLeader } = service.requireReplica(context);
       const kv = store.region(context.regionId);
       if (isLeader || kv === undefined) return await service.handle(context, method, args);
       const pause = (): Promise<void> => store.pause(0);
@@ -42,11 +42,11 @@ export function localReadsWithoutLease(own: OwnStore): OwnStore {
   const latest = new Map<unknown, unknown>();
   return {
     storeId: own.storeId,
-    serving: (context) => own.serving(context),
+    findServingRegion: (context) => own.findServingRegion(context),
     call: <M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>) => {
       if (method !== 'getLatest') return own.call(context, method, args);
       const [key] = args as RegionArguments<'getLatest'>;
-      if (own.serving(context) === undefined && latest.has(key)) return latest.get(key) as RegionReply<M>;
+      if (own.findServingRegion(context) === undefined && latest.has(key)) return latest.get(key) as RegionReply<M>;
       const reply = own.call(context, method, args);
       if (reply instanceof Uint8Array) latest.set(key, reply);
       return reply;

@@ -147,8 +147,8 @@ function staleAccess(): Partial<RawAccess> {
 /** Prewrites of pessimistic transactions do not ask whether their locks are still there. */
 function trustingService(service: KvService): KvService {
   return {
-    check: (context) => service.check(context),
-    lead: (context) => service.lead(context),
+    requireReplica: (context) => service.requireReplica(context),
+    requireLeader: (context) => service.requireLeader(context),
     handle: (context, method, args) => service.handle(context, method, withoutChecks(method, args)),
   };
 }

@@ -58,7 +58,7 @@ test('the simulation detects GC on one gateway that ignores the readers of anoth
 });
 
 test('the simulation detects a copying ALTER that does not wait for rows locked FOR UPDATE', async (t) => {
-  t.mock.method(SelectPlan.prototype, 'guardedBy', function (this: SelectPlan) {
+  t.mock.method(SelectPlan.prototype, 'withMetadataLocks', function (this: SelectPlan) {
     return this;
   });
   assert.match(await failureOf('reader', {}), /an update was lost/);

@@ -26,8 +26,8 @@ function omitting({ dropsLock, dropsCheck }: Omissions): (service: KvService) =>
     return [{ ...request, locks, reads }, ...rest] as unknown as RegionArguments<M>;
   };
   return (service) => ({
-    check: (context) => service.check(context),
-    lead: (context) => service.lead(context),
+    requireReplica: (context) => service.requireReplica(context),
+    requireLeader: (context) => service.requireLeader(context),
     handle: (context, method, args) => service.handle(context, method, altered(method, args)),
   });
 }

@@ -89,7 +89,7 @@ describe('automatic columnar replicas', () => {
       if (copy?.['a'] === 1) break;
       await pause(realEnv.timers, 5);
     }
-    assert.equal(again.sql.columnar?.replicas.resumed, 1);
+    assert.equal(again.sql.columnar?.replicas.resumedCount, 1);
   });
 
   it('a user-requested columnar replica that fails while an automatic one exists is rebuilt only once', async () => {

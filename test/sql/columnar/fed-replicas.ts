@@ -100,7 +100,7 @@ export class FedReplica {
 
   /** Returns the paths of the replica's files, after all writes and deletions have ended. */
   async paths(): Promise<string[]> {
-    await this.replicas.idle();
+    await this.replicas.untilIdle();
     const directory = `${DIRECTORY}/${directoryOfTable(this.table.id)}`;
     return (await this.#disk.list(directory).catch(() => [])).map((name) => `${directory}/${name}`);
   }

@@ -178,7 +178,7 @@ describe('columnar replicas of changing tables', () => {
       server = await server.again();
       client = await server.connect({ database: 'd' });
       await untilAvailable(client);
-      assert.equal(server.sql.columnar?.replicas.resumed, damage ? 0 : 3);
+      assert.equal(server.sql.columnar?.replicas.resumedCount, damage ? 0 : 3);
       for (const sql of queries) assert.ok((await answerOf(client, sql)).length > 0);
     }
     await client.query('insert into log values (5, 6)');

@@ -15,6 +15,6 @@ test('ids in a concatenation of string dictionaries stay valid when one dictiona
   ]);
   const outer = new CombinedStringPool([{ texts: inner, extent: 3 }]);
   dictionary.codeOf('later');
-  assert.equal(outer.runOf(0).count, 2);
+  assert.equal(outer.chunkOf(0).count, 2);
   assert.equal(outer.at(2), 'else');
 });

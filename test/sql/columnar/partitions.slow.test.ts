@@ -153,7 +153,7 @@ test('columnar replicas of partitions are reloaded from disk, and the files of d
   server = await server.again();
   client = await connect(server);
   await untilAvailable(client);
-  assert.equal(server.sql.columnar?.replicas.resumed, 1);
+  assert.equal(server.sql.columnar?.replicas.resumedCount, 1);
   await compare(client, 'kept');
   await answerOf(client, 'select _tidb_rowid, id from kept');
 });

@@ -42,7 +42,7 @@ for (const directory of [DIRECTORY, undefined]) {
       await fed.commit([[random.below(40), [round, `text ${round}`]], [random.below(40)]], 5000);
       if (round % 3 === 0) receiver.open(post([table.columns[0]!.id]));
       assert.deepEqual(rowsOf(receiver.open(post()), table), sortedRows(fed.model));
-      await fed.replicas.idle();
+      await fed.replicas.untilIdle();
     }
     const again = post();
     assert.ok(again.blocks.every(({ segment, removed }) => segment === undefined && removed === undefined));

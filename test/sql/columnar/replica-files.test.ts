@@ -19,7 +19,7 @@ const modelOf = (length: number): Model => new Map(Array.from({ length }, (_, i)
 async function loaded(disk: Disk): Promise<FedReplica> {
   const fed = new FedReplica(disk, table, SMALL);
   assert.equal(await fed.load(modelOf(30)), undefined);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   return fed;
 }
 
@@ -61,7 +61,7 @@ test('a power cut during a write, a merge or a deletion leaves a consistent colu
         const row: Datum[] = [own.nowMs, `text ${random.below(500)}`];
         await own.commit([[random.below(30), row], [random.below(30), row], [random.below(30)]], MINUTES_MS / 4);
         states.set(ts(own.nowMs), [own.nowMs, new Map(own.model)]);
-        await own.replicas.idle();
+        await own.replicas.untilIdle();
         savedTs = ts(own.nowMs);
         await new Promise(setImmediate);
       }
@@ -100,7 +100,7 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
     await damage(disk, before[0]!, (await disk.readFile(before[0]!))!);
     assert.throws(() => fed.check(), SegmentDamaged);
     assert.equal(fed.view(), undefined);
-    await fed.replicas.idle();
+    await fed.replicas.untilIdle();
     assert.equal(await new FedReplica(disk.copy(), table).resume(), undefined, 'a restart does not resume it');
     assert.match(String(await fed.commit([])), /is damaged \(.*1\.segment/);
     assert.equal(await fed.load(), undefined);
@@ -139,32 +139,32 @@ test('on a full disk a replica continues in memory, catches up later, and fails 
   const fed = new FedReplica(disk, table, { ...SMALL, limitBytes: 200_000 });
   disk.capacityBytes = 300;
   assert.equal(await fed.load(modelOf(100)), undefined);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.equal(await fed.commit([[1, [5, 'new']], [2]]), undefined);
   fed.check();
   disk.capacityBytes = 1 << 20;
   await fed.commit([], 5000);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.equal(await new FedReplica(disk, table).resume(), ts(fed.nowMs));
   disk.capacityBytes = 0;
   await fed.commit([], 5000);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   const rows = [...modelOf(1000)];
   assert.match(String(await fed.commit(rows)), /take more than .* and cannot be written .*no space left/);
 });
 
 test('a replica file is not deleted while a query may still read it', async () => {
   const fed = await loaded(new MemoryDisk());
-  const release = fed.replicas.holds.hold();
+  const release = fed.replicas.holds.beginQuery();
   const [view, rows, before] = [fed.view(), sortedRows(fed.model), await fed.paths()];
   await fed.commit([...modelOf(30).keys()].map((handle) => [handle]));
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   await fed.commit([], MINUTES_MS);
   assert.equal(fed.view()?.blocks.length, 0);
   await fed.send('forget');
-  const releaseLater = fed.replicas.holds.hold();
+  const releaseLater = fed.replicas.holds.beginQuery();
   await fed.load(modelOf(3));
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.deepEqual(rowsOf(view, table), rows);
   release();
   assert.deepEqual(

@@ -19,7 +19,7 @@ test('a replica ten times its memory quota applies updates and deletes, and reop
   const fed = new FedReplica(disk, table, { limitBytes: QUOTA });
   const { memory } = fed.replicas;
   const settle = async (): Promise<void> => {
-    await fed.replicas.idle();
+    await fed.replicas.untilIdle();
     assert.equal(await fed.commit([]), undefined);
     assert.ok(memory.residentBytes + memory.cache.bytes <= QUOTA, `${memory.residentBytes} + ${memory.cache.bytes}`);
   };
@@ -42,7 +42,7 @@ test('a replica ten times its memory quota applies updates and deletes, and reop
   }
   fed.check();
   await fed.commit([], 60_000);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
 
   const again = new FedReplica(disk, table, { limitBytes: QUOTA });
   const read = disk.readRangeNow.bind(disk);

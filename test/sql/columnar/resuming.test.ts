@@ -21,7 +21,7 @@ async function overFiles() {
   const disk = new MemoryDisk();
   const first = new FedReplica(disk, table);
   await first.load(new Map([1, 2].map((id) => [id, [id]])));
-  await first.replicas.idle();
+  await first.replicas.untilIdle();
   const fed = new FedReplica(disk, table);
   const answers: unknown[] = [];
   const order = async (copy: number, kind: ReplicaCommand, body: unknown = table): Promise<void> => {
@@ -75,7 +75,7 @@ test('the Arrow files of version 0.7.0 are replaced by a rebuilt replica', async
   const fed = new FedReplica(disk, table);
   assert.equal(await fed.resume(), undefined);
   await fed.load(new Map([[3, [3]]]));
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.deepEqual(await disk.list(directory), ['1.segment', 'manifest']);
   fed.check();
 });
@@ -94,7 +94,7 @@ test('a replica of version 0.12.0 is loaded, and compaction converts its JSON do
   assert.deepEqual(kinds(), ['values']);
   fed.check();
   await fed.commit([]);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.deepEqual(kinds(), ['texts']);
   fed.check();
 });

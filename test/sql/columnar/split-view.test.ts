@@ -29,7 +29,7 @@ function viewOf(valueAt: (handle: number) => Datum): TableView {
     replica,
     handles.filter((handle) => handle % 7 === 0).map((handle) => changeOf(table, handle, undefined, ts(2))),
   );
-  replica.resolve(ts(2));
+  replica.advanceResolvedTs(ts(2));
   return replica.view(ts(2))!;
 }
 

@@ -38,7 +38,7 @@ function kernelOf(today: DateTime, days: number, zoneName: string): Kernel {
   );
   const isRecent = call('<', fieldTypes.boolean(), age, { kind: 'constant', value: days, type: fieldTypes.bigint() });
   const writer = new KernelWriter(new KernelState(evaluation.memory));
-  writer.line(new TermWriter(writer, [() => stamp], evaluation, 'filter').truth(isRecent));
+  writer.line(new TermWriter(writer, [() => stamp], evaluation, 'filter').isTrueCode(isRecent));
   return writer.finish(false);
 }
 

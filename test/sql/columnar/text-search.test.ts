@@ -43,9 +43,9 @@ test('LIKE on encoded strings matches the row engine, for one dictionary entry a
       if (condition === undefined) continue;
       const matches = likeMatcher(pattern, '\\', type.collation);
       const all = new Uint8Array(texts.length);
-      condition.testAll?.(list.runOf(0), all);
+      condition.testAll?.(list.chunkOf(0), all);
       for (const [entry, text] of texts.entries()) {
-        for (const answer of [condition.test(list.runOf(0), entry), all[entry]]) {
+        for (const answer of [condition.test(list.chunkOf(0), entry), all[entry]]) {
           if (answer === UNDECIDED) continue;
           decided++;
           assert.equal(answer, matches(text) ? TRUE : FALSE, `'${text}' LIKE '${pattern}' in ${type.collation.name}`);
@@ -58,7 +58,7 @@ test('LIKE on encoded strings matches the row engine, for one dictionary entry a
 
 test('comparisons, hashes and sort ranks computed on encoded strings agree with the collation', () => {
   for (const { type, texts, list } of cases()) {
-    const [order, compare, keyOf, run] = [textOrderOf(type), comparatorOf(type), groupKeyOf(type), list.runOf(0)];
+    const [order, compare, keyOf, run] = [textOrderOf(type), comparatorOf(type), groupKeyOf(type), list.chunkOf(0)];
     const ranks = sortRanksOf(Int32Array.from(texts.keys()), texts.length, list, type, UNLIMITED);
     for (const [a, one] of texts.entries()) {
       for (const [b, other] of texts.entries()) {

@@ -65,7 +65,7 @@ test('an index whose backfill an earlier version did not finish is removed, and 
   await first.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT, INDEX by_v (v))');
   await first.close();
   const catalog = await Catalog.open(storage, realEnv);
-  await catalog.change((schema) => {
+  await catalog.changeSchema((schema) => {
     const { info, tables } = schema.databases().get('d') ?? {};
     const table = tables?.get('t');
     if (info === undefined || table === undefined) throw new Error('the table is gone');

@@ -149,7 +149,7 @@ test('ADD UNIQUE INDEX that fails on duplicates leaves no partial index', async 
 test('a conflict in an unfinished unique index fails with 1062 instead of replacing or updating the row', async () => {
   await changer.query('CREATE TABLE halfway (id INT PRIMARY KEY, v INT, UNIQUE by_v (v))');
   await changer.query('INSERT INTO halfway VALUES (1, 10), (2, 20)');
-  await server.sql.catalog.change((schema) => {
+  await server.sql.catalog.changeSchema((schema) => {
     const { info, tables } = schema.databases().get('d') ?? {};
     const table = tables?.get('halfway');
     assert(info !== undefined && table !== undefined);

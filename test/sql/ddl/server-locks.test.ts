@@ -13,7 +13,7 @@ const patient: LockWaitOptions = {
 test('the global read lock waits for running commits, and blocks new ones', async () => {
   const locks = new ServerLocks(realEnv);
   assert.ok(locks.enterCommit());
-  const claim = locks.claim('read', 'a');
+  const claim = locks.requestLock('read', 'a');
   assert.equal(claim.isGranted(), false);
   assert.equal(locks.enterCommit(), false);
   locks.leaveCommit();
@@ -31,13 +31,13 @@ test('a global read lock that waits for DDL allows commits, but blocks new DDL',
   const running = new Promise<void>((resolve) => {
     finish = resolve;
   });
-  const changed = locks.define(patient, () => running);
-  const claim = locks.claim('read', 'a');
+  const changed = locks.runDdl(patient, () => running);
+  const claim = locks.requestLock('read', 'a');
   assert.equal(claim.isGranted(), false);
   assert.ok(locks.enterCommit());
   locks.leaveCommit();
   let hasBegun = false;
-  const next = locks.define(patient, async () => {
+  const next = locks.runDdl(patient, async () => {
     hasBegun = true;
   });
   finish();

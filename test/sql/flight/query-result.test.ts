@@ -38,7 +38,7 @@ async function readAll(result: QueryResult): Promise<unknown[]> {
 /** Produces rows as a session does, honouring backpressure. */
 async function make(result: QueryResult, count: number): Promise<void> {
   for (let n = 0; n < count; n++) await result.rows(batchOf(n));
-  result.settle();
+  result.markFinished();
 }
 
 const numbers = Array.from({ length: 100 }, (_, n) => n);
@@ -63,7 +63,7 @@ it('when the session is released, the query finishes and its unread rows stay re
   const result = open();
   const made = make(result, 100);
   await result.next();
-  result.release();
+  result.stopBackpressure();
   await made;
   assert.deepEqual(await readAll(result), numbers.slice(1));
   await result.close();
@@ -79,7 +79,7 @@ it('a query does not stall after its result is closed', async () => {
 it('an error after the first rows reaches the reader after those rows', async () => {
   const result = open();
   await result.rows(batchOf(1));
-  result.settle(new Error('no memory'));
+  result.markFinished(new Error('no memory'));
   assert.notEqual(await result.next(), null);
   await assert.rejects(result.next(), /no memory/);
 });

@@ -49,14 +49,14 @@ test('the upgrade waits for an older binlog node and an older gateway, and names
   const lease = { registeredTs: `${NO_TS}`, leaseUntil: `${MAX_TS}`, schemaVersion: 0, acknowledged: [] };
   await write(gateways, gatewayKey('old'), { gatewayId: 'old', serverId: 9, address: 'old:1', ways: 17, ...lease });
   await world.run(5000);
-  assert.deepEqual(a.layer.upgrade?.waitsFor, ['gateway old:1', 'binlog node n:1']);
+  assert.deepEqual(a.layer.upgrade?.upgradeBlockers, ['gateway old:1', 'binlog node n:1']);
   binlogVersion = NEWEST;
   await world.run(5000);
   assert.equal(versionOf(a), BASELINE);
   assert.equal(parseCounter(await counter(gateways)), 2n);
   await write(gateways, gatewayKey('old'), undefined);
   await world.run(5000);
-  assert.deepEqual([versionOf(a), versionOf(b), a.layer.upgrade?.waitsFor], [NEWEST, NEWEST, []]);
+  assert.deepEqual([versionOf(a), versionOf(b), a.layer.upgrade?.upgradeBlockers], [NEWEST, NEWEST, []]);
   await gateways.close();
 });
 
@@ -70,7 +70,7 @@ test('new features stay disabled in the cluster until the last SQL server with -
   await world.run(5000);
   assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), false);
   assert.equal(await world.settle(c.layer.catalog.features.isActive('partitioned-columnar-replicas')), true);
-  assert.deepEqual(c.layer.upgrade?.waitsFor, ['--hold-upgrade on gateway gateway-b:4000']);
+  assert.deepEqual(c.layer.upgrade?.upgradeBlockers, ['--hold-upgrade on gateway gateway-b:4000']);
   await world.settle(b.layer.close());
   await world.run(5000);
   assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), true);

@@ -16,10 +16,10 @@ async function startFilling() {
   const { world, a, b } = gateways;
   await a.session().query('CREATE DATABASE d');
   const { catalog } = a.layer;
-  const change = catalog.change.bind(catalog);
+  const change = catalog.changeSchema.bind(catalog);
   let resume: (() => void) | undefined;
   // The statement stops just before the schema change that publishes its rows.
-  catalog.change = async (edit, note) => {
+  catalog.changeSchema = async (edit, note) => {
     if (resume === undefined && (await storedRows(b)) > 0) {
       await new Promise<void>((resolve) => {
         resume = resolve;

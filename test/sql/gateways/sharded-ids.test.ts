@@ -62,7 +62,7 @@ test('id sharding options that an earlier version stored but ignored still have 
   await session.query('CREATE DATABASE d');
   await session.query('CREATE TABLE d.t (v INT)');
   await world.settle(
-    a.layer.catalog.change((schema) => {
+    a.layer.catalog.changeSchema((schema) => {
       const { info } = defined(schema.snapshot.database('d'), 'the database');
       const options = { shard_row_id_bits: '15', pre_split_regions: '2' };
       schema.putTable(info, { ...defined(schema.table('d', 't'), 'the table'), options });

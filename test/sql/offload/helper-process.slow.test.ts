@@ -159,7 +159,7 @@ describe('a query worker process', () => {
     const pairs = 'select count(*) as n from e.n a join e.n b on a.k = b.k where a.i <> b.i';
     const answers = others.map((other) => rowsOf(other, pairs));
     const helpers = fresh.sql.offload?.helpers;
-    await until(() => helpers?.load === 2);
+    await until(() => helpers?.runningQueryCount === 2);
     process.kill(Number(helpers?.processIds[0]), 'SIGKILL');
     const n = 4000 * 250 - 4000;
     assert.deepEqual(await Promise.all(answers), [[{ n }], [{ n }]]);
@@ -173,11 +173,11 @@ describe('a query worker process', () => {
     result.catch(() => undefined);
     const { stream } = (lazy as unknown as { connection: { stream: Socket } }).connection;
     stream.pause();
-    await until(() => helpers?.load === 1);
+    await until(() => helpers?.runningQueryCount === 1);
     assert.deepEqual(await rowsOf(client, 'select count(*) as n from t'), [{ n: ROWS }]);
-    assert.equal(helpers?.load, 1);
+    assert.equal(helpers?.runningQueryCount, 1);
     stream.destroy();
-    await until(() => helpers?.load === 0);
+    await until(() => helpers?.runningQueryCount === 0);
   });
 
   it('a query worker receives only queries whose plan is estimated to be expensive', async () => {

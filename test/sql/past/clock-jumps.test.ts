@@ -73,7 +73,7 @@ test('a hold on garbage collection (GC barrier) lasts for its TTL even if the wa
   const clock = new HandClock();
   const barriers = new GcBarrierExpiryClock(clock);
   const ts = 1n as never;
-  const barrier = barriers.stamp({ barrierId: 'b', ts, expiresAtMs: clock.nowMs() + 60_000 });
+  const barrier = barriers.recordClockOffset({ barrierId: 'b', ts, expiresAtMs: clock.nowMs() + 60_000 });
   const state = { gcSafePoint: ts, txnSafePoint: ts, barriers: [barrier] };
   const live = (): number => liveBarriers(barriers.adjustForClockJumps(state), clock.nowMs()).length;
   clock.aheadMs = DAY_MS;

@@ -145,7 +145,7 @@ test('FLASHBACK fails if the rows of the dropped table are purged while it runs'
   await run('DROP TABLE t');
   // The placement hook runs between the edit and the commit of a schema change.
   const placement = catalog.placement ?? assert.fail();
-  t.mock.method(placement, 'follow', async () => catalog.discarded.collect(await storage.currentTs()));
+  t.mock.method(placement, 'prepareSchemaChange', async () => catalog.discarded.collect(await storage.currentTs()));
   await fails('FLASHBACK TABLE t', 1105);
   await fails('SELECT * FROM t', 1146);
 });

@@ -36,7 +36,7 @@ test('an account with BACKUP_ADMIN is limited to secure_file_priv, and cannot us
     variables,
     outsideFiles: realOutsideFiles,
   });
-  backups.attach(server.sql);
+  backups.attachSqlLayer(server.sql);
   t.after(async () => {
     await backups.close();
     await server.close();

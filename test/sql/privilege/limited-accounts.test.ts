@@ -107,7 +107,7 @@ test('a routine stored by an earlier Shoal version can be run and dropped by its
   const { name, connection } = await account();
   await root.query(`CREATE DEFINER = ${name} PROCEDURE d.earlier() DO 1`);
   await assert.rejects(connection.query('CALL d.earlier()'), { errno: 1370 });
-  await server.sql.catalog.change((schema) => {
+  await server.sql.catalog.changeSchema((schema) => {
     const { creator: _, ...earlier } = defined(schema.snapshot.program('procedure', 'd', 'earlier'), 'it was created');
     schema.putProgram(defined(schema.snapshot.database('d'), 'it was created').info, earlier);
   });

@@ -74,23 +74,23 @@ test('a Flight SQL login stays valid only while a new login with its password wo
   const caller = (header: string): UnaryCall => ({ peer: '127.0.0.1:5', header: () => header });
   const basic = (password: string): UnaryCall => caller(`Basic ${Buffer.from(`app:${password}`).toString('base64')}`);
   await root.query("CREATE USER app IDENTIFIED WITH mysql_native_password BY 'one'");
-  const token = caller(await logins.enter(basic('one')));
-  const first = await logins.of(basic('one'));
+  const token = caller(await logins.logIn(basic('one')));
+  const first = await logins.authenticate(basic('one'));
 
   await root.query("ALTER USER app IDENTIFIED BY 'two' RETAIN CURRENT PASSWORD");
-  assert.equal(await logins.of(basic('one')), first);
-  await logins.of(token);
+  assert.equal(await logins.authenticate(basic('one')), first);
+  await logins.authenticate(token);
   await root.query('ALTER USER app DISCARD OLD PASSWORD');
-  await assert.rejects(logins.of(basic('one')), { errno: 1045 });
-  await assert.rejects(logins.of(token), /log in again/);
+  await assert.rejects(logins.authenticate(basic('one')), { errno: 1045 });
+  await assert.rejects(logins.authenticate(token), /log in again/);
 
-  const second = await logins.of(basic('two'));
+  const second = await logins.authenticate(basic('two'));
   await root.query('GRANT PROCESS ON *.* TO app');
-  assert.notEqual(await logins.of(basic('two')), second, 'its sessions have the former global privileges');
+  assert.notEqual(await logins.authenticate(basic('two')), second, 'its sessions have the former global privileges');
   await root.query('SET GLOBAL require_secure_transport = ON');
-  await assert.rejects(logins.of(basic('two')), { errno: 3159 });
+  await assert.rejects(logins.authenticate(basic('two')), { errno: 3159 });
   await root.query('SET GLOBAL require_secure_transport = OFF');
-  await logins.of(basic('two'));
+  await logins.authenticate(basic('two'));
   await root.query('ALTER USER app ACCOUNT LOCK');
-  await assert.rejects(logins.of(basic('two')), { errno: 3118 });
+  await assert.rejects(logins.authenticate(basic('two')), { errno: 3118 });
 });

@@ -51,7 +51,7 @@ export async function openRegions(
   const regions = edges.map((start, i) => new MemoryRegion(i + 1, { start, end: edges[i + 1] }, engine));
   for (const region of regions) region.asyncScans = options.asyncScans;
   const host = new RegionHost({ timers, oracle });
-  host.adopt(regions);
+  host.adoptLeaderRegions(regions);
   await Promise.resolve();
   await host.untilServing();
   const local = new LocalRouter(host, timers);
@@ -61,7 +61,7 @@ export async function openRegions(
         isRemote: true,
         prefersBatches: true,
         locate: (key) => chain(local.locate(key), (region) => overWire(region)),
-        failed: () => undefined,
+        onRequestFailed: () => undefined,
       };
   return new ClientStorage({ router, oracle, clock, timers });
 }

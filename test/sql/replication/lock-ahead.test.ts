@@ -12,7 +12,7 @@ function event(kind: ReplayedRows['kind'], row: ReplayedRow): ReplayedRows {
   const rows: ReplayedRows = {
     ...{ kind, database: 'd', table: 'child', checksForeignKeys: true, startsStatement: true },
     inDatabase: () => rows,
-    match: (columns) => columns.map(() => ({ kind: 'same' })),
+    matchColumns: (columns) => columns.map(() => ({ kind: 'same' })),
     rows: () => [row],
   };
   return rows;
@@ -38,7 +38,7 @@ test('the replication applier reads and locks the rows of a batch together, not 
     ]);
     await query('BEGIN');
     client.wire.calls.clear();
-    await stores.world.settle(Promise.resolve(session.session.statements.replay(events)));
+    await stores.world.settle(Promise.resolve(session.session.statements.applyRowEvents(events)));
     const requests = [...client.wire.calls.values()].reduce((sum, calls) => sum + calls, 0);
     const { resultRows } = await query('SELECT COUNT(*), COUNT(parent), COUNT(IF(u < 0, 1, NULL)) FROM child');
     assert.deepEqual(resultRows[0]?.map(Number), [80, count, count]);

@@ -76,7 +76,7 @@ export class EchoSession implements SqlSession {
     this.#answers = answers;
   }
 
-  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+  createRowBuffer(types: readonly FieldType[]): SpillableRowBuffer {
     return new SpillableRowBuffer(types, { memory: { consume: () => undefined, release: () => undefined } });
   }
 

@@ -33,7 +33,7 @@ function withBody(harness: SqlHarness, body: Body): void {
     fixedSlots: [],
     execute: (context) => {
       const runBody = (): ValueOrPromise<void> =>
-        (session.programs as SessionPrograms).inside(() => {
+        (session.programs as SessionPrograms).runNested(() => {
           const inner = new StoredProgramHost(session, {
             outer: context as StatementRun,
             writer: new CapturingWriter(),

@@ -103,7 +103,7 @@ test('DDL on the sys schema is refused, even for root', async () => {
 
 test('a user database named sys from an earlier version hides the built-in one until it is dropped', async () => {
   const older = await startSqlServer();
-  await older.sql.catalog.change((schema) =>
+  await older.sql.catalog.changeSchema((schema) =>
     schema.putDatabase({
       id: schema.allocateId() as DatabaseId,
       name: 'sys',

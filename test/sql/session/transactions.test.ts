@@ -54,7 +54,7 @@ async function open(isolation: IsolationLevel = 'REPEATABLE-READ'): Promise<Fixt
 }
 
 async function put(control: TransactionControl, key: Key, value: string): Promise<void> {
-  const transaction = await control.writable();
+  const transaction = await control.transactionForWriting();
   await transaction.lockKeys([key], { forUpdateTs: await control.forUpdateTs(), waitTimeoutMs: 0 });
   transaction.put(key, Buffer.from(value));
 }
@@ -195,7 +195,7 @@ test('a statement that hits a write conflict is retried on the newer data', asyn
   control.startStatement();
   const first = await control.forUpdateTs();
   await write(other, A, 'theirs');
-  const transaction = await control.writable();
+  const transaction = await control.transactionForWriting();
   await assert.rejects(
     async () => transaction.lockKeys([A], { forUpdateTs: first, waitTimeoutMs: 0 }),
     (error) => error instanceof TransactionError && error.kind === 'write-conflict',
@@ -213,11 +213,11 @@ test('READ ONLY refuses writes with error 1792, and SET TRANSACTION affects only
   await control.start({ snapshot: false, readOnly: true });
   assert.equal(control.mode.isReadOnly, true);
   control.startStatement();
-  assert.throws(() => control.writable(), { errno: 1792 });
+  assert.throws(() => control.transactionForWriting(), { errno: 1792 });
   await control.commit();
   control.setNext({ readOnly: true });
   await control.start({ snapshot: false });
-  assert.throws(() => control.writable(), { errno: 1792 });
+  assert.throws(() => control.transactionForWriting(), { errno: 1792 });
   assert.throws(() => control.setNext({ readOnly: false }), { errno: 1568 });
   await control.rollback();
   await control.start({ snapshot: false });
@@ -252,7 +252,7 @@ test('a write beyond the transaction size limit fails', async () => {
   const { control, settings } = await open();
   await control.start({ snapshot: false });
   control.startStatement();
-  const transaction = await control.writable();
+  const transaction = await control.transactionForWriting();
   const half = new Uint8Array(settings.maxBytes / 2);
   transaction.put('a' as Key, half);
   assert.throws(() => transaction.put('b' as Key, half), { kind: 'too-large' });

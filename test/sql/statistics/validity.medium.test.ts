@@ -81,7 +81,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
       rowsBetween: next,
       rowsLike: next,
     });
-    layer.context.sharedPlanner.statistics.figures = (): TableEstimates => ({
+    layer.context.sharedPlanner.statistics.estimatesOf = (): TableEstimates => ({
       rows: next(),
       rowBytes: next(),
       isCollected: true,
@@ -127,7 +127,10 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
     const layer = await openLayer(storage);
     const sql = SqlHarness.over(layer);
     try {
-      const loaded = defined(layer.context.sharedPlanner.statistics.collected(table), 'the statistics are loaded');
+      const loaded = defined(
+        layer.context.sharedPlanner.statistics.collectedStatistics(table),
+        'the statistics are loaded',
+      );
       assert.equal(validateTableStatistics(loaded).wasRepaired, false);
       await assertAnswers(sql, runs++);
       const shown = await sql.query("SELECT cardinality FROM information_schema.statistics WHERE table_schema = 'd'");

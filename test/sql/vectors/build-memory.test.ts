@@ -20,7 +20,7 @@ test('building a vector index evicts entries from a full cache to get memory, an
   await fed.load(
     new Map(Array.from({ length: ROWS }, (_, id) => [id, [new Uint8Array(normalVector(random, DIMENSION).buffer)]])),
   );
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   await fed.commit([]);
   const { memory } = fed.replicas;
   for (let bytes = 0; bytes < LIMIT_BYTES; bytes += FILLER_BYTES) memory.cache.offer(new CacheSlot(), 0, FILLER_BYTES);
@@ -35,7 +35,7 @@ test('building a vector index evicts entries from a full cache to get memory, an
   };
   const started = await fed.send('define', pack({ ...table, indexes: [index] }));
   assert.equal(started.vectorIndexes?.[0]?.waiting, ROWS);
-  await fed.replicas.idle();
+  await fed.replicas.untilIdle();
   assert.ok(memory.cache.bytes < LIMIT_BYTES - 2 * vectorBytes);
   const { vectorIndexes, size } = await fed.send('define', pack({ ...table, indexes: [index] }));
   assert.equal(vectorIndexes?.[0]?.indexed, ROWS);

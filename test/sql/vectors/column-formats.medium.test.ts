@@ -162,12 +162,12 @@ describe('the format of a VECTOR column', () => {
     await create();
     await writer.run(`INSERT INTO t (id) VALUES ${Array.from({ length: 1100 }, (_, id) => `(${id})`).join()}`);
     const { catalog } = server.sql;
-    const changes = context.mock.method(catalog, 'change').mock;
+    const changes = context.mock.method(catalog, 'changeSchema').mock;
     const untilQueued = async (count: number) => {
       while (changes.callCount() < count) await setImmediate();
     };
     // Schema changes run in order, so this one holds back those of the write and of the ALTER TABLE.
-    const held = catalog.change(() => untilQueued(3));
+    const held = catalog.changeSchema(() => untilQueued(3));
     const written = writer.run(insert);
     await untilQueued(2);
     await Promise.all([held, written, reader.run('ALTER TABLE t ADD INDEX (id)')]);

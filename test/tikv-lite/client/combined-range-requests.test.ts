@@ -30,7 +30,7 @@ async function open({ version = VERSION, moves = false } = {}) {
       for (const name of names) holder.put(key(name), bytes('new'));
       own.wire.calls.clear();
     });
-  const regionAt = (name: string) => defined(stores.host(1 as StoreId).floor(key(name)), 'a region');
+  const regionAt = (name: string) => defined(stores.host(1 as StoreId).regionAtOrBefore(key(name)), 'a region');
   const { startTs } = holder;
   const loseLock = () =>
     settle(() => regionAt('c').releaseRanges({ startTs, commitTs: startTs, range: RANGE, expires: false }));
@@ -218,7 +218,7 @@ async function openApart() {
     opened.settle(() =>
       stores
         .host(2 as StoreId)
-        .floor(RANGE.start)
+        .regionAtOrBefore(RANGE.start)
         ?.releaseRanges(release),
     );
   return { ...opened, commitAround, loseLock };

@@ -224,7 +224,7 @@ test('checkTxnStatus finds a commit under 100 newer versions when engine scans a
   const concurrency = new ConcurrencyManager();
   const { oracle, machine } = cluster;
   const service = new TransactionRegion({ kv: region!, concurrency, timers: machine.timers, oracle });
-  service.lifecycle.lead();
+  service.lifecycle.onBecameLeader();
   await service.lifecycle.untilServing();
   const status = await service.checkTxnStatus({
     primary: key('a'),

@@ -75,9 +75,9 @@ test('the leftover locks of a large transaction are cleaned up in batches, and t
   const startTs = await halfCommitted(cluster, host, keys);
   const locks = async () => (await host.regions[0]!.scanLocks(EVERYTHING, keys.length, MAX_TS)).length;
   let pages = 0;
-  await world.settle(storage.settleLocks(EVERYTHING, startTs, () => ++pages < 2));
+  await world.settle(storage.resolveLocks(EVERYTHING, startTs, () => ++pages < 2));
   assert.equal(await locks(), 1000 - 2 * 256);
-  await world.settle(storage.settleLocks(EVERYTHING, startTs, () => true));
+  await world.settle(storage.resolveLocks(EVERYTHING, startTs, () => true));
   assert.equal(await locks(), 0);
   assert.equal(await read(cluster, 'row1000'), 'row1000');
 });

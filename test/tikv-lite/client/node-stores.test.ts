@@ -91,7 +91,7 @@ test('a call to the in-process store yields after an event loop stall, and times
   const { stores, wire, world } = await openNode(7);
   const { clock, timers } = stores.cluster.node(OWN).machine;
   let [blockedMs, reply]: [number, unknown] = [0, undefined];
-  const own = { storeId: OWN, call: () => reply, serving: () => undefined } as OwnStore;
+  const own = { storeId: OWN, call: () => reply, findServingRegion: () => undefined } as OwnStore;
   const monotonicMs = () => clock.monotonicMs() + blockedMs;
   const client = new NodeStores({ own, stores: wire, clock: { ...clock, monotonicMs }, timers });
   const call = () => client.call(OWN, {} as RequestContext, 'getLatest', [keyOf('a')], { timeoutMs: 5000 });
@@ -107,7 +107,7 @@ test('a call to the in-process store yields after an event loop stall, and times
 test('a read is retried if the in-process store reports a disk error, synchronously or asynchronously', async (context) => {
   const { stores, storage } = await openNode(8);
   const error = new DiskError('EIO', 'the disk cannot be read');
-  const { mock } = context.mock.method(stores.host(OWN).floor(keyOf('a'))!, 'get');
+  const { mock } = context.mock.method(stores.host(OWN).regionAtOrBefore(keyOf('a'))!, 'get');
   mock.mockImplementationOnce(() => Promise.reject(error), 0);
   mock.mockImplementationOnce(() => {
     throw error;

@@ -56,7 +56,7 @@ test('locks left by a committed transaction are cleaned up although an older tra
   const keys = keysOf('b', 20);
   const startTs = await prewrite(keys);
   await commit(keys.slice(0, 1), startTs);
-  await settle(storage.settleLocks(region.range, startTs));
+  await settle(storage.resolveLocks(region.range, startTs));
   assert.equal(await locks(), 20);
 });
 
@@ -65,7 +65,7 @@ test('a running transaction can still commit at its chosen timestamp after an at
   const keys = keysOf('a', 20);
   const startTs = await prewrite(keys);
   const commitTs = await stores.now(storage);
-  await settle(storage.settleLocks(region.range, startTs));
+  await settle(storage.resolveLocks(region.range, startTs));
   assert.equal((await settle(region.commit({ keys: keys.slice(0, 1), startTs, commitTs }))).kind, 'ok');
 });
 

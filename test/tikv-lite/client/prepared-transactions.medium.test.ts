@@ -129,7 +129,7 @@ test('a change feed blocked by one prepared transaction also raises the minimum 
     started.push((await cluster.world.settle(prepare(transaction))).startTs);
   }
   await cluster.world.run(1000);
-  const pushed = await cluster.world.settle(cluster.storage.settleLocks({ start: key('') }, started[0] ?? NO_TS));
+  const pushed = await cluster.world.settle(cluster.storage.resolveLocks({ start: key('') }, started[0] ?? NO_TS));
   assert.deepEqual([...new Set(pushed.map(({ startTs }) => startTs))], started);
 });
 

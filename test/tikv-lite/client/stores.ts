@@ -211,8 +211,11 @@ export class Stores {
     const service = new StoreKvService(store, host, undefined, safe);
     this.#services.set(storeId, this.#isTikvOnly ? new TikvOnlyService(service) : service);
     const feeds = this.feeds(storeId);
-    const worker = this.#timestampsOf(storeId, { proved: () => feeds.proved(), intervalMs: ONLY_WHEN_ASKED_MS });
-    feeds.start(store, { safe, prove: (regionIds) => worker.prove(regionIds) });
+    const worker = this.#timestampsOf(storeId, {
+      proved: () => feeds.onLeadershipConfirmed(),
+      intervalMs: ONLY_WHEN_ASKED_MS,
+    });
+    feeds.start(store, { safe, prove: (regionIds) => worker.confirmLeadership(regionIds) });
   }
 
   /** What is committed in the regions that a store leads. */

@@ -30,7 +30,7 @@ for (const [seed, isTight, transfers] of [
     const { disk } = world.machine('listener');
     const files = new TemporaryFiles(disk, { directory: '/tmp', quotaBytes: 1 << 30 });
     const folding = new Folding(wire.feed, undefined, '', files);
-    await world.settle(folding.subscription.reach(await stores.now(client.storage)));
+    await world.settle(folding.subscription.waitForResolvedTs(await stores.now(client.storage)));
     const sum = sumOf(folding.contents());
     assert.equal(sum, 800);
     Object.assign(client.wire.trouble, { requestLoss: 0.01, replyLoss: 0.01, duplication: 0.05 });
@@ -67,7 +67,7 @@ for (const [seed, isTight, transfers] of [
     await world.run(60_000);
     await world.settle(bank.verify(client.storage));
 
-    await world.settle(folding.subscription.reach(await stores.now(client.storage)));
+    await world.settle(folding.subscription.waitForResolvedTs(await stores.now(client.storage)));
     assert.equal(folding.failure, undefined);
     const contents = folding.contents();
     const scanner = client.storage.snapshot(folding.resolvedTs).scan({ start: '' as never }, {});

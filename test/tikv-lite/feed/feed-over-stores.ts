@@ -27,7 +27,7 @@ export class WireFeeds {
       pd: stores.pd,
       timers,
       connect,
-      settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
+      settleLocks: (range, upTo, isWanted) => storage.resolveLocks(range, upTo, isWanted),
     });
   }
 
@@ -51,7 +51,7 @@ export class WireFeeds {
       isOpen = false;
       this.#connections.delete(connection);
       if (node.isUp) stream?.close();
-      queue.schedule(SILENCE_MS, () => follower.lost(new Error('the connection is lost')));
+      queue.schedule(SILENCE_MS, () => follower.onStreamLost(new Error('the connection is lost')));
     };
     const connection = { storeId, cut };
     this.#connections.add(connection);
@@ -67,16 +67,16 @@ export class WireFeeds {
             new Promise<void>((resolve) => {
               later(() => void Promise.resolve(follower.take(events)).then(resolve));
             }),
-          lost: cut,
+          onStreamLost: cut,
         })
       : undefined;
     watch();
     return {
       register: (request) => later(() => stream?.register(request)),
       deregister: (requestId) => later(() => stream?.deregister(requestId)),
-      hurry: () => later(() => stream?.hurry()),
-      pushed: (transactions) => later(() => stream?.pushed(transactions)),
-      decided: (transaction) => later(() => stream?.decided(transaction)),
+      requestResolvedTs: () => later(() => stream?.requestResolvedTs()),
+      notifyMinCommitTsPushed: (transactions) => later(() => stream?.notifyMinCommitTsPushed(transactions)),
+      notifyTxnDecided: (transaction) => later(() => stream?.notifyTxnDecided(transaction)),
       close: () => {
         isOpen = false;
         this.#connections.delete(connection);

@@ -13,7 +13,7 @@ async function hostWith(seed: number): Promise<LoneHost> {
 /** Resolves when everything committed so far has been delivered. */
 async function reachNow(host: LoneHost, { subscription }: Folding): Promise<Ts> {
   const now = await host.storage.currentTs();
-  await host.settle(subscription.reach(now));
+  await host.settle(subscription.waitForResolvedTs(now));
   return now;
 }
 
@@ -218,7 +218,7 @@ test('a slow commit does not stall the change feed, and the locks of a dead tran
   // A lock holds back the region's resolved ts even if it is outside the subscribed keys.
   await prewrite('index1', 'index1', await host.storage.currentTs(), 1);
   const later = await host.storage.currentTs();
-  await host.settle(Promise.race([folding.subscription.reach(later), pause(host.machine.timers, 5000)]));
+  await host.settle(Promise.race([folding.subscription.waitForResolvedTs(later), pause(host.machine.timers, 5000)]));
   assert.ok(folding.resolvedTs >= later);
   const early = await host.settle(
     Promise.resolve(region!.commit({ keys: [keyOf('row1')], startTs, commitTs: (now - 1n) as Ts })),

@@ -17,5 +17,5 @@ test('a change feed fails and reports no progress if GC passes its start timesta
   const listener = { changes: () => undefined, resolved: () => assert.fail('it went on') };
   const subscription = feed.subscribe({ ranges: [{ start: MIN_KEY }], after, listener, failed: () => undefined });
   t.after(() => subscription.close());
-  await assert.rejects(subscription.reach(later), ChangesCollectedError);
+  await assert.rejects(subscription.waitForResolvedTs(later), ChangesCollectedError);
 });

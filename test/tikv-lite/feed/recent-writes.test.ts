@@ -11,13 +11,13 @@ test('the buffer of recent changes serves only subscribers that start after the 
   const recent = new RecentWrites();
   recent.restore({ wholeAbove: NO_TS, entries: [] });
   recent.beforeTsRequest();
-  recent.replaced(REGION);
+  recent.onSnapshotApplied(REGION);
   recent.note(10n as Ts);
-  assert.equal(recent.since(REGION, 15n as Ts), undefined);
+  assert.equal(recent.entriesSince(REGION, 15n as Ts), undefined);
   recent.beforeTsRequest();
   recent.note(20n as Ts);
-  assert.equal(recent.since(REGION, 15n as Ts), undefined);
-  assert.deepEqual(recent.since(REGION, 20n as Ts), []);
+  assert.equal(recent.entriesSince(REGION, 15n as Ts), undefined);
+  assert.deepEqual(recent.entriesSince(REGION, 20n as Ts), []);
 });
 
 test('at the same Raft index, the checkpoint id during a snapshot installation differs from the id after it', () => {

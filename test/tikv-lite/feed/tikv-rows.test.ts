@@ -76,9 +76,9 @@ class ScriptedTikv {
           },
           deregister: () => undefined,
           close: () => undefined,
-          hurry: notify,
-          pushed: notify,
-          decided: notify,
+          requestResolvedTs: notify,
+          notifyMinCommitTsPushed: notify,
+          notifyTxnDecided: notify,
         };
       },
       gcSafePoint: () => NO_TS,
@@ -189,7 +189,7 @@ test('a commit without a prewrite fails the subscription', async () => {
 test('a subscriber cleans up locks only while the change feed is stalled, and never sends NotifyTxnStatus to TiKV', async () => {
   const tikv = new ScriptedTikv();
   await tikv.send('initialized');
-  const reached = tikv.folding.subscription.reach(30n as Ts);
+  const reached = tikv.folding.subscription.waitForResolvedTs(30n as Ts);
   for (let ts = 1; ts <= 9; ts++) await tikv.send(ts).then(() => tikv.wait(1000));
   assert.deepEqual(tikv.settled, []);
   await tikv.send(prewrite('row1', 10, 'a'), prewrite('row2', 15, 'b'), 10);

@@ -21,7 +21,7 @@ function restored(kept: Parameters<RecentWrites['restore']>[0] = { wholeAbove: N
 }
 
 function restarted(recent: RecentWrites): RecentWrites {
-  return restored(decodePersistedWrites(encodePersistedWrites([{ checkpoint: 'c', ...recent.keep(0)! }]))[0]);
+  return restored(decodePersistedWrites(encodePersistedWrites([{ checkpoint: 'c', ...recent.toPersisted(0)! }]))[0]);
 }
 
 function commit(recent: RecentWrites, keys: readonly Key[], ts: number, asRun = false): void {
@@ -73,7 +73,7 @@ test('the key ranges that a lagging subscriber rescans cover all rows it missed,
 
 test('a subscriber that resumes from before a Raft snapshot rescans the whole region, also after a restart', () => {
   const recent = restored();
-  recent.replaced(REGION);
+  recent.onSnapshotApplied(REGION);
   for (const ts of [20, 40]) {
     recent.beforeTsRequest();
     recent.note(BigInt(ts) as Ts);
@@ -109,7 +109,7 @@ test('a subscriber that lags behind the checkpoint gets its changes from one sca
     },
     failed: assert.ifError,
   });
-  await host.settle(subscription.reach(await host.storage.currentTs()));
+  await host.settle(subscription.waitForResolvedTs(await host.storage.currentTs()));
   assert.deepEqual([told, host.lone.node.feeds.scans], [['b old', 'x -', 'y -'], 1]);
   await host.close();
 });

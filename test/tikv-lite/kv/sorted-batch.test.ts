@@ -47,9 +47,9 @@ test('a sorted batch has the same Raft log encoding as its individual puts', () 
 test('scans find keys that a sorted batch wrote into a range that was cached as holding only deleted keys', () => {
   const stretches = new TombstoneRanges();
   const range = { start: keyAt(10), end: keyAt(20) };
-  stretches.survey(range, false).end({ edge: range.end, since: NO_TS, pairs: 100 });
-  stretches.written([runOf([keyAt(5), keyAt(15), keyAt(25)])]);
-  assert.equal(stretches.beyond(range, NO_TS, false).start, keyAt(15));
+  stretches.beginScan(range, false).end({ edge: range.end, since: NO_TS, pairs: 100 });
+  stretches.invalidateForWrites([runOf([keyAt(5), keyAt(15), keyAt(25)])]);
+  assert.equal(stretches.skipCached(range, NO_TS, false).start, keyAt(15));
 });
 
 test('a scan that began before a sorted batch was written does not cache the range as empty', async () => {

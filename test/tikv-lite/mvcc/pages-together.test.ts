@@ -21,7 +21,7 @@ test('an MVCC operation that must load old versions of 100 keys from disk is ret
     (reader) => {
       runs++;
       const starts: Key[] = [];
-      reader.each(keys, (key) => {
+      reader.forEachWithBatchedFetch(keys, (key) => {
         for (const pair of reader.page(historyRange(key, 9n as Ts), 1)) starts.push(pair.key);
       });
       return starts;

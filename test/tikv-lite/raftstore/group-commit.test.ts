@@ -39,7 +39,7 @@ function openGate() {
   });
   return (iterationMs: number, proposalsPerIteration: number): number => {
     let iterations = 0;
-    for (waiting = 1; !gate.admits(); iterations++) {
+    for (waiting = 1; !gate.mayProposeNow(); iterations++) {
       nowMs += iterationMs;
       waiting += proposalsPerIteration;
       due.shift()!();

@@ -59,7 +59,7 @@ test('a store that lost acknowledged Raft entries stops with recovery instructio
     store.receive([{ ...sent, message: { ...sent.message, commit: leader.appliedIndex + 100 } }]);
   };
   await cluster.until('the store has failed', () => store.failure !== undefined);
-  assert.match(store.health.troubles[0]?.reason ?? '', /is an old copy.*start it with an empty directory$/);
+  assert.match(store.health.faults[0]?.reason ?? '', /is an old copy.*start it with an empty directory$/);
   await cluster.world.run(1);
   assert.equal(store.region(FIRST_REGION)?.leader, undefined);
 });

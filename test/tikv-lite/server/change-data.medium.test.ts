@@ -36,9 +36,9 @@ test('a change feed over gRPC delivers the commits of a cluster and resumes afte
   const feed = openGrpcFeed({ pd: localPdClient(driver), clock, timers, storage });
   const folding = new Folding(feed);
   context.after(() => folding.subscription.close());
-  await folding.subscription.reach(await storage.currentTs());
+  await folding.subscription.waitForResolvedTs(await storage.currentTs());
   await write(cluster, { row1: 'b', row2: undefined, row3: 'c'.repeat(3 << 20) });
-  await folding.subscription.reach(await storage.currentTs());
+  await folding.subscription.waitForResolvedTs(await storage.currentTs());
   assert.equal(folding.failure, undefined);
   const last = folding.told.slice(2).sort((a, b) => (a.key < b.key ? -1 : 1));
   assert.deepEqual(
@@ -54,7 +54,7 @@ test('a change feed over gRPC delivers the commits of a cluster and resumes afte
   const led = nodes.filter(({ node }) => node.store.regions.some(({ isLeader }) => isLeader));
   for (const { node } of led) for (const { regionId } of node.store.regions) node.feeds.lostLeadership(regionId);
   await write(cluster, { row4: 'd' });
-  await folding.subscription.reach(await storage.currentTs());
+  await folding.subscription.waitForResolvedTs(await storage.currentTs());
   assert.equal(folding.told.length, 6);
 });
 
@@ -71,10 +71,10 @@ test('a change feed over gRPC delivers a large transaction with values, old valu
   const folding = new Folding(feed, NO_TS, 'row', files);
   context.after(() => folding.subscription.close());
   await write(cluster, { row17: '', row18: 'old' });
-  await folding.subscription.reach(await storage.currentTs());
+  await folding.subscription.waitForResolvedTs(await storage.currentTs());
   const names = Array.from({ length: 5000 }, (_, i) => `row${i}`);
   await write(cluster, { ...Object.fromEntries(names.map((name) => [name, name])), row18: undefined });
-  await folding.subscription.reach(await storage.currentTs());
+  await folding.subscription.waitForResolvedTs(await storage.currentTs());
   assert.equal(files.createdCount, 1);
   assert.equal(files.fileCount, 0);
   const told = new Map(folding.told.slice(2).map((change) => [change.key, change]));

@@ -30,8 +30,8 @@ async function openClient(context: TestContext, handle: DeadlockHandler): Promis
 test('the remote deadlock detector replies to each request, and returns the cycle to the one that closes it', async (context) => {
   const detector = new DeadlockDetector();
   const client = await openClient(context, ({ kind, edge: { waiter, holder, key } }) => {
-    if (kind === 'detect') return detector.wait(waiter, holder, key);
-    detector.done(waiter, key);
+    if (kind === 'detect') return detector.addWaitEdge(waiter, holder, key);
+    detector.removeWaitEdge(waiter, key);
     return undefined;
   });
   const [first, second] = await Promise.all([

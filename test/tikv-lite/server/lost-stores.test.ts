@@ -80,7 +80,7 @@ class Machines {
 
   /** Returns the data that would be lost, once the stores have reported their replicas. */
   async losses(storeIds: readonly number[]): Promise<DataLossReport> {
-    const ask = (): DataLossReport => this.driver.recovery.losses(storeIds as readonly StoreId[]);
+    const ask = (): DataLossReport => this.driver.recovery.assessDataLoss(storeIds as readonly StoreId[]);
     await this.cluster.until('the stores tell what they hold', () => ask().waitingFor.length === 0);
     return ask();
   }
@@ -136,7 +136,7 @@ test('unsafe recovery lists the regions without a quorum and restores them from 
 
   // Hours later the old machine is found and switched on.
   await assert.rejects(machines.startStore(2), { kind: 'store-tombstone' });
-  assert.throws(() => machines.driver.recovery.losses([1 as StoreId]), /store 1 is alive/);
+  assert.throws(() => machines.driver.recovery.assessDataLoss([1 as StoreId]), /store 1 is alive/);
 });
 
 test('unsafe recovery replaces a region without replicas by an empty one, also across a PD restart', async () => {

@@ -42,7 +42,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const locks = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
   // Declining lets the large transaction go on to two-phase commit, which has a shortcut of its own.
   const largeCommits = t.mock.method(LargeCommits.prototype, 'commit', () => Promise.resolve(undefined)).mock;
-  const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areOlder').mock;
+  const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areWritesOlderThan').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
   await insert(storage, rows(0, 200));
@@ -94,6 +94,6 @@ for (const shortcuts of [true, false]) {
   test(`an in-memory store honors the switch for optional optimizations (shortcuts = ${shortcuts})`, () => {
     const engine = new MemoryEngine();
     const { host } = new MemoryStore({ engine, clock, timers, shortcuts });
-    assert.deepEqual([engine.tombstones !== undefined, host.hasShortcuts], [shortcuts, shortcuts]);
+    assert.deepEqual([engine.tombstones !== undefined, host.hasFastPaths], [shortcuts, shortcuts]);
   });
 }

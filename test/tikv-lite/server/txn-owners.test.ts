@@ -11,7 +11,7 @@ function start() {
   const owners = new TxnOwners(world.machine('store').timers);
   const connect = () => {
     const owner = new TxnOwner();
-    owner.promises(true);
+    owner.enableLivenessTracking(true);
     return owner;
   };
   return { world, owners, connect };
@@ -22,7 +22,7 @@ test('a transaction counts as abandoned some seconds after its connection ends, 
   const broken = connect();
   owners.assignOwner(FIRST, broken);
   broken.ended();
-  broken.closed();
+  broken.markClosed();
   await world.run(5000);
   assert.equal(owners.isAbandoned(FIRST), false);
   await world.run(2000);
@@ -34,10 +34,10 @@ test('a transaction counts as abandoned some seconds after its connection ends, 
 test('transactions count as abandoned 3 s after an abrupt disconnect, unless the client predates shutdown messages', async () => {
   const { world, owners, connect } = start();
   const [dead, older] = [connect(), new TxnOwner()];
-  older.promises(false);
+  older.enableLivenessTracking(false);
   owners.assignOwner(FIRST, dead);
   owners.assignOwner(2n as Ts, older);
-  for (const owner of [dead, older]) owner.closed();
+  for (const owner of [dead, older]) owner.markClosed();
   await world.run(2000);
   assert.equal(owners.isAbandoned(FIRST), false);
   await world.run(1000);
@@ -51,13 +51,13 @@ test('transactions count as abandoned 3 s after an abrupt disconnect, unless the
 test('a client that supports shutdown messages counts as dead if its stream ends without one', async () => {
   const { world, owners } = start();
   const [killed, leaving] = [new TxnOwner(), new TxnOwner()];
-  for (const owner of [killed, leaving]) owner.promises(true, true);
+  for (const owner of [killed, leaving]) owner.enableLivenessTracking(true, true);
   owners.assignOwner(FIRST, killed);
   owners.assignOwner(2n as Ts, leaving);
-  leaving.promises(false, true);
+  leaving.enableLivenessTracking(false, true);
   for (const owner of [killed, leaving]) {
     owner.ended();
-    owner.closed();
+    owner.markClosed();
   }
   await world.run(3000);
   assert.deepEqual(
@@ -73,13 +73,13 @@ test('the transactions of a silent client count as abandoned after some seconds,
   owners.assignOwner(2n as Ts, alive);
   for (let second = 0; second < 7; second++) {
     await world.run(1000);
-    alive.heard();
+    alive.recordActivity();
   }
   assert.deepEqual(
     [FIRST, 2n as Ts].map((ts) => owners.isAbandoned(ts)),
     [true, false],
   );
-  silent.heard();
+  silent.recordActivity();
   assert.equal(owners.isAbandoned(FIRST), false, 'it lives after all');
 });
 
@@ -87,11 +87,11 @@ test('finished transactions and those of clients without heartbeat support never
   const { world, owners, connect } = start();
   const other = new TxnOwner();
   owners.assignOwner(FIRST, other);
-  other.closed();
+  other.markClosed();
   const own = connect();
   owners.assignOwner(2n as Ts, own);
   owners.ended(2n as Ts);
-  own.closed();
+  own.markClosed();
   await world.run(10_000);
   assert.deepEqual(
     [FIRST, 2n as Ts].map((ts) => owners.isAbandoned(ts)),

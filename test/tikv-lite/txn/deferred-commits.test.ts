@@ -23,7 +23,7 @@ async function withDeferredCommits(seed: number) {
     const request = { ...times, mutations, primary: keyOf(key), lockTtlMs: 3000, txnSize: 1, secondaries: [] };
     await stores
       .host(LEADER)
-      .floor(keyOf(key))!
+      .regionAtOrBefore(keyOf(key))!
       .prewrite({ ...request, tryOnePc: false, isRetryRequest: false });
     return startTs;
   };
@@ -33,7 +33,7 @@ async function withDeferredCommits(seed: number) {
   const { store } = stores.cluster.node(LEADER);
   const before = { index: peer.appliedIndex, logWrites: store.statistics.logWrites };
   const commitTs = await stores.now(storage);
-  const region = stores.host(LEADER).floor(keyOf('a'))!;
+  const region = stores.host(LEADER).regionAtOrBefore(keyOf('a'))!;
   const commits = Promise.all(
     KEYS.map(async (key, at) =>
       region.commit({ keys: [keyOf(key)], startTs: starts[at]!, commitTs, isSecondary: true }),
@@ -53,7 +53,7 @@ test('the commit records of three transactions share one Raft entry, and the cha
   const changes: CommittedChange[] = [];
   const stream = stores.feeds(LEADER).connect({
     take: (events) => void changes.push(...events.flatMap((event) => (event.kind === 'changes' ? event.changes : []))),
-    lost: assert.ifError,
+    onStreamLost: assert.ifError,
   });
   const place = { regionId: peer.regionId, epochVersion: peer.epoch.version, range: peer.regionRange };
   stream.register({ ...place, requestId: 1, after: starts[2]!, withoutIndexes: false, aheadOfCommit: false });

@@ -29,7 +29,7 @@ class Flushing {
     const oracle = { getTs: () => 1n as Ts };
     const concurrency = new ConcurrencyManager();
     const region = new TransactionRegion({ kv, concurrency, timers: machine.timers, oracle });
-    region.lifecycle.lead();
+    region.lifecycle.onBecameLeader();
     const run = async (ms: number): Promise<void> => {
       await world.run(ms);
     };

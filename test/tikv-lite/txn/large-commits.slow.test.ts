@@ -254,21 +254,21 @@ for (const stage of STAGES) {
     assert.equal(host.storage.state.locks, 0);
     assert.deepEqual(await host.contents(), allRows(isCommitted ? NEW : OLD));
     const folding = new Folding(host.lone.feed, after);
-    await host.settle(folding.subscription.reach(await host.storage.currentTs()));
+    await host.settle(folding.subscription.waitForResolvedTs(await host.storage.currentTs()));
     assert.deepEqual(folding.contents(), isCommitted ? allRows(NEW) : {});
   });
 
   test(`CDC subscribers get each change once, with its old value, before the resolved ts passes it: ${stage}`, async () => {
     const host = await Host.withRows();
     const early = new Folding(host.lone.feed, NO_TS, 'row', host.temporaryFiles());
-    await host.settle(early.subscription.reach(await host.storage.currentTs()));
+    await host.settle(early.subscription.waitForResolvedTs(await host.storage.currentTs()));
     const { committed } = await host.commitUntil(await host.update(), stage);
     const late = new Folding(host.lone.feed);
     const freshTs = await host.storage.currentTs();
-    const hurried = early.subscription.reach(freshTs);
+    const hurried = early.subscription.waitForResolvedTs(freshTs);
     const [commitTs] = await host.settle(Promise.all([committed, hurried]));
     for (const folding of [early, late]) {
-      await host.settle(folding.subscription.reach(commitTs));
+      await host.settle(folding.subscription.waitForResolvedTs(commitTs));
       assert.deepEqual(folding.contents(), allRows(NEW));
       assert.equal(folding.told.length, 2 * ROWS);
     }

@@ -16,7 +16,7 @@ test('lock requests beyond maxLockWaits fail with server-is-busy, even while the
     oracle,
     maxLockWaits: 3,
   });
-  region.lifecycle.lead();
+  region.lifecycle.onBecameLeader();
   await world.run(10);
   const key = keyOf('a');
   const startTs = 1n as Ts;

@@ -37,7 +37,7 @@ test('one in-memory lock over many keys blocks the same reads as one lock per ke
     const parts = [places.slice(0, 40), places.slice(40)].map((part) => part.map(keyAt));
     parts.forEach((keys, i) => {
       const guard = guardOf(10 * (i + 1), keys[0]!);
-      together.guard(keys, guard);
+      together.addOnePhaseLock(keys, guard);
       for (const key of keys) apart.publish(key, guard);
     });
     const compare = (): void => {
@@ -50,14 +50,14 @@ test('one in-memory lock over many keys blocks the same reads as one lock per ke
           apart.firstBlocking(range, at, undefined, reverse),
         );
         assert.deepEqual(together.scan(range, 9, at), apart.scan(range, 9, at));
-        assert.equal(together.written(range.start), apart.written(range.start));
+        assert.equal(together.prewriteOrOnePhaseLock(range.start), apart.prewriteOrOnePhaseLock(range.start));
       }
     };
     compare();
-    for (const table of [together, apart]) table.retain({ start: keyAt(50), end: keyAt(300) });
+    for (const table of [together, apart]) table.retainRange({ start: keyAt(50), end: keyAt(300) });
     compare();
     together.removeOnePhaseLock(parts[0]!, 10n as Ts);
-    for (const key of parts[0]!) apart.withdraw(key);
+    for (const key of parts[0]!) apart.unpublish(key);
     compare();
     together.removeOnePhaseLock(parts[1]!, 20n as Ts);
     assert.equal(together.hasWritten, false);

@@ -20,7 +20,7 @@ async function lead(): Promise<{ cluster: Cluster; region: TransactionRegion; an
   const concurrency = new ConcurrencyManager();
   const [kv] = cluster.regions;
   const region = new TransactionRegion({ kv: kv!, concurrency, timers: cluster.machine.timers, oracle });
-  region.lifecycle.lead();
+  region.lifecycle.onBecameLeader();
   await cluster.world.run(10);
   return { cluster, region, answer: (ts) => answer(ts) };
 }
@@ -55,7 +55,7 @@ test('after a region merge, one-phase commit is rejected until the leader has fe
   const { cluster, region, answer } = await lead();
   answer(100n as Ts);
   await Promise.resolve();
-  region.lifecycle.grow();
+  region.lifecycle.reloadAfterMerge();
   await cluster.world.run(10);
   assert.equal((await region.prewrite(request('a', 110n, { tryOnePc: true }))).kind, 'max-timestamp-not-synced');
   answer(200n as Ts);

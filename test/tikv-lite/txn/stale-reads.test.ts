@@ -30,7 +30,7 @@ function safeTsOn(stores: Stores, storeId: number, key: string): Ts {
   const id = storeId as StoreId;
   const regionId = stores.regionAt(key);
   assert.ok(regionId !== undefined);
-  return stores.safe(id).of(replicaOf(stores, id, regionId));
+  return stores.safe(id).safeTsOf(replicaOf(stores, id, regionId));
 }
 
 async function untilSafe(stores: Stores, key: string, ts: Ts, storeIds: readonly number[] = [1, 2, 3]): Promise<void> {
@@ -146,7 +146,7 @@ test('all replicas serve stale reads again after a split and after a merge', asy
 test('the newest timestamp allowed for stale reads of a key range is the minimum over its regions', async () => {
   const { stores, ts } = await splitAndSafe(46);
   const { regions } = stores.cluster.node(2).store;
-  const least = stores.safe(2 as StoreId).least(regions, { start: '' as Key });
+  const least = stores.safe(2 as StoreId).minSafeTs(regions, { start: '' as Key });
   const both = ['a', 'z'].map((key) => safeTsOn(stores, 2, key));
   assert.equal(least, both[0]! < both[1]! ? both[0] : both[1]);
   assert.ok(least >= ts);

@@ -38,12 +38,12 @@ test('a region stops tracking a transaction after shrinking to a key range with 
 test('the tracked lock range of a transaction shrinks as its locks are removed in key order', () => {
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
-  locks.begin(lock.startTs, keyOf('d'));
+  locks.advanceSpanStart(lock.startTs, keyOf('d'));
   assert.deepEqual(
     ['a', 'd', 'f'].map((key) => locks.mayContain(keyOf(key))),
     [false, true, true],
   );
-  for (const key of ['b', 'z']) locks.begin(lock.startTs, keyOf(key));
+  for (const key of ['b', 'z']) locks.advanceSpanStart(lock.startTs, keyOf(key));
   assert.ok(locks.mayContain(keyOf('d')), 'neither back nor beyond the end');
 });
 
@@ -52,7 +52,7 @@ test('a lock scan reads only the key ranges of the requested transactions', asyn
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
   locks.note(keyOf('x'), { ...lock, startTs: 6n as Ts }, undefined);
-  locks.begin(lock.startTs, keyOf('d'));
+  locks.advanceSpanStart(lock.startTs, keyOf('d'));
   const asked: KeyRange[] = [];
   const reader: KvReader = {
     get: (key) => engine.get(key),

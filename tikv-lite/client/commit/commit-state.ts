@@ -104,7 +104,7 @@ export class CommitState {
     this.isInterrupted = false;
   }
 
-  waitsFor(errors: readonly KeyError[]): boolean {
+  shouldWaitForLocks(errors: readonly KeyError[]): boolean {
     return this.committing.hasUnlockedInserts !== true && errors.some((error) => error.kind === 'key-is-locked');
   }
 
@@ -124,7 +124,7 @@ export class CommitState {
     if (decides && requestMayHaveExecuted(error)) this.isOpen = true;
   }
 
-  async settleLocks(errors: readonly KeyError[]): Promise<void> {
+  async resolveLocks(errors: readonly KeyError[]): Promise<void> {
     let isAlive = false;
     for (const error of errors) {
       if (error.kind !== 'key-is-locked') continue;

@@ -107,7 +107,7 @@ export class OnePhaseCommit {
       });
     } catch (error) {
       if (!isRetryable(error)) throw error;
-      context.router.failed(region, error);
+      context.router.onRequestFailed(region, error);
       return NO_TS;
     }
   }
@@ -135,13 +135,13 @@ export class OnePhaseCommit {
 
   #onPrewriteReply(region: RegionService, reply: PrewriteReply): ValueOrPromise<CommitResult> {
     if (reply.kind === 'one-pc') {
-      this.#state.committing.ranges?.committedIn(region.range);
+      this.#state.committing.ranges?.onRegionCommitted(region.range);
       return { commitTs: reply.commitTs };
     }
     if (reply.kind === 'max-timestamp-not-synced')
       return this.#retryAfter(this.#state.backOff.wait('max-timestamp', 'a new leader'));
-    if (reply.kind === 'failed' && this.#state.waitsFor(reply.errors))
-      return this.#retryAfter(this.#state.settleLocks(reply.errors));
+    if (reply.kind === 'failed' && this.#state.shouldWaitForLocks(reply.errors))
+      return this.#retryAfter(this.#state.resolveLocks(reply.errors));
     if (reply.kind !== 'failed') return this.#twoPhase.run();
     const [error] = reply.errors;
     // A duplicate of the request could still commit once the lock is gone, unless a rollback record prevents it.
@@ -156,7 +156,7 @@ export class OnePhaseCommit {
     // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
     if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
     if (!isRetryable(error)) return this.#twoPhase.excludeVoters(regionFailure(error));
-    this.#state.context.router.failed(region, error);
+    this.#state.context.router.onRequestFailed(region, error);
     return this.#retryAfter(backOffAfterError(error, this.#state.backOff));
   }
 
@@ -201,7 +201,7 @@ export class OnePhaseCommit {
     if (batches.some(isOutside)) return undefined;
     const { contentBytes, longestValue } = buffer;
     const commitTs = await region.shortcuts?.commitLarge({ batches, contentBytes, longestValue });
-    if (commitTs !== undefined) ranges?.committedIn(region.range);
+    if (commitTs !== undefined) ranges?.onRegionCommitted(region.range);
     return commitTs;
   }
 

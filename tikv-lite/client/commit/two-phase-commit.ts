@@ -210,7 +210,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       if (reply.kind === 'prewritten') return reply.minCommitTs === NO_TS ? undefined : reply.minCommitTs;
       if (reply.kind === 'one-pc') return reply.commitTs;
       if (reply.kind === 'max-timestamp-not-synced') await this.#state.backOff.wait('max-timestamp', 'a new leader');
-      else if (this.#state.waitsFor(reply.errors)) await this.#state.settleLocks(reply.errors);
+      else if (this.#state.shouldWaitForLocks(reply.errors)) await this.#state.resolveLocks(reply.errors);
       else await this.#waitForRangeLock(reply.errors[0]!);
     }
   }
@@ -275,7 +275,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   #markRegionCommitted({ range }: RegionService): void {
     const { ranges } = this.#state.committing;
-    if (ranges?.combinesRequests === true) ranges.committedIn(range);
+    if (ranges?.combinesRequests === true) ranges.onRegionCommitted(range);
   }
 
   /** Commits the remaining keys. A large transaction commits its primary again, which is harmless. */

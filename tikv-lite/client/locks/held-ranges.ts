@@ -35,7 +35,7 @@ export class HeldRanges {
   }
 
   /** Returns the timestamp since which the range is unchanged, or undefined if it is not held in that mode. */
-  sinceTs({ range, mode }: RangeLock): Ts | undefined {
+  unchangedSinceTs({ range, mode }: RangeLock): Ts | undefined {
     if (this.#ranges.size === 0) return undefined;
     let covered = range.start;
     let sinceTs: Ts | undefined;
@@ -92,7 +92,7 @@ export class HeldRanges {
   }
 
   /** Returns the ranges in key order. Neighbours that differ only in their mode are joined. */
-  reads(): RangeRead[] {
+  mergedReadRanges(): RangeRead[] {
     const reads: RangeRead[] = [];
     for (const segment of this.#ranges.segments()) {
       const { sinceTs } = segment.value;

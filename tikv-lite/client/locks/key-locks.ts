@@ -119,7 +119,7 @@ export class KeyLocks implements LockPrefetcher {
     return this.#tentative !== undefined;
   }
 
-  advanceTo(forUpdateTs: Ts): void {
+  advanceForUpdateTs(forUpdateTs: Ts): void {
     if (forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = forUpdateTs;
   }
 
@@ -127,12 +127,12 @@ export class KeyLocks implements LockPrefetcher {
     const locking: LockOperation = {
       keys,
       options,
-      patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
+      patience: this.#waiter.waitLimit(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
       readers: options.isShared === true && this.#context.isTikv ? new Map() : undefined,
     };
-    this.advanceTo(options.forUpdateTs);
+    this.advanceForUpdateTs(options.forUpdateTs);
     if (this.#transaction.mode === 'optimistic') return this.#lockOptimistically(locking);
     const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
@@ -167,7 +167,7 @@ export class KeyLocks implements LockPrefetcher {
       let obstacle: Key | undefined;
       for (let i = 0; i < keys.length && !encounteredSharedLock(locking); ) {
         const key = keys[i]!;
-        const region = await this.#waiter.until(this.#context.router.locate(key));
+        const region = await this.#waiter.waitInterruptibly(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockBatch(region, run, locking, mayHold).catch((error: unknown) => {
@@ -320,7 +320,7 @@ export class KeyLocks implements LockPrefetcher {
     const keys = [...new Set(all)].filter((key) => !this.#isLockedOrWritten(key));
     const primary = this.#primary;
     if (primary === undefined) return keys.length === 0;
-    this.advanceTo(forUpdateTs);
+    this.advanceForUpdateTs(forUpdateTs);
     this.#tentative ??= new TentativeLocks(this.#context);
     this.#waiter.beforeWait = () => this.releaseTentative();
     const tentative = this.#tentative;
@@ -417,7 +417,7 @@ export class KeyLocks implements LockPrefetcher {
     if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt)
       throw lostLockError(key, reply.lockedWithConflictTs);
     this.#recordLock(key, reply.forUpdateTs, locking);
-    this.advanceTo(reply.forUpdateTs);
+    this.advanceForUpdateTs(reply.forUpdateTs);
     const { returnValues = false, failsIfChanged = false, forUpdateTs, readValues } = locking.options;
     if ((!returnValues || failsIfChanged) && reply.lockedWithConflictTs > forUpdateTs)
       throw keyChangedError(key, locking, reply.lockedWithConflictTs);
@@ -513,11 +513,17 @@ export class KeyLocks implements LockPrefetcher {
    */
   async lockWrites(keys: readonly Key[]): Promise<void> {
     const options = { forUpdateTs: this.#forUpdateTs, waitTimeoutMs: 0 };
-    const locking: LockOperation = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
+    const locking: LockOperation = {
+      keys,
+      options,
+      patience: this.#waiter.waitLimit(0),
+      locked: [],
+      values: new Map(),
+    };
     const mayHold = new Set<Key>();
     const backOff = newBackOff(this.#context);
     const lock = (part: readonly Key[]): ValueOrPromise<void> =>
-      this.#waiter.until(
+      this.#waiter.waitInterruptibly(
         forEachRegion(this.#context, part, backOff, (region, group) =>
           this.#lockBatch(region, group, locking, mayHold),
         ),

@@ -59,7 +59,7 @@ export class LockWaiter {
     this.#checkInterrupted = checkInterrupted;
   }
 
-  patience(waitTimeoutMs: number, skipsAt?: Ts): WaitLimit {
+  waitLimit(waitTimeoutMs: number, skipsAt?: Ts): WaitLimit {
     const waits = waitTimeoutMs > 0 && skipsAt === undefined;
     return { deadlineMs: waits ? this.#context.clock.monotonicMs() + waitTimeoutMs : undefined, skipsAt };
   }
@@ -102,15 +102,15 @@ export class LockWaiter {
     let isResolving = false;
     try {
       for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
-        const region = sent?.region ?? (await this.until(router.locate(request.key)));
+        const region = sent?.region ?? (await this.waitInterruptibly(router.locate(request.key)));
         let reply: Reply | Failed;
         try {
           reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
           if (requestMayHaveExecuted(error)) request.mayContain?.();
-          router.failed(region, error);
-          await this.until(backOffAfterError(error, backOff));
+          router.onRequestFailed(region, error);
+          await this.waitInterruptibly(backOffAfterError(error, backOff));
           this.#checkInterrupted?.();
           continue;
         }
@@ -158,8 +158,8 @@ export class LockWaiter {
   }
 
   /** Waits for `work`, but ends early if the statement is killed. */
-  until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#context.waits.until(work, this.#checkInterrupted);
+  waitInterruptibly<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
+    return this.#context.waits.waitFor(work, this.#checkInterrupted);
   }
 
   #waitMs({ deadlineMs }: WaitLimit): number {

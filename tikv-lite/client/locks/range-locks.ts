@@ -81,7 +81,7 @@ export class RangeLocks {
   /** See `TransactionRangeLocks.prefetch`. */
   prefetch(range: KeyRange, readTs: Ts): void {
     if (this.#waits === undefined || range.start >= endOf(range)) return;
-    if (this.held.sinceTs({ range, mode: 'gap' }) === undefined) this.#waits.prefetch(range, readTs);
+    if (this.held.unchangedSinceTs({ range, mode: 'gap' }) === undefined) this.#waits.prefetch(range, readTs);
   }
 
   /** See `TransactionRangeLocks.lock`. */
@@ -93,7 +93,7 @@ export class RangeLocks {
     const missing: RangeLock[] = [];
     for (const lock of wanted) {
       if (lock.range.start >= endOf(lock.range)) continue;
-      const held = this.held.sinceTs(lock);
+      const held = this.held.unchangedSinceTs(lock);
       if (held === undefined) missing.push(lock);
       else if (held > sinceTs) sinceTs = held;
     }
@@ -103,14 +103,15 @@ export class RangeLocks {
       return undefined;
     }
     if (!isInstant) this.#holdsOnlyWriteIntents = false;
-    return this.#lockRemainingRanges(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
+    return this.#lockRemainingRanges(locks, options, waiter.waitLimit(options.waitTimeoutMs), sinceTs);
   }
 
   /** See `TransactionRangeLocks.lockingScan`. */
   lockingScan(range: KeyRange, mode: RangeLockMode): RangesScan | undefined {
     const { transaction } = this.#dependencies;
     const whole: RangeLock = { range, mode: 'gap' };
-    if (!this.combinesRequests || this.held.isNearLimit || this.held.sinceTs(whole) !== undefined) return undefined;
+    if (!this.combinesRequests || this.held.isNearLimit || this.held.unchangedSinceTs(whole) !== undefined)
+      return undefined;
     return async (region, request) => {
       if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
       this.#holdsOnlyWriteIntents = false;
@@ -132,8 +133,8 @@ export class RangeLocks {
     { readTs, statementTs = readTs, waitTimeoutMs, isInstant = false }: RangeLockOptions,
   ): Promise<Ts | undefined> {
     const locks = wanted.filter(({ range }) => range.start < endOf(range));
-    const missing = locks.filter(({ range }) => this.held.sinceTs({ range, mode: 'gap' }) === undefined);
-    const hasWaited = await waits.waitForWriters(missing, readTs, this.#dependencies.waiter.patience(waitTimeoutMs));
+    const missing = locks.filter(({ range }) => this.held.unchangedSinceTs({ range, mode: 'gap' }) === undefined);
+    const hasWaited = await waits.waitForWriters(missing, readTs, this.#dependencies.waiter.waitLimit(waitTimeoutMs));
     const ts = hasWaited ? await this.freshTs() : readTs;
     // The statement continues at the new timestamp only if what it has read so far is still the same.
     if (hasWaited) await this.#validateSince(statementTs, ts);
@@ -202,12 +203,12 @@ export class RangeLocks {
   }
 
   freshTs(): ValueOrPromise<Ts> {
-    const ts = this.#dependencies.waiter.until(this.#dependencies.context.oracle.getTs());
+    const ts = this.#dependencies.waiter.waitInterruptibly(this.#dependencies.context.oracle.getTs());
     return isPromise(ts) ? ts.catch((error: unknown) => Promise.reject(regionFailure(error))) : ts;
   }
 
   /** Registers write intents for keys in ascending order. */
-  announce(keys: readonly Key[], patience: WaitLimit): ValueOrPromise<void> {
+  registerWriteIntents(keys: readonly Key[], patience: WaitLimit): ValueOrPromise<void> {
     const [first] = keys;
     if (first === undefined) return undefined;
     let count = 0;
@@ -215,7 +216,7 @@ export class RangeLocks {
       for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region); ) count++;
       return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false };
     });
-    return chain(reply, () => this.announce(keys.slice(count), patience));
+    return chain(reply, () => this.registerWriteIntents(keys.slice(count), patience));
   }
 
   /** Writes were undone, so the commit may not reach every region that has an intent. */
@@ -290,7 +291,9 @@ export class RangeLocks {
   }
 
   #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
-    const reads = [...this.held.reads(), ...this.#readsToRevalidate].filter(({ sinceTs }) => sinceTs >= fromTs);
+    const reads = [...this.held.mergedReadRanges(), ...this.#readsToRevalidate].filter(
+      ({ sinceTs }) => sinceTs >= fromTs,
+    );
     return validateReads(this.#dependencies, reads, ts);
   }
 
@@ -298,7 +301,7 @@ export class RangeLocks {
   readsForPrewrite(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
     const { context, areLocked } = this.#dependencies;
     if (!areLocked || this.held.size > MAX_READS_IN_PREWRITE) return undefined;
-    const reads = this.held.reads();
+    const reads = this.held.mergedReadRanges();
     const [first] = regions as [RegionService];
     if (regions.length === 1 && reads.every(({ range }) => isWithin(range, first.range))) return reads;
     const isBeside = (region: RegionService): boolean => region.leaderStoreId === first.leaderStoreId;
@@ -314,13 +317,13 @@ export class RangeLocks {
     return reads;
   }
 
-  /** Leaves the release of the locks in `regions` to commit requests, which report to `committedIn`. */
+  /** Leaves the release of the locks in `regions` to commit requests, which report to `onRegionCommitted`. */
   deferReleaseToCommits(regions: readonly KeyRange[], finished: Promise<void>): void {
     if (this.combinesRequests) this.#pendingRegionCommits = { regions, finished };
   }
 
   /** A commit has released the locks in its region. */
-  committedIn(region: KeyRange): void {
+  onRegionCommitted(region: KeyRange): void {
     for (const [start, range] of this.#requestedRanges)
       if (isWithin(range, region)) this.#requestedRanges.delete(start);
   }

@@ -62,7 +62,7 @@ export class TentativeLocks {
         if (!isRetryable(error) || requestMayHaveExecuted(error))
           for (const key of keys) this.#locks.set(key, undefined);
         if (!isRetryable(error)) throw regionFailure(error);
-        router.failed(region, error);
+        router.onRequestFailed(region, error);
       }
     });
     return areLocked;

@@ -92,7 +92,7 @@ export class TransactionLocks implements TransactionRangeLocks {
   lock(locks: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
     this.transaction.checkActive();
     return chain(this.openRangeLocks().lock(locks, options), (changedTs) => {
-      this.openKeyLocks().advanceTo(changedTs ?? options.readTs);
+      this.openKeyLocks().advanceForUpdateTs(changedTs ?? options.readTs);
       return changedTs;
     });
   }
@@ -125,13 +125,13 @@ export class TransactionLocks implements TransactionRangeLocks {
     );
     this.#unsentWriteIntents = [];
     if (keys.length === 0) return undefined;
-    return locksWrites ? this.openKeyLocks().lockWrites(keys) : this.announce(keys.sort());
+    return locksWrites ? this.openKeyLocks().lockWrites(keys) : this.registerWriteIntents(keys.sort());
   }
 
   /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
-  announce(keys: readonly Key[]): ValueOrPromise<void> {
-    const patience = this.waiter.patience(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
-    return this.openRangeLocks().announce(keys, patience);
+  registerWriteIntents(keys: readonly Key[]): ValueOrPromise<void> {
+    const patience = this.waiter.waitLimit(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
+    return this.openRangeLocks().registerWriteIntents(keys, patience);
   }
 
   async validate(withKeys: boolean): Promise<void> {

@@ -52,7 +52,7 @@ export class RangeWaits {
 
   /** Returns whether there was a writer. The ranges are disjoint and in key order. Throws like `LockWaiter.request`. */
   async waitForWriters(wanted: readonly RangeLock[], readTs: Ts, patience: WaitLimit): Promise<boolean> {
-    const writers = await this.#waiter.until(this.#findWriters(wanted, readTs));
+    const writers = await this.#waiter.waitInterruptibly(this.#findWriters(wanted, readTs));
     for (const writer of writers) await this.#waitFor(writer, readTs, patience);
     return writers.length > 0;
   }
@@ -104,7 +104,7 @@ export class RangeWaits {
         return { locks, range: last === undefined ? part : { start: part.start, end: nextKey(last.key) } };
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
-        router.failed(region, error);
+        router.onRequestFailed(region, error);
         if (error instanceof RegionError && error.kind === 'server-is-busy') refusals++;
         else await backOffAfterError(error, backOff);
       }

@@ -49,7 +49,7 @@ export class BlockDecoder {
   }
 
   /** Leaves out the entries before `start`, and those from `end` on. If both are one object, one entry remains. */
-  narrow(start: KeySlice | undefined, end: KeySlice | undefined): void {
+  restrictToRange(start: KeySlice | undefined, end: KeySlice | undefined): void {
     if (end !== undefined && end !== start) this.#decodeEndOffset = this.#find(end);
     if (start === undefined) return;
     this.#decodeStartOffset = this.#find(start);
@@ -57,7 +57,7 @@ export class BlockDecoder {
   }
 
   /** Returns the most that `decodeInto` takes of a slab. It must be called first. */
-  measure(): number {
+  measureDecodedSize(): number {
     let [count, bytes, keyLength] = [0, 0, this.#decodeStartOffset === this.#start ? 0 : this.#knownKeyPrefixLength];
     for (this.#readOffset = this.#decodeStartOffset; this.#readOffset < this.#decodeEndOffset; count++) {
       const shared = this.#readVarint();

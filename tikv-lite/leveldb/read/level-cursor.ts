@@ -47,7 +47,7 @@ export class LevelCursor extends Cursor {
     while (this.state === 'unloaded') {
       const table = this.#level[this.#sstableIndex]!;
       const block = this.#blockIndex;
-      const slab = table.cached(block);
+      const slab = table.cachedSlab(block);
       const ahead = this.#readAhead;
       if (slab !== undefined) this.#enterBlock(table, slab);
       else if (ahead !== undefined && block >= ahead.first && block < ahead.end)
@@ -136,7 +136,7 @@ export class LevelCursor extends Cursor {
     for (let block = first + step; block >= this.#firstBlock && block <= this.#lastBlock; block += step) {
       const [low, high] = step > 0 ? [first, block + 1] : [block, end];
       if (high - low > this.#readAheadBlocks || index.offsetOf(high) - index.offsetOf(low) > MAX_READ_BYTES) break;
-      if (table.cached(block) !== undefined) break;
+      if (table.cachedSlab(block) !== undefined) break;
       [first, end] = [low, high];
     }
     this.#readAheadBlocks = 2 * (end - first);

@@ -71,7 +71,7 @@ export class LiveTables {
   }
 
   /** Starts polling, or polls often again, because LevelDB may be about to compact. */
-  watch(): void {
+  restartPolling(): void {
     this.#pollTimer?.cancel();
     this.#idlePolls = 0;
     this.#pollLater();

@@ -139,7 +139,7 @@ export class SstableReader {
   }
 
   /** Returns the slab that holds the block. It is valid until the next block is loaded. */
-  cached(block: number): Slab | undefined {
+  cachedSlab(block: number): Slab | undefined {
     return this.#context.cache.slab(this.#slabIds[block]!);
   }
 
@@ -153,8 +153,8 @@ export class SstableReader {
       try {
         const { bytes, view, places } = cached;
         const decoder = new BlockDecoder(bytes, view, HEADER_BYTES * (header + 1), places[ENTRY_OFFSETS * header + 1]!);
-        decoder.narrow(start, end);
-        slab = this.#context.cache.transientSlab(decoder.measure());
+        decoder.restrictToRange(start, end);
+        slab = this.#context.cache.transientSlab(decoder.measureDecodedSize());
         header = this.#decode(decoder, block, slab);
       } catch (error) {
         throw new DamagedTableError(describeCorruption(error), this.name);
@@ -201,7 +201,7 @@ export class SstableReader {
         this.#blockHeaderIndexes[block] = appendUndecodedBlock(slab, contents);
       } else {
         const decoder = new BlockDecoder(contents, viewOf(contents), 0, contents.length);
-        slab = cache.slabFor(decoder.measure(), formerId, isLargeScan);
+        slab = cache.slabFor(decoder.measureDecodedSize(), formerId, isLargeScan);
         this.#blockHeaderIndexes[block] = this.#decode(decoder, block, slab);
       }
     } catch (error) {

@@ -124,7 +124,7 @@ export class LsmReadView {
       const table = tables[at]!;
       const block = table.blockOf(key, place);
       if (!table.mayContain(block, hash)) continue;
-      const slab = table.cached(block);
+      const slab = table.cachedSlab(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
       const value = findValueInBlock(slab, table, block, place);
       if (value !== null) return value;
@@ -133,7 +133,7 @@ export class LsmReadView {
   }
 
   #resumeLookup(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): LookupResult {
-    const slab = table.cached(block) ?? table.load(stored, block, false);
+    const slab = table.cachedSlab(block) ?? table.load(stored, block, false);
     releaseBlocks(stored);
     const place = scratchSliceOf(key);
     const value = findValueInBlock(slab, table, block, place);

@@ -24,7 +24,9 @@ export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts):
   const changes = new Changes();
   const history = readRecordsInBatch(reader, keys, (key) => historyRange(key, safePoint));
   const statuses = readRecordsInBatch(reader, keys, (key) => statusRange(key, MAX_TS));
-  reader.each(keys, (key) => collectKeyGarbage(changes, reader, key, safePoint, history(key), statuses(key)));
+  reader.forEachWithBatchedFetch(keys, (key) =>
+    collectKeyGarbage(changes, reader, key, safePoint, history(key), statuses(key)),
+  );
   return changes;
 }
 

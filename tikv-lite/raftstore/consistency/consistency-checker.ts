@@ -45,7 +45,7 @@ class RunningCheck {
   }
 
   /** Resolves when `count` replicas have responded. Only the latest call resolves. */
-  until(count: number): Promise<void> {
+  waitForResponses(count: number): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = () => {
         if (this.hashes.size >= count) resolve();
@@ -106,9 +106,9 @@ export class ConsistencyChecker {
     const { clock, timers } = this.#host.env;
     const { length } = round.region.peers;
     const startMs = clock.monotonicMs();
-    await awaitWithTimeout(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.until(Math.ceil(length / 2)));
+    await awaitWithTimeout(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.waitForResponses(Math.ceil(length / 2)));
     const patienceMs = MIN_STRAGGLER_HASH_WAIT_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
-    await awaitWithTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.until(length));
+    await awaitWithTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.waitForResponses(length));
   }
 
   #reportVerdict(regionId: RegionId, { result, differing }: Verdict): void {

@@ -25,7 +25,7 @@ export async function hashRegion(
       writer.key(key);
       writer.sizedBytes(value);
     }
-    hash.update(writer.written);
+    hash.update(writer.writtenView);
     const costBytes = writer.length + page.length * PAIR_COST_BYTES;
     writer.clear(32 * BUFFER_BYTES);
     if (!(await pace(costBytes))) return undefined;

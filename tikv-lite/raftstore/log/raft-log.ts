@@ -326,12 +326,12 @@ export class RaftLog {
     for (const item of items) writeItem(writer, item);
     const payloadLength = writer.length - start - RECORD_HEADER_BYTES;
     writer.skip(recordLength(payloadLength) - RECORD_HEADER_BYTES - payloadLength);
-    sealRecord(writer.written, start, payloadLength, this.#groupCommitNumber, this.#currentSegment().seed);
+    sealRecord(writer.writtenView, start, payloadLength, this.#groupCommitNumber, this.#currentSegment().seed);
     return start;
   }
 
   async #flush(): Promise<void> {
-    const bytes = this.#writer.written;
+    const bytes = this.#writer.writtenView;
     if (bytes.length === 0) return;
     const segment = this.#currentSegment();
     await segment.file.writeDurably(segment.writeOffset, [bytes]);

@@ -88,7 +88,7 @@ export class RegionLog {
   /**
    * Frees the entries up to `index`, which are applied and no longer needed by other members. Their terms stay known.
    */
-  release(index: number): void {
+  evictUpTo(index: number): void {
     const count = Math.min(index, this.lastIndex) - this.#lastEvictedIndex;
     if (count <= 0) return;
     let runTerm = this.#evictedTermRanges.at(-1)?.term;

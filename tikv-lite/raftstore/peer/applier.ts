@@ -40,7 +40,7 @@ export interface ApplierDependencies {
   readonly node: RawNode;
   readonly log: RegionLog;
   readonly lease: LeaderLease;
-  readonly proposals: Pick<Proposals<PeerView>, 'take' | 'mergeDecided' | 'settle'>;
+  readonly proposals: Pick<Proposals<PeerView>, 'take' | 'mergeDecided' | 'resolveAdminProposal'>;
   /** Called when everything up to `last` is applied. */
   applied(last: Entry, batch: ApplyBatch): void;
 }
@@ -150,7 +150,9 @@ export class Applier<R extends ApplyingReplica> {
     const proposal = this.#dependencies.proposals.take(entry);
     if (entry.data.length === 0) {
       if (proposal === undefined) return;
-      batch.effects.push(() => proposal.reject(this.#peer.errors.refuse('invalid-change', 'raft rejected the change')));
+      batch.effects.push(() =>
+        proposal.reject(this.#peer.errors.regionError('invalid-change', 'raft rejected the change')),
+      );
       return;
     }
     if (entry.type !== 'EntryNormal') {
@@ -180,7 +182,7 @@ export class Applier<R extends ApplyingReplica> {
           range: command.range,
           done: (error) => {
             if (error === undefined) proposal?.resolve();
-            else proposal?.reject(this.#peer.errors.refuse('store-failed', String(error)));
+            else proposal?.reject(this.#peer.errors.regionError('store-failed', String(error)));
           },
         });
         return;
@@ -245,7 +247,7 @@ export class Applier<R extends ApplyingReplica> {
     batch.effects.push(() => {
       this.#dependencies.lease.revoke();
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#dependencies.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.resolveAdminProposal(proposal, [region]);
       this.#host.changes.mergePrepared(this.#peer);
     });
   }
@@ -257,7 +259,7 @@ export class Applier<R extends ApplyingReplica> {
     this.region = region;
     batch.effects.push(() => {
       this.#host.changes.regionMerged(source, this.#peer, region);
-      this.#dependencies.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.resolveAdminProposal(proposal, [region]);
     });
   }
 
@@ -267,7 +269,7 @@ export class Applier<R extends ApplyingReplica> {
     this.mergeState = undefined;
     batch.effects.push(() => {
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#dependencies.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.resolveAdminProposal(proposal, [region]);
     });
   }
 
@@ -295,7 +297,7 @@ export class Applier<R extends ApplyingReplica> {
   #applySplit({ splits }: SplitCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
     const problem = splitRejectionReason(this.region, splits);
     if (problem !== undefined) {
-      batch.effects.push(() => proposal?.reject(this.#peer.errors.refuse('invalid-change', problem)));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.regionError('invalid-change', problem)));
       return;
     }
     const parts = regionsAfterSplit(this.region, splits);
@@ -304,7 +306,7 @@ export class Applier<R extends ApplyingReplica> {
       batch.operations.push(applyStateWrite(regionId, { index: INITIAL_INDEX, term: INITIAL_TERM }));
     batch.effects.push(() => {
       this.#host.changes.regionSplit(this.#peer, parts);
-      this.#dependencies.proposals.settle(proposal, parts);
+      this.#dependencies.proposals.resolveAdminProposal(proposal, parts);
     });
   }
 
@@ -323,7 +325,7 @@ export class Applier<R extends ApplyingReplica> {
     this.#dependencies.node.applyConfChange(v2);
     batch.effects.push(() => {
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#dependencies.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.resolveAdminProposal(proposal, [region]);
       if (!region.peers.some(({ peerId }) => peerId === this.#peer.peerId))
         this.#host.registry.remove(this.#peer, region);
     });

@@ -48,14 +48,14 @@ export class LeaderLease {
   }
 
   /** Ends the lease for the rest of the term, whatever the outcome of the transfer. */
-  handOver(): void {
+  revokeForTransfer(): void {
     this.#leaderTransferTerm = this.#node.term;
     this.revoke();
   }
 
   revoke(): void {
     this.#expiresAtMs = 0;
-    this.settle(false);
+    this.resolveWaiters(false);
   }
 
   /** A change of the region was proposed at `index`. */
@@ -77,7 +77,7 @@ export class LeaderLease {
   onFirstEntryApplied(appliedIndex: number): void {
     if (this.isRevokedForTransfer || appliedIndex < this.#regionChangeIndex) return;
     this.#expiresAtMs = Math.max(this.#expiresAtMs, this.#electedAtMs + LEASE_MS);
-    if (this.isHeld) this.settle(true);
+    if (this.isHeld) this.resolveWaiters(true);
   }
 
   /** Starts a renewal round unless one started recently. */
@@ -109,18 +109,18 @@ export class LeaderLease {
   }
 
   /** Called when a quorum has acknowledged a round. */
-  confirmed(context: Uint8Array, appliedIndex: number): void {
+  onQuorumAck(context: Uint8Array, appliedIndex: number): void {
     if (appliedIndex < this.#regionChangeIndex) {
       this.#renewalSentAtMs = Number.NEGATIVE_INFINITY;
       return;
     }
     const sentAtMs = Buffer.from(context.buffer, context.byteOffset, context.byteLength).readDoubleBE(9);
     this.#expiresAtMs = Math.max(this.#expiresAtMs, sentAtMs + LEASE_MS);
-    if (this.isHeld) this.settle(true);
+    if (this.isHeld) this.resolveWaiters(true);
   }
 
   /** Resolves all waiters with the result. */
-  settle(isHeld: boolean): void {
+  resolveWaiters(isHeld: boolean): void {
     if (this.#waiters.length === 0) return;
     for (const { settle } of this.#waiters.splice(0)) settle(isHeld);
   }

@@ -62,11 +62,13 @@ export class Leadership<R extends PeerView> {
     const target = published.member(to);
     if (!isLeader) return Promise.reject(errors.notLeader());
     if (target === undefined || target.role === 'learner' || target.role === 'demoting-voter')
-      return Promise.reject(errors.refuse('invalid-change', `peer ${to} cannot lead`));
-    if (to === published.own.peerId) return Promise.resolve();
+      return Promise.reject(errors.regionError('invalid-change', `peer ${to} cannot lead`));
+    if (to === published.localPeer.peerId) return Promise.resolve();
     const trouble = this.#host.health.worseHealthProblemOf(target.storeId);
     if (trouble === undefined) return this.#transferLeadership(to);
-    return Promise.reject(errors.refuse('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`));
+    return Promise.reject(
+      errors.regionError('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`),
+    );
   }
 
   /** Hands the leadership to a voter that keeps up and whose store is fitter to lead. Returns false if it does not. */
@@ -118,8 +120,8 @@ export class Leadership<R extends PeerView> {
   async #transferLeadership(to: PeerId): Promise<void> {
     await this.prepareHandover();
     if (!this.#replica.isLeader) throw this.#replica.errors.notLeader();
-    this.#replica.stir();
-    this.lease.handOver();
+    this.#replica.recordActivity();
+    this.lease.revokeForTransfer();
     this.#node.transferLeader(to);
     this.#host.wake(this.#replica);
   }

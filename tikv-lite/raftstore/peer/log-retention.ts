@@ -34,7 +34,7 @@ export class LogRetention {
       applier.mergeState?.minIndex ?? proposals.stoppingFrom ?? pendingMergeMinIndex(this.#log, appliedIndex);
     // During a log write Raft's applied index lags behind the peer's, and Raft may still read the entries between them.
     const limit = Math.min(this.#node.applied, mergeFrom ?? appliedIndex);
-    this.#log.release(which === 'applied' ? limit : Math.min(limit, trimmableLogIndex(this.#node, this.#log)));
+    this.#log.evictUpTo(which === 'applied' ? limit : Math.min(limit, trimmableLogIndex(this.#node, this.#log)));
   }
 
   /** Returns the last index that is needed neither in memory nor for a replay from a checkpoint at `index`. */

@@ -21,29 +21,29 @@ export class PeerErrors {
   }
 
   notLeader(): RegionError {
-    return this.refuse('not-leader', 'this replica does not lead', { leader: this.#replica.leader });
+    return this.regionError('not-leader', 'this replica does not lead', { leader: this.#replica.leader });
   }
 
   /** Sends the client to the leader, unless that is still this replica. */
   diverged(): RegionError {
     const { leader, published } = this.#replica;
-    const details = leader?.peerId === published.own.peerId ? {} : { leader };
-    return this.refuse('not-leader', 'this replica differs from the others and is being rebuilt', details);
+    const details = leader?.peerId === published.localPeer.peerId ? {} : { leader };
+    return this.regionError('not-leader', 'this replica differs from the others and is being rebuilt', details);
   }
 
   proposalInMergingMode(): RegionError {
-    return this.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
+    return this.regionError('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
   }
 
   epochNotMatch(): RegionError {
     const { region, formerRange } = this.#replica.published;
     const others = this.#store.regionsIn(formerRange).filter(({ regionId }) => regionId !== region.regionId);
-    return this.refuse('epoch-not-match', 'the region changed while the proposal was under way', {
+    return this.regionError('epoch-not-match', 'the region changed while the proposal was under way', {
       currentRegions: [region, ...others],
     });
   }
 
-  refuse(kind: RegionErrorKind, message: string, details: RegionErrorDetails = {}): RegionError {
+  regionError(kind: RegionErrorKind, message: string, details: RegionErrorDetails = {}): RegionError {
     return new RegionError(kind, this.#replica.regionId, message, details);
   }
 }

@@ -66,7 +66,7 @@ export interface PeerHost<P> {
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
   /** Wakes a replica if it is hibernated. */
-  rouse(peer: P): void;
+  wakeFromHibernation(peer: P): void;
   /** Returns the regions in a range of region keys, for clients that have to reroute. */
   regionsIn(range: KeyRange): readonly Region[];
 }

@@ -39,7 +39,7 @@ export class PeerMerge {
     await this.#replica.leadership.prepareHandover();
     const { region, errors, proposals } = this.#replica;
     const problem = refuseMerge(region, target, this.#host.peers.get(target.regionId));
-    if (problem !== undefined) throw errors.refuse('invalid-change', problem);
+    if (problem !== undefined) throw errors.regionError('invalid-change', problem);
     await proposals.change({ kind: 'prepare-merge', ...this.#epoch(), minIndex: 0, target });
   }
 

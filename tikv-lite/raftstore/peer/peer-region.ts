@@ -28,7 +28,7 @@ export class PeerRegion {
     this.#updateMembershipFlags();
   }
 
-  get own(): PeerDescriptor {
+  get localPeer(): PeerDescriptor {
     return this.#localPeer;
   }
 
@@ -60,7 +60,7 @@ export class PeerRegion {
   }
 
   /** Returns the member or the cached sender with this id. */
-  describe(id: number): PeerDescriptor | undefined {
+  findPeer(id: number): PeerDescriptor | undefined {
     return this.member(id) ?? this.#cachedSenders.entries.get(id as PeerId);
   }
 
@@ -69,7 +69,7 @@ export class PeerRegion {
   }
 
   cacheSender(sender: PeerDescriptor): void {
-    if (this.describe(sender.peerId) === undefined) this.#cachedSenders.set(sender.peerId, sender);
+    if (this.findPeer(sender.peerId) === undefined) this.#cachedSenders.set(sender.peerId, sender);
   }
 
   replace(region: Region): { readonly isResized: boolean; readonly hasNewMembers: boolean } {

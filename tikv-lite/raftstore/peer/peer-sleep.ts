@@ -53,7 +53,7 @@ export class PeerHibernation {
   }
 
   /** Records activity. Returns true if the replica was hibernated. */
-  stir(): boolean {
+  recordActivity(): boolean {
     this.#idleTicks = 0;
     this.#areOtherPeersHibernating = false;
     if (this.#hibernateVotes.size > 0) this.#hibernateVotes.clear();
@@ -70,7 +70,7 @@ export class PeerHibernation {
     return wasAsleep;
   }
 
-  begin(): void {
+  hibernate(): void {
     this.#isHibernating = true;
   }
 

@@ -56,7 +56,7 @@ export class PeerStatistics {
   }
 
   heardFrom(follower: PeerId): void {
-    this.#followers.heard(follower, this.#host.monotonicMs());
+    this.#followers.recordReceived(follower, this.#host.monotonicMs());
   }
 
   /** Returns true, once, when a follower that was reported as down or pending is healthy again. */

@@ -28,5 +28,5 @@ export interface PeerView extends RegionReplica, Pick<RegionAdmin, 'admin'> {
   readonly forceLeader: { readonly isActive: boolean; isLost(peerId: number): boolean };
   readonly sleep: { readonly isAsleep: boolean };
   /** Records activity, which wakes a hibernated replica. */
-  stir(): void;
+  recordActivity(): void;
 }

@@ -110,7 +110,7 @@ export class Peer implements RegionAdmin, PeerView {
   // `RegionAdmin`, which documents these members.
 
   get peer(): PeerDescriptor {
-    return this.published.own;
+    return this.published.localPeer;
   }
 
   get region(): Region {
@@ -155,7 +155,7 @@ export class Peer implements RegionAdmin, PeerView {
 
   read(): KvReader {
     const refusal = this.#host.admission.readRefusal();
-    if (refusal !== undefined) throw this.errors.refuse(refusal.kind, refusal.message);
+    if (refusal !== undefined) throw this.errors.regionError(refusal.kind, refusal.message);
     if (this.sleep.noteRead()) this.#onHibernationEnded();
     if (this.isDiverged) throw this.errors.diverged();
     if (this.isMerging) throw this.errors.proposalInMergingMode();
@@ -238,10 +238,10 @@ export class Peer implements RegionAdmin, PeerView {
   markDiverged(): void {
     this.#isMarkedDiverged = true;
     if (!this.isDiverged) return;
-    this.#readIndex.abandon('read-index-not-ready', 'the replica differs from the others');
+    this.#readIndex.rejectAll('read-index-not-ready', 'the replica differs from the others');
     if (!this.isLeader) return;
     this.leadership.stopServing();
-    this.stir();
+    this.recordActivity();
   }
 
   get hasUnanswered(): boolean {
@@ -256,34 +256,34 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   /** Makes an applied change of the region visible. The caller updates the store's index of ranges. */
-  publish(region: Region): void {
+  publishRegion(region: Region): void {
     const { isResized, hasNewMembers } = this.published.replace(region);
     if (isResized) this.statistics.rangeChanged();
     this.forceLeader.membersChanged();
-    if (this.published.isSoleVoter) this.leadership.lease.settle(true);
+    if (this.published.isSoleVoter) this.leadership.lease.resolveWaiters(true);
     if (!this.published.isOnlyReplica) this.#host.wake(this);
     if (hasNewMembers && this.#node.isLeader) this.#node.ping();
   }
 
   /** Reports activity: a hibernating peer wakes up, and an idle one stays awake for longer. */
-  stir(): void {
-    if (this.sleep.stir()) this.#onHibernationEnded();
+  recordActivity(): void {
+    if (this.sleep.recordActivity()) this.#onHibernationEnded();
   }
 
   remove(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
-    this.proposals.abandon('stale-command', 'the replica was removed while the proposal was under way');
-    this.#readIndex.abandon('region-not-found', 'the replica was removed');
+    this.proposals.rejectAll('stale-command', 'the replica was removed while the proposal was under way');
+    this.#readIndex.rejectAll('region-not-found', 'the replica was removed');
     this.leadership.lease.revoke();
     this.leadership.stopServing();
   }
 
   /** Fails everything that waits for this peer, because the store has failed. */
-  abandon(message: string): void {
-    this.proposals.abandon('store-failed', message);
-    this.#readIndex.abandon('read-index-not-ready', message);
-    this.leadership.lease.settle(false);
+  failPendingRequests(message: string): void {
+    this.proposals.rejectAll('store-failed', message);
+    this.#readIndex.rejectAll('read-index-not-ready', message);
+    this.leadership.lease.resolveWaiters(false);
   }
 
   /** Stops claiming to be or to know the leader, because the store has failed. Clients then try the other replicas. */
@@ -296,15 +296,15 @@ export class Peer implements RegionAdmin, PeerView {
 
   #onHibernationEnded(): void {
     this.statistics.forgetFollowers();
-    this.#host.rouse(this);
+    this.#host.wakeFromHibernation(this);
   }
 
   #onEntriesApplied(last: Entry, batch: ApplyBatch, log: RegionLog): void {
-    if (this.published.isOnlyReplica) log.release(last.index);
+    if (this.published.isOnlyReplica) log.evictUpTo(last.index);
     if (this.#readIndex.isWaiting) batch.effects.push(() => this.#readIndex.applied());
     if (this.isServing || !this.#node.isLeader || last.term !== this.#node.term) return;
     batch.effects.push(() => {
-      if (this.leadership.startServing(this.applier.last)) this.#readIndex.serving();
+      if (this.leadership.startServing(this.applier.last)) this.#readIndex.onLeaderServing();
     });
   }
 

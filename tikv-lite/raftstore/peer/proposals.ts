@@ -114,9 +114,10 @@ export class Proposals<R extends PeerView> {
     const replica = this.#replica;
     const refusal = this.#host.admission.refusal(replica.region, data.length, this.#inFlight, command);
     if (refusal !== undefined)
-      return Promise.reject(replica.errors.refuse(refusal.kind, refusal.message, refusal.details));
-    if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));
-    replica.stir();
+      return Promise.reject(replica.errors.regionError(refusal.kind, refusal.message, refusal.details));
+    if (replica.isRemoved)
+      return Promise.reject(replica.errors.regionError('region-not-found', 'the replica was removed'));
+    replica.recordActivity();
     if (!this.#node.isLeader) return Promise.reject(replica.errors.notLeader());
     if (replica.isDiverged) return Promise.reject(replica.errors.diverged());
     if (replica.isMerging && command.kind !== 'rollback-merge')
@@ -128,7 +129,7 @@ export class Proposals<R extends PeerView> {
   }
 
   /** Passes waiting proposals to Raft for as long as `admits` accepts the next. */
-  admit(admits: (entryBytes: number) => boolean): void {
+  submitWaiting(admits: (entryBytes: number) => boolean): void {
     for (let next = this.#waitingProposals.first; next !== undefined; next = this.#waitingProposals.first) {
       if (this.#node.isLeader && !admits(next.data.length)) break;
       this.#waitingProposals.shift();
@@ -151,7 +152,7 @@ export class Proposals<R extends PeerView> {
     if (!this.#node.isLeader) return replica.errors.notLeader();
     if (replica.isMerging && command.kind !== 'rollback-merge') return replica.errors.proposalInMergingMode();
     if (replica.applier.isBlocked)
-      return replica.errors.refuse('server-is-busy', 'the raft log is still being replayed');
+      return replica.errors.regionError('server-is-busy', 'the raft log is still being replayed');
     if (command.kind === 'prepare-merge') return this.#proposePrepareMerge(proposal, command);
     if (!isWrite(command) && command.epochVersion !== replica.epoch.version) return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
@@ -166,7 +167,7 @@ export class Proposals<R extends PeerView> {
   /** The error for a proposal that Raft dropped, because of a leader transfer or too many uncommitted entries. */
   #proposalDroppedError(): RegionError {
     if (this.#node.leadTransferee !== 0) return this.#replica.errors.notLeader();
-    return this.#replica.errors.refuse(
+    return this.#replica.errors.regionError(
       'server-is-busy',
       `a quorum lags more than ${MAX_UNCOMMITTED_BYTES} bytes behind`,
     );
@@ -179,7 +180,7 @@ export class Proposals<R extends PeerView> {
     if (command.epochVersion !== version || command.confVer !== confVer) return replica.errors.epochNotMatch();
     const minIndex = this.#node.hasPendingConfChange ? undefined : mergeMinIndexOf(this.#node.status(), this.#log);
     if (minIndex === undefined)
-      return replica.errors.refuse('server-is-busy', 'a member lags too far behind for a merge');
+      return replica.errors.regionError('server-is-busy', 'a member lags too far behind for a merge');
     const complete = { ...command, minIndex };
     proposal.command = complete;
     if (this.#node.propose(encodeAdmin(complete)) !== 'ok') return replica.errors.notLeader();
@@ -192,7 +193,7 @@ export class Proposals<R extends PeerView> {
     const replica = this.#replica;
     if (confVer !== replica.epoch.confVer) return replica.errors.epochNotMatch();
     if (this.#node.hasPendingConfChange) {
-      return replica.errors.refuse('server-is-busy', 'another change of members is under way');
+      return replica.errors.regionError('server-is-busy', 'another change of members is under way');
     }
     if (replica.published.isSoleVoter || replica.forceLeader.isActive) return undefined;
     const { progress } = this.#node.status();
@@ -200,7 +201,7 @@ export class Proposals<R extends PeerView> {
       id === replica.peerId ? this.#node.lastIndex : (progress.get(id)?.match ?? 0);
     return hasQuorum(regionAfterConfChange(replica.region, changes), matchOf, this.#log.firstIndex - 1)
       ? undefined
-      : replica.errors.refuse(
+      : replica.errors.regionError(
           'invalid-change',
           'a majority of the new voters would lack the Raft log: add them as learners first',
         );
@@ -215,7 +216,7 @@ export class Proposals<R extends PeerView> {
   }
 
   /** Resolves the proposal of a change with the resulting regions. */
-  settle(proposal: Proposal | undefined, outcome: readonly Region[]): void {
+  resolveAdminProposal(proposal: Proposal | undefined, outcome: readonly Region[]): void {
     this.#resultingRegions = outcome;
     proposal?.onApplied?.();
     proposal?.resolve();
@@ -229,19 +230,19 @@ export class Proposals<R extends PeerView> {
   /** Rejects the waiting proposals, or the oldest `count` of them. */
   refuseWaiting(kind: RegionErrorKind, message: string, count?: number): void {
     for (const proposal of this.#waitingProposals.takeAll(count))
-      proposal.reject(this.#replica.errors.refuse(kind, message));
+      proposal.reject(this.#replica.errors.regionError(kind, message));
   }
 
   /** Rejects all pending proposals. Those already in the log may or may not be applied. */
-  abandon(kind: 'stale-command' | 'store-failed', message: string): void {
+  rejectAll(kind: 'stale-command' | 'store-failed', message: string): void {
     for (const proposal of [...this.#submittedProposals.takeAll(), ...this.#waitingProposals.takeAll()]) {
-      proposal.reject(this.#replica.errors.refuse(kind, message));
+      proposal.reject(this.#replica.errors.regionError(kind, message));
     }
   }
 
   /** Abandons all proposals, whose outcome the next leader decides. */
   steppedDown(): void {
-    this.abandon('stale-command', 'leadership was lost while the proposal was under way');
+    this.rejectAll('stale-command', 'leadership was lost while the proposal was under way');
     this.#mergeMinIndex = undefined;
   }
 }

@@ -31,7 +31,7 @@ export interface RaftDriverReplica extends PeerView {
 export interface RaftDriverDependencies {
   readonly node: RawNode;
   readonly lease: LeaderLease;
-  readonly readIndex: Pick<ReadIndex<PeerView>, 'tick' | 'asked' | 'confirmed'>;
+  readonly readIndex: Pick<ReadIndex<PeerView>, 'tick' | 'handleRequest' | 'onQuorumAck'>;
   /** The peer has not existed before, so it cannot have granted a lease. */
   readonly isNewborn: boolean;
   readonly steppedDown: () => void;
@@ -99,7 +99,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
   /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
   advanceElectionTimeout(): void {
     for (let i = 0; i < ELECTION_TICKS; i++) this.node.tickQuiesced();
-    this.#replica.stir();
+    this.#replica.recordActivity();
   }
 
   step(message: Message): void {
@@ -118,10 +118,10 @@ export class RaftDriver<R extends RaftDriverReplica> {
     if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkNoEntriesLost(message.commit);
     // Heartbeats do not wake a hibernated replica.
     const isHeartbeat = message.type === 'MsgHeartbeat' || message.type === 'MsgHeartbeatResp';
-    if (!isHeartbeat || message.term > node.term) replica.stir();
+    if (!isHeartbeat || message.term > node.term) replica.recordActivity();
     const from = message.from as PeerId;
     if (node.isLeader) replica.statistics.heardFrom(from);
-    if (message.type === 'MsgReadIndex') this.#dependencies.readIndex.asked(message);
+    if (message.type === 'MsgReadIndex') this.#dependencies.readIndex.handleRequest(message);
     else node.step(message);
     if (replica.statistics.hasRecovered(from))
       for (const observer of this.#host.observers) observer.recovered?.(replica);
@@ -154,8 +154,8 @@ export class RaftDriver<R extends RaftDriverReplica> {
     const ready = this.node.ready();
     if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
     for (const { requestContext, index } of ready.readStates) {
-      if (requestContext[0] === LEASE_CONTEXT_TAG) lease.confirmed(requestContext, this.#replica.appliedIndex);
-      else readIndex.confirmed(requestContext, index);
+      if (requestContext[0] === LEASE_CONTEXT_TAG) lease.onQuorumAck(requestContext, this.#replica.appliedIndex);
+      else readIndex.onQuorumAck(requestContext, index);
     }
     if (ready.softState?.raftState === 'StateLeader') lease.onElected();
     else if (ready.softState !== undefined) steppedDown();

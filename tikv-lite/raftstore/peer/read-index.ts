@@ -85,7 +85,7 @@ export class ReadIndex<R extends PeerView> {
     const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) throw refusal;
     if (this.#replica.isInstalling)
-      throw this.#replica.errors.refuse('read-index-not-ready', 'the replica is applying a snapshot');
+      throw this.#replica.errors.regionError('read-index-not-ready', 'the replica is applying a snapshot');
     return this.#host.engine;
   }
 
@@ -93,7 +93,7 @@ export class ReadIndex<R extends PeerView> {
   read(readTs: Ts = NO_TS): Promise<KvReader> {
     const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) return Promise.reject(refusal);
-    this.#replica.stir();
+    this.#replica.recordActivity();
     // A read of the latest version places no bound on later commits.
     return this.#waitForReadIndex(readTs === MAX_TS ? NO_TS : readTs).then(() => this.#host.engine);
   }
@@ -102,10 +102,11 @@ export class ReadIndex<R extends PeerView> {
   #readRejection(version: number): RegionError | undefined {
     const replica = this.#replica;
     const refusal = this.#host.admission.readRefusal();
-    if (refusal !== undefined) return replica.errors.refuse(refusal.kind, refusal.message);
-    if (replica.isRemoved) return replica.errors.refuse('region-not-found', 'the replica was removed');
+    if (refusal !== undefined) return replica.errors.regionError(refusal.kind, refusal.message);
+    if (replica.isRemoved) return replica.errors.regionError('region-not-found', 'the replica was removed');
     if (replica.isDiverged) return replica.errors.diverged();
-    if (!replica.isInitialised) return replica.errors.refuse('region-not-initialized', 'the replica has no data yet');
+    if (!replica.isInitialised)
+      return replica.errors.regionError('region-not-initialized', 'the replica has no data yet');
     if (replica.isMerging) return replica.errors.proposalInMergingMode();
     return version === replica.epoch.version ? undefined : replica.errors.epochNotMatch();
   }
@@ -114,7 +115,7 @@ export class ReadIndex<R extends PeerView> {
     const { version } = this.#replica.epoch;
     if (this.#waitingReadCount >= MAX_WAITING_READS)
       return Promise.reject(
-        this.#replica.errors.refuse('server-is-busy', `${this.#waitingReadCount} reads wait for the commit index`),
+        this.#replica.errors.regionError('server-is-busy', `${this.#waitingReadCount} reads wait for the commit index`),
       );
     return new Promise((resolve, reject) => {
       const untilMs = this.#host.monotonicMs() + READ_TIMEOUT_MS;
@@ -155,7 +156,7 @@ export class ReadIndex<R extends PeerView> {
       this.#host.wake(this.#replica);
     } else if (this.#replica.isServing) {
       this.#afterObserversReady(readTs, () => {
-        if (this.#replica.hasLease) this.confirmed(context, this.#node.committed);
+        if (this.#replica.hasLease) this.onQuorumAck(context, this.#node.committed);
         else this.#node.readIndex(context);
         this.#host.wake(this.#replica);
       });
@@ -163,7 +164,7 @@ export class ReadIndex<R extends PeerView> {
   }
 
   /** Handles a read index request from another replica. */
-  asked(question: Message): void {
+  handleRequest(question: Message): void {
     const context = question.entries[0]?.data;
     if (!this.#node.isLeader || !this.#replica.isServing || this.#awaitingObservers >= MAX_PENDING_READ_INDEXES) return;
     this.#afterObserversReady(readTsOf(context), () => {
@@ -199,7 +200,7 @@ export class ReadIndex<R extends PeerView> {
   }
 
   /** Handles the read index for one of this replica's requests. */
-  confirmed(context: Uint8Array, index: number): void {
+  onQuorumAck(context: Uint8Array, index: number): void {
     const key = keyFromBytes(context);
     const round = this.#rounds.get(key);
     if (round === undefined) return;
@@ -228,7 +229,7 @@ export class ReadIndex<R extends PeerView> {
   }
 
   /** Called when this replica starts to serve as leader, so that it resolves its own pending requests. */
-  serving(): void {
+  onLeaderServing(): void {
     for (const round of [...this.#rounds.values()]) this.#requestReadIndex(round);
   }
 
@@ -255,11 +256,11 @@ export class ReadIndex<R extends PeerView> {
 
   #reject(reads: readonly WaitingRead[], kind: RegionErrorKind, message: string): void {
     this.#waitingReadCount -= reads.length;
-    for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));
+    for (const { reject } of reads) reject(this.#replica.errors.regionError(kind, message));
   }
 
   /** Rejects all waiting reads. */
-  abandon(kind: RegionErrorKind, message: string): void {
+  rejectAll(kind: RegionErrorKind, message: string): void {
     const inRounds = [...this.#rounds.values()].flatMap((round) => round.reads);
     this.#rounds.clear();
     this.#reject([...this.#queued.splice(0), ...this.#awaitingApply.splice(0), ...inRounds], kind, message);

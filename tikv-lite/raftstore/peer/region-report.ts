@@ -49,7 +49,7 @@ export class FlowMeter {
     return this.#flow.readRequests + this.#flow.writeRequests;
   }
 
-  measured(bytes: number, keys: number): void {
+  setMeasuredSize(bytes: number, keys: number): void {
     this.#approximateBytes = bytes;
     this.#approximateKeys = keys;
     this.#isSizeMeasured = true;
@@ -126,7 +126,7 @@ export class FollowerHealthTracker {
   /** The peers last reported as down or pending. */
   #unhealthyPeers = new Set<PeerId>();
 
-  heard(peerId: PeerId, nowMs: number): void {
+  recordReceived(peerId: PeerId, nowMs: number): void {
     this.#heardAtMs.set(peerId, nowMs);
   }
 

@@ -42,7 +42,7 @@ export class SnapshotInstallation {
   }
 
   /** Holds back the replies that acknowledge the snapshot. */
-  hold(messages: readonly Message[]): void {
+  deferReplies(messages: readonly Message[]): void {
     this.#heldMessages = messages;
   }
 

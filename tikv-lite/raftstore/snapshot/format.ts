@@ -24,7 +24,7 @@ export function encodeSnapshotMetadata(region: Region): Buffer {
   const writer = new ByteWriter(256);
   writer.u8(FORMAT_VERSION);
   writeRegion(writer, region);
-  return Buffer.from(writer.written);
+  return Buffer.from(writer.writtenView);
 }
 
 /** Returns undefined for an unknown format. */
@@ -58,7 +58,7 @@ export class BlockWriter {
   }
 
   #finishBlock(): Buffer {
-    const block = Buffer.from(this.#writer.written);
+    const block = Buffer.from(this.#writer.writtenView);
     block.writeUInt32LE(block.byteLength - BLOCK_HEADER_BYTES, 0);
     block.writeUInt32LE(crc32(block.subarray(BLOCK_HEADER_BYTES)), 4);
     this.#writer.clear(BLOCK_BYTES * 2);

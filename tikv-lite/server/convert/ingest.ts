@@ -14,7 +14,7 @@ export function ingestToProto(request: IngestRequest): kvrpcpb.IngestRequest {
   const writer = new ByteWriter(bytesOfPairs(request.pairs) + request.pairs.length * LENGTH_PREFIXES_BYTES);
   for (const { key, value } of request.pairs) writer.key(key).sizedBytes(value);
   const { asOf, areDistinct } = request;
-  return { pairs: writer.written, asOf, areDistinct };
+  return { pairs: writer.writtenView, asOf, areDistinct };
 }
 
 /** Returns the reason if the request is invalid. The values are views of the request, which ingestion copies. */

@@ -67,7 +67,7 @@ export class Accumulators {
   }
 
   /** Returns the state for a purpose. `make` creates it once, and `update` generates its statements once per loop. */
-  state<T>(purpose: string, args: readonly Expression[], make: () => T, update: (state: T) => string): T {
+  getOrCreateState<T>(purpose: string, args: readonly Expression[], make: () => T, update: (state: T) => string): T {
     const state = this.#states.get(purpose, args, make);
     this.#emittedUpdates.get(purpose, args, () => this.updates.push(update(state)));
     return state;
@@ -78,13 +78,13 @@ export class Accumulators {
   }
 
   /** Returns the assignable code for the group's element of a column. A single group is kept in a variable. */
-  cell(column: KeyColumn): string {
+  groupElementCode(column: KeyColumn): string {
     const { writer, table, group } = this.row;
     const array = table.arrayVariable(writer, column);
     if (group !== undefined) return `${array}[${group}]`;
     const name = writer.name();
-    writer.head(`let ${name} = ${array}[0];`);
-    writer.tail(`${array}[0] = ${name};`);
+    writer.addPrologueLine(`let ${name} = ${array}[0];`);
+    writer.addEpilogueLine(`${array}[0] = ${name};`);
     return name;
   }
 
@@ -92,7 +92,7 @@ export class Accumulators {
   operand(arg: Expression): CompiledTerm | WideNumberTerm {
     const { operands, terms } = this.row;
     const isExact = arg.type.class === 'int' || arg.type.class === 'decimal';
-    return operands.get('operand', [arg], () => (isExact ? terms.wide(arg) : terms.termOrWide(arg)));
+    return operands.get('operand', [arg], () => (isExact ? terms.wideNumberTerm(arg) : terms.termOrWide(arg)));
   }
 
   /** Returns the accumulator that counts the rows in which none of `args` is NULL. */
@@ -101,9 +101,9 @@ export class Accumulators {
     const update = (column: KeyColumn): string =>
       withNullGuard(
         nullable.map((arg) => this.operand(arg)),
-        `${this.cell(column)}++;`,
+        `${this.groupElementCode(column)}++;`,
       );
-    return this.state('count', nullable, () => this.column(), update);
+    return this.getOrCreateState('count', nullable, () => this.column(), update);
   }
 }
 

@@ -28,7 +28,7 @@ export function compileGroupConcat(
       `const ${row} = ${buffer}.addRow(); ${stores.join(' ')}`,
     );
   };
-  const rows = states.state(
+  const rows = states.getOrCreateState(
     `concatenation of ${descriptor.args.length}`,
     expressions,
     () => new NumericRowBuffer([GROUP_NUMBER, ...values.map(shapeOf)], memory),

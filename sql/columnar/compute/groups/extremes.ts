@@ -37,11 +37,11 @@ export function compileMinMax(states: Accumulators, name: string, arg: Expressio
   const { form, code } = value;
   if (form.kind !== 'id') {
     const update = (column: KeyColumn): string => {
-      const best = states.cell(column);
+      const best = states.groupElementCode(column);
       const isBetter = name === 'any_value' ? `${best} !== ${best}` : `!(${best} ${sign}= ${code})`;
       return withNullGuard([value], `if (${isBetter}) ${best} = ${code};`);
     };
-    const column = states.state(name, [arg], () => states.column(Number.NaN), update);
+    const column = states.getOrCreateState(name, [arg], () => states.column(Number.NaN), update);
     const isAlways = !value.nullable && states.row.group !== undefined;
     const result = (): ComputedColumn => ({ shape: { ...shapeOf(value), nullable: !isAlways }, values: column.values });
     return Object.assign(result, { bound: () => column.values[0]! });
@@ -56,8 +56,8 @@ export function compileMinMax(states: Accumulators, name: string, arg: Expressio
       ? new StringMinMax(values, textOrderOf(arg.type), name === 'min' ? -1 : 1, states.row.memory)
       : undefined,
   });
-  const { column, copies } = states.state(name, [arg], make, (state) => {
-    const best = states.cell(state.column);
+  const { column, copies } = states.getOrCreateState(name, [arg], make, (state) => {
+    const best = states.groupElementCode(state.column);
     if (name === 'any_value') return `if (${best} < 0) ${best} = ${code};`;
     if (isCopied)
       return `if (${code} >= 0) ${best} = ${writer.constant(state, 'copies', () => state.copies)}.better(${best}, ${code});`;
@@ -90,9 +90,9 @@ class StringMinMax extends TextList {
 
   /** Returns the copy `best`, or a new copy of the source's string if that is better. */
   pickMinOrMax(best: number, id: number): number {
-    const run = this.#source.runOf(id);
+    const run = this.#source.chunkOf(id);
     if (best >= 0) {
-      const own = this.runOf(best);
+      const own = this.chunkOf(best);
       if (this.#order.compare(run, id - run.first, own, best - own.first) * this.#comparisonSign <= 0) return best;
     }
     return this.append(run, id - run.first);
@@ -106,7 +106,7 @@ function compileWideMinMax(states: Accumulators, name: string, arg: Expression, 
   const { writer, table, memory } = states.row;
   const wide = emitSetupStatements(writer, normalizeLimbs(writer, value));
   const update = (columns: readonly KeyColumn[]): string => {
-    const best = columns.map((column) => states.cell(column));
+    const best = columns.map((column) => states.groupElementCode(column));
     const difference = doubleApproximationCode({
       limbs: wide.limbs.map((limb, k) => ({ ...limb, code: `(${limb.code} - ${best[k]})` })),
     });
@@ -114,7 +114,7 @@ function compileWideMinMax(states: Accumulators, name: string, arg: Expression, 
     const stores = wide.limbs.map(({ code }, k) => `${best[k]} = ${code};`);
     return withNullGuard([wide], `if (!(${difference} ${name === 'min' ? '>=' : '<='} 0)) { ${stores.join(' ')} }`);
   };
-  const columns = states.state(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
+  const columns = states.getOrCreateState(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
   const limbs = (): Float64Array[] => columns.map(({ values }) => values);
   const bound = (): number => {
     const best = limbs().reduceRight((high, limb) => high * LIMB_BASE + limb[0]!, 0);
@@ -134,11 +134,11 @@ export function compileBitAggregate(states: Accumulators, { name, args }: Aggreg
     withNullGuard(
       [wide],
       columns
-        .map((column) => states.cell(column))
+        .map((column) => states.groupElementCode(column))
         .map((cell, k) => `${cell} = (${cell} ${operator} ${wide.limbs[k]!.code}) >>> 0;`)
         .join(' '),
     );
-  const columns = states.state(
+  const columns = states.getOrCreateState(
     name,
     args,
     () => [0, 1].map(() => states.column(name === 'bit_and' ? LIMB_BASE - 1 : 0)),
@@ -164,7 +164,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   const percent = terms.tryTerm(args[1]!)?.least ?? Number.NaN;
   if (!(percent >= 1 && percent <= 100)) throw new Unsupported('the percentage is out of range');
   const term: CompiledTerm = operands.get('percentile', [arg], () => terms.value(arg));
-  const rows = states.state(
+  const rows = states.getOrCreateState(
     'percentile',
     [arg],
     () => new GroupValues([GROUP_NUMBER, shapeOf(term)], memory),

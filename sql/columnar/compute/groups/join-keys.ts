@@ -46,7 +46,7 @@ export class JoinKeyEncoder {
   }
 
   /** Encodes a key of the hashed side. */
-  stored(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
+  encodeBuildKey(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
     this.#buildSideEncoding ??= term.form;
     return this.#encode(writer, term, true);
   }
@@ -58,7 +58,8 @@ export class JoinKeyEncoder {
 
   #encode(writer: KernelWriter, term: CompiledTerm, isStored: boolean): CompiledTerm {
     const form = this.#buildSideEncoding ?? term.form;
-    if (form.kind !== 'id' && !needsEquivalenceClasses(this.#type)) return toBuildSideEncoding(writer, term, form, this.#type);
+    if (form.kind !== 'id' && !needsEquivalenceClasses(this.#type))
+      return toBuildSideEncoding(writer, term, form, this.#type);
     const code =
       form.kind === 'id' && form.values instanceof WidePool
         ? this.#wideNumberIdCode(writer, term, form.values, isStored)
@@ -72,7 +73,7 @@ export class JoinKeyEncoder {
     const [classes, lookup] = [this.#equivalenceClasses, isStored ? 'class' : 'known class'] as const;
     if (form.kind === 'id')
       return writer.bind(
-        `${writer.constant(this, `${lookup} ${encodingIdentifier(writer, form.values)}`, () => classes.over(form.values, lookup))}.of(${code})`,
+        `${writer.constant(this, `${lookup} ${encodingIdentifier(writer, form.values)}`, () => classes.classCacheFor(form.values, lookup))}.of(${code})`,
       );
     const classOf = writer.constant(this, `${lookup} ${JSON.stringify(form)}`, () =>
       classes.numberClassifier(valueDecoderFor(form), lookup),
@@ -132,7 +133,12 @@ function limbWriter(
 }
 
 /** Converts a key to the numbers of the hashed side. */
-function toBuildSideEncoding(writer: KernelWriter, term: CompiledTerm, form: OrderedEncoding, type: FieldType): CompiledTerm {
+function toBuildSideEncoding(
+  writer: KernelWriter,
+  term: CompiledTerm,
+  form: OrderedEncoding,
+  type: FieldType,
+): CompiledTerm {
   const own = term.form;
   if (isSameForm(own, form) || (own.kind !== 'id' && term.least > term.greatest)) return { ...term, form };
   const converted = (code: string): CompiledTerm => ({

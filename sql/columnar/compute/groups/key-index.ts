@@ -73,11 +73,11 @@ export class KeyIndex {
     const isDirect = size <= Math.max(DIRECT_INDEX_COMBINATIONS, most);
     const [only, ...others] = keys.filter(({ domain }) => domain?.size !== 1);
     let search: string;
-    if (isDirect && !hasClasses) search = `${table.addition(writer, number, words)} ${added}`;
+    if (isDirect && !hasClasses) search = `${table.addKeyCode(writer, number, words)} ${added}`;
     else if (only?.id !== undefined && others.length === 0) {
       const word = words[keys.slice(0, keys.indexOf(only)).flatMap((key) => key.words).length];
       const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${word});`;
-      search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${word})`)} ${added} }`;
+      search = `${find} if (${number} < 0) { ${table.addKeyCode(writer, number, words, `addDense(${word})`)} ${added} }`;
     } else search = table.lookup(writer, number, words, added);
     if (!isDirect) return `let ${number}; ${setup}\n${search}`;
     const [direct, at] = [writer.constant(table, 'direct', () => table.directIndex(size)), writer.name()];

@@ -177,13 +177,13 @@ export class KeyTable {
     const names = memoized(this.#columnVariableNames, writer, () => new Map<KeyColumn, string>());
     return memoized(names, column, () => {
       const name = writer.name();
-      writer.head(`let ${name} = ${writer.constant(column, 'column', () => column)}.values;`);
+      writer.addPrologueLine(`let ${name} = ${writer.constant(column, 'column', () => column)}.values;`);
       return name;
     });
   }
 
   /** Returns the statements that add a key by `call`, store its words, and put its number into the variable `number`. */
-  addition(writer: KernelWriter, number: string, words: readonly string[], call = 'add()'): string {
+  addKeyCode(writer: KernelWriter, number: string, words: readonly string[], call = 'add()'): string {
     const keys = this.arrayVariable(writer, this.words);
     const reloads = [...this.#columnVariableNames.get(writer)!].map(
       ([column, name]) => `${name} = ${writer.constant(column, 'column', () => column)}.values;`,
@@ -204,14 +204,14 @@ export class KeyTable {
     const [hash, slot, slots, shift, mask, lastNumber] = Array.from({ length: 6 }, () => writer.name());
     const last = words.map(() => writer.name());
     const load = `${slots} = ${index}.slots, ${shift} = ${index}.shift | 0, ${mask} = ${index}.mask | 0`;
-    writer.head(`let ${load}, ${lastNumber} = -1, ${last.map((name) => `${name} = 0`).join(', ')};`);
+    writer.addPrologueLine(`let ${load}, ${lastNumber} = -1, ${last.map((name) => `${name} = 0`).join(', ')};`);
     // The hash of one word is a permutation, so equal hashes mean equal keys.
     const isSame =
       words.length === 1 ? [] : words.map((word, k) => `${keys}[${number} * ${words.length} + ${k}] === ${word}`);
     const missing =
       whenNew === undefined
         ? `${number} = ${NOT_FOUND};`
-        : `${this.addition(writer, number, words)} ${index}.insert(${slot}, ${hash}, ${number}); ${load}; ${whenNew}`;
+        : `${this.addKeyCode(writer, number, words)} ${index}.insert(${slot}, ${hash}, ${number}); ${load}; ${whenNew}`;
     return [
       // Rows with the same key are often consecutive.
       `if (${last.map((name, k) => `${name} === ${words[k]}`).join(' && ')} && ${lastNumber} >= 0) ${number} = ${lastNumber}; else {`,

@@ -65,7 +65,7 @@ export class KeyEncoder {
     const classes = this.#equivalenceClasses;
     // The strings of a block are copied, so that the result need not read the block again.
     const isCopied = classes instanceof TextClasses && form.values.size === Number.POSITIVE_INFINITY;
-    const found = `${writer.constant(this, 'classes', () => classes.over(form.values, isCopied ? 'copy' : 'class'))}.of(${key.code})`;
+    const found = `${writer.constant(this, 'classes', () => classes.classCacheFor(form.values, isCopied ? 'copy' : 'class'))}.of(${key.code})`;
     if (!isCopied) {
       const size = domainOf(key, MAX_KEY_DOMAIN_SIZE)?.size;
       const domain = size === undefined ? undefined : { index: `(${key.code} + 1)`, size };

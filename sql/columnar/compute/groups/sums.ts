@@ -92,7 +92,7 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
   );
   const update = (totals: LimbSums): string => {
     const additions = wide.limbs.map((limb, k) => {
-      const cell = states.cell(totals.limbs[k]!);
+      const cell = states.groupElementCode(totals.limbs[k]!);
       if (limbMagnitude(limb) <= MAX_OVERFLOW_FREE_ADDEND) return `${cell} += ${limb.code};`;
       const sum = writer.name();
       const isLarge = limb.least >= 0 ? `${sum} > ${MAX_EXACT_SUM}` : `Math.abs(${sum}) > ${MAX_EXACT_SUM}`;
@@ -101,7 +101,7 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
     });
     return withNullGuard([wide], additions.join(' '));
   };
-  const totals = states.state('sum', [base], () => new LimbSums(states, wide.limbs.length), update);
+  const totals = states.getOrCreateState('sum', [base], () => new LimbSums(states, wide.limbs.length), update);
   const form = { kind: 'decimal', scale: wide.form.kind === 'decimal' ? wide.form.scale : 0 } as const;
   return () => {
     const { count } = table;
@@ -143,11 +143,11 @@ function realColumn(values: Float64Array): ComputedColumn {
 
 function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | undefined): GroupResult {
   const term = realOperand(states, arg);
-  const sums = states.state(
+  const sums = states.getOrCreateState(
     'real sum',
     [arg],
     () => states.column(),
-    (column) => withNullGuard([term], `${states.cell(column)} += ${term.code};`),
+    (column) => withNullGuard([term], `${states.groupElementCode(column)} += ${term.code};`),
   );
   return () => {
     const { count } = states.row.table;
@@ -165,14 +165,14 @@ export function varianceOf(states: Accumulators, { name, args }: AggregateDescri
   const { writer, table, memory } = states.row;
   const term = realOperand(states, args[0]!);
   const update = (columns: readonly KeyColumn[]): string => {
-    const [count, mean, squares] = columns.map((column) => states.cell(column));
+    const [count, mean, squares] = columns.map((column) => states.groupElementCode(column));
     const [x, distance] = [term.code, writer.name()];
     return withNullGuard(
       [term],
       `const ${distance} = ${x} - ${mean}; ${mean} += ${distance} / ++${count}; ${squares} += ${distance} * (${x} - ${mean});`,
     );
   };
-  const [counts, , squares] = states.state(
+  const [counts, , squares] = states.getOrCreateState(
     'variance',
     args,
     () => [states.column(), states.column(), states.column()] as const,

@@ -36,7 +36,7 @@ export class JsonDocumentPool implements ValuePool {
   }
 
   at(id: number): Datum {
-    const { bytes, ends, first } = this.encoded.runOf(id);
+    const { bytes, ends, first } = this.encoded.chunkOf(id);
     return decodeJson(bytes.subarray(ends[id - first], ends[id - first + 1]));
   }
 
@@ -81,7 +81,7 @@ export class JsonDocumentPool implements ValuePool {
   }
 
   #seek(id: number, path: readonly Uint8Array[]): boolean {
-    const { bytes, words, ends, first } = this.encoded.runOf(id);
+    const { bytes, words, ends, first } = this.encoded.chunkOf(id);
     const cursor = this.#cursor;
     cursor.open(bytes, words, ends[id - first]!);
     for (const key of path) if (!cursor.enter(key)) return false;

@@ -142,7 +142,7 @@ class KeyPartFinder {
     if (period === NO_TIME_TRUNCATION) return undefined;
     const type = fieldTypes.datetime(Math.min(seconds.type.scale, 6));
     return this.#compileKeyParts(
-      this.#context.shared(call, 'time', () => ({ ...call, args: [seconds], type })),
+      this.#context.sharedState(call, 'time', () => ({ ...call, args: [seconds], type })),
       period,
     );
   }
@@ -160,7 +160,7 @@ class KeyPartFinder {
   /** The expressions of a pipeline that read the same members share their keys, so each document is searched once. */
   #jsonMemberKeyCode(documents: JsonDocumentPool, column: number): string {
     const { writer, evaluation } = this.#context;
-    const paths = this.#context.shared(this.#root, `members of ${column}`, () =>
+    const paths = this.#context.sharedState(this.#root, `members of ${column}`, () =>
       accessedMemberPaths(this.#root, column, evaluation),
     );
     return writer.constant(documents, JSON.stringify(paths), () => new ClassCache(documents, documents.keysOf(paths)));

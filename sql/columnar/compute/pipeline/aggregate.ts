@@ -17,7 +17,7 @@ export const aggregateStream: OperatorStream<'aggregate'> = async (builder, plan
   const wanted = columnsIn(expressionsOf(plan)!);
   const filters = mapFiltersToInput(demand.filters ?? [], (column) => columnOf(groupBy[column]));
   const extremes = child.kind === 'scan' ? groups.extremes : undefined;
-  await builder.consume(
+  await builder.runIntoSink(
     async (inner) => applyKeyFilters(await inner.stream(child, { wanted, filters, extremes }), filters),
     groups.sink,
   );

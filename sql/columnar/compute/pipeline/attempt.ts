@@ -85,7 +85,9 @@ export class FusedExecutionAttempt implements SpillTarget {
   isSpillDue(heldBytes: number): boolean {
     const { spill } = this.context.evaluation;
     if (spill === undefined) return false;
-    return this.memory.bytes + heldBytes > this.statement.loopBytes / 2 || spill.isDue('loops', heldBytes, heldBytes);
+    return (
+      this.memory.bytes + heldBytes > this.statement.loopBytes / 2 || spill.shouldSpill('loops', heldBytes, heldBytes)
+    );
   }
 
   get spillFile(): SpillFile {

@@ -41,7 +41,7 @@ export async function materializeStream(
       }),
     builder.memory,
   );
-  await builder.consume(input, (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted)));
+  await builder.runIntoSink(input, (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted)));
   const { rows } = buffer;
   if (rows === undefined) return undefined;
   const storage = { skipped: 0, wanted, width };

@@ -98,7 +98,7 @@ export class PipelineBuilder {
   async stream(plan: PhysicalPlan, demand: StreamRequirements = {}): Promise<Stream> {
     if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#streamFromOperator(plan);
     try {
-      return await this.watched(
+      return await this.withProfiling(
         plan,
         async () => (await this.#tryParallelStream(plan, demand)) ?? this.run.operatorStream(this, plan, demand),
       );
@@ -109,7 +109,7 @@ export class PipelineBuilder {
   }
 
   /** Adds the statistics for EXPLAIN ANALYZE to the stream of a plan. */
-  async watched(plan: PhysicalPlan, make: () => Promise<Stream> | Stream): Promise<Stream> {
+  async withProfiling(plan: PhysicalPlan, make: () => Promise<Stream> | Stream): Promise<Stream> {
     const { watch, root } = this.run;
     if (watch === undefined) return make();
     const statistics = watch.ensureStatistics(plan);
@@ -143,7 +143,7 @@ export class PipelineBuilder {
   /** Computes all rows of a plan. */
   async materialize(plan: PhysicalPlan): Promise<ComputedRows> {
     const buffer = new RowsSink(newNumericRowBuffer, this.memory);
-    await this.consume((inner) => inner.stream(plan), buffer.sink);
+    await this.runIntoSink((inner) => inner.stream(plan), buffer.sink);
     const { rows } = buffer;
     if (rows === undefined) return rowsOfColumns([], 0);
     return rowsOfColumns(
@@ -153,12 +153,12 @@ export class PipelineBuilder {
   }
 
   /** Runs a pipeline into the sink. The tables and buffers that only this pipeline reads are released afterwards. */
-  consume(input: (builder: PipelineBuilder) => Promise<Stream>, sink: Sink): Promise<void> {
-    return this.within(async (inner) => inner.drain(await input(inner), sink));
+  runIntoSink(input: (builder: PipelineBuilder) => Promise<Stream>, sink: Sink): Promise<void> {
+    return this.withScopedMemory(async (inner) => inner.drain(await input(inner), sink));
   }
 
   /** Calls `work` with a builder whose memory is released afterwards. */
-  async within<T>(work: (builder: PipelineBuilder) => Promise<T>): Promise<T> {
+  async withScopedMemory<T>(work: (builder: PipelineBuilder) => Promise<T>): Promise<T> {
     const memory = new ScopedMemoryTracker(this.memory);
     try {
       return await work(new PipelineBuilder(this.run, memory));

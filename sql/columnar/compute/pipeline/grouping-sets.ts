@@ -116,7 +116,7 @@ export async function groupingSetsStream(
     (c) => plan.groupBy[c] && columnOf(groups[keyOf(plan.groupBy[c])]),
   );
   const finest = await groupRows(builder, { groupBy: groups, aggregates: partials, input: child }, async (inner) =>
-    inner.watched(expand, () => inner.stream(child, { wanted, filters })),
+    inner.withProfiling(expand, () => inner.stream(child, { wanted, filters })),
   );
   const { count } = finest;
   if (count === 0) return NO_ROWS;

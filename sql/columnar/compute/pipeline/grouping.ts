@@ -36,6 +36,6 @@ export async function groupRows(
   stream: (inner: PipelineBuilder) => Promise<Stream>,
 ): Promise<ComputedRows> {
   const groups = new CompiledHashAggregation(aggregationOf(grouping), builder.evaluation, builder.memory);
-  await builder.consume(stream, groups.sink);
+  await builder.runIntoSink(stream, groups.sink);
   return builder.runWithYields(groups.finish());
 }

@@ -39,9 +39,9 @@ export async function hashJoinStream(
 
   if (isSwappedSemiJoin(join)) {
     const marked = new SwappedSemiJoin(join, 'left', kept.left, evaluation, memory);
-    await builder.consume(left, marked.sink);
-    const { marking } = marked;
-    if (marking !== undefined) await builder.consume((inner) => right(inner, filterOf(marked, rightKeys)), marking);
+    await builder.runIntoSink(left, marked.sink);
+    const { probeSink: marking } = marked;
+    if (marking !== undefined) await builder.runIntoSink((inner) => right(inner, filterOf(marked, rightKeys)), marking);
     return marked.stream;
   }
   const buffer = (isSpilled: boolean): Promise<BufferedStream | undefined> =>
@@ -56,7 +56,10 @@ export async function hashJoinStream(
   }
   const spill = type === 'null-aware-anti' ? undefined : builder.run.attempt;
   const build = new RightBuildHashJoin(join, 'right', kept.right, evaluation, memory, spill);
-  await builder.consume(async (inner) => applyKeyFilters(await right(inner, [...filters, ...own]), own), build.sink);
+  await builder.runIntoSink(
+    async (inner) => applyKeyFilters(await right(inner, [...filters, ...own]), own),
+    build.sink,
+  );
   const { table } = build;
   if (table !== undefined && table.parts.length > 0) {
     table.spillRows();

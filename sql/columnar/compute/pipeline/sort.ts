@@ -54,7 +54,7 @@ export const sortStream: OperatorStream<'sort'> = async (builder, plan, demand) 
   const wanted = demand.wanted ?? allColumnPositions(plan.columns);
   const { memory } = builder;
   const { attempt } = builder.run;
-  const { rows, keys, runs } = await builder.within(async (inner) => {
+  const { rows, keys, runs } = await builder.withScopedMemory(async (inner) => {
     const input = await streamWithSortKeys(inner, plan, demand);
     const { keys, terms } = input.pendingOrder;
     const runs = new SortedRuns(keys, attempt, memory);
@@ -89,7 +89,7 @@ export const topNStream: OperatorStream<'top-n'> = async (builder, plan, demand)
     return NO_ROWS;
   }
   const column = columnOf(plan.items[0]?.expression);
-  const { rows, keys } = await builder.within(async (inner) => {
+  const { rows, keys } = await builder.withScopedMemory(async (inner) => {
     const hasCutoff =
       column !== undefined && plan.items.every(({ expression }) => raisesNoWarnings(expression, inner.evaluation));
     const cutoff: TopNCutoff | undefined = hasCutoff
@@ -139,7 +139,7 @@ export const limitStream: OperatorStream<'limit'> = async (builder, plan, demand
   const sink: Sink = (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted));
   const isDone = (): boolean => (buffer.rows?.count ?? 0) >= count + offset;
   if (count > 0)
-    await builder.within(async (inner) =>
+    await builder.withScopedMemory(async (inner) =>
       inner.drain(await inner.stream(plan.child, { wanted, isOutput: demand.isOutput }), sink, isDone),
     );
   const { rows } = buffer;

@@ -49,7 +49,7 @@ export const windowStream: OperatorStream<'window'> = async (builder, plan, dema
     const values = computed.map((expression) => terms.value(expression));
     buffer.write(writer, [...keptColumns(columns, kept).map((column) => column()), ...values]);
   };
-  await builder.consume((inner) => inner.stream(child, input), sink);
+  await builder.runIntoSink((inner) => inner.stream(child, input), sink);
   const { rows } = buffer;
   if (rows === undefined || rows.count === 0) return NO_ROWS;
 

@@ -48,7 +48,12 @@ export function* sortedRowNumbers(
 }
 
 /** Runs a sort without pauses. */
-export function sortedRowNumbersSync(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
+export function sortedRowNumbersSync(
+  keys: readonly SortColumn[],
+  count: number,
+  keep: number,
+  memory: MemoryTracker,
+): Int32Array {
   return runToCompletion(sortedRowNumbers(keys, count, keep, memory));
 }
 

@@ -78,7 +78,7 @@ function spillIntoPartitions(
   const { attempt } = builder.run;
   const summed = aggregates.flatMap(({ descriptor: { name, args } }) => (name === 'sum' || name === 'avg' ? args : []));
   let partitions: readonly SpilledRows[] = [];
-  return builder.within(async (inner) => {
+  return builder.withScopedMemory(async (inner) => {
     const buffer = new RowsSink((shapes, memory) => {
       partitions = Array.from({ length: 1 << PARTITION_BITS }, () => new SpilledRows(shapes, attempt.spillFile));
       const hashers = shapes.slice(0, keys).map(({ form }, k) => hasherOf(form, expressions[k]!.type));

@@ -20,11 +20,11 @@ import { LIMB_BASE, limbsOfWords, type WideNumberTerm } from '../wide/limb-code.
 import { callCounter, type InterpreterCallFrequency } from './interpreted-calls.ts';
 import {
   type CompiledTerm,
-  callCode,
   cachedCompiledExpression,
+  callCode,
+  declareTempVariable,
   isNull,
   type TermContext,
-  declareTempVariable,
   UNBOUNDED_RANGE,
   withTemporaries,
 } from './term-code.ts';
@@ -80,7 +80,7 @@ export function interpretedTerm(context: TermContext, expression: Expression, fo
 
 function stringInternerFor(texts: TextClasses): (value: Datum) => number {
   const run = StringChunk.of('');
-  return (value) => (value === null ? NO_ID : texts.copyOf(run.hold(value as string)));
+  return (value) => (value === null ? NO_ID : texts.copyOf(run.setSingleString(value as string)));
 }
 
 /** Returns any integer, decimal or time as limbs. */
@@ -94,7 +94,7 @@ export function interpretedWideNumber(context: TermContext, expression: Expressi
   // The precision of a result is only an estimate, so one limb is spare.
   const count =
     type.class === 'decimal' ? Math.min(MAX_LIMBS, Math.max(3, Math.ceil(digits / Math.log10(LIMB_BASE)) + 1)) : 3;
-  const limbs = context.shared(expression, 'limbs', () => new Int32Array(count));
+  const limbs = context.sharedState(expression, 'limbs', () => new Int32Array(count));
   const limit = 1n << BigInt(32 * count - 1);
   const convert = (value: Datum): number => {
     if (value === null) return Number.NaN;
@@ -185,7 +185,7 @@ function interpretedCallCode(context: TermContext, expression: Expression, resul
   const frequency = kernel === undefined ? usual : 'for special values';
   if (key === undefined) return unlessComputed(unmemoizedCallCode(context, expression, results, frequency));
   const isFlags = key.isDense && purpose === 'truth';
-  const memory = context.shared(expression, `${purpose} results`, () => {
+  const memory = context.sharedState(expression, `${purpose} results`, () => {
     if (!key.isDense) return new ResultCache();
     return isFlags ? new Uint8Array(key.size) : new Float64Array(key.size).fill(CACHE_MISS);
   });

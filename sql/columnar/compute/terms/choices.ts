@@ -88,7 +88,7 @@ function toCommonValuePool(
   const ranges = present.flatMap((term) => stringIdRangeOf(term) ?? []);
   if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_VALUE_ID))
     return undefined;
-  const values = context.shared(call, 'joined', () => new CombinedStringPool(ranges));
+  const values = context.sharedState(call, 'joined', () => new CombinedStringPool(ranges));
   let list = 0;
   return terms.map((term) => {
     if (term === NULL_TERM) return term;

@@ -159,7 +159,7 @@ function comparableConstant(
   form: OrderedEncoding,
 ): CompiledTerm | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
-  const number = context.shared(expression, purpose, () =>
+  const number = context.sharedState(expression, purpose, () =>
     comparableNumber(form, comparedValue(context, expression, form)),
   );
   if (number === undefined) return undefined;
@@ -224,7 +224,7 @@ function compileInList(context: TermContext, call: CallExpression, wanted: boole
   const { form } = term;
   // A table with one flag for each possible value is faster than a set.
   if (items.length > MAX_INLINED_IN_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
-  const numbers = context.shared(call, 'members', () =>
+  const numbers = context.sharedState(call, 'members', () =>
     items.map((item) => comparableNumber(form, comparedValue(context, item, form)) ?? 0.5),
   );
   return withTemporaries(writer, [term.code], (x) => {
@@ -240,7 +240,9 @@ function compileInList(context: TermContext, call: CallExpression, wanted: boole
 /** The lowest limb rules out nearly all values that are not in the list. The engine tests the others. */
 function compileWideInList(context: TermContext, call: CallExpression, value: WideNumberTerm, wanted: boolean): string {
   const wide = normalizeLimbs(context.writer, value);
-  const items = context.shared(call, 'values', () => call.args.slice(1).map((item) => context.constantValue(item)));
+  const items = context.sharedState(call, 'values', () =>
+    call.args.slice(1).map((item) => context.constantValue(item)),
+  );
   const lowest = context.constant(call, 'lowest', () => {
     const floors = items.flatMap((item) => (item === null ? [] : [flooredInteger(wide.form, item).floor]));
     return new Set(floors.map((floor) => Number(BigInt.asIntN(32, floor))));

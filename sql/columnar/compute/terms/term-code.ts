@@ -38,8 +38,8 @@ export interface TermContext {
   /** Counts the generated calls that may raise a warning. Code is free of them if this did not change. */
   effects: number;
   /** Returns the value of a slot, which is the same in all loops of the pipeline. */
-  shared<T>(owner: unknown, purpose: string, make: () => T): T;
-  /** Like `shared`, but returns the name by which the loop refers to the value. */
+  sharedState<T>(owner: unknown, purpose: string, make: () => T): T;
+  /** Like `sharedState`, but returns the name by which the loop refers to the value. */
   constant(owner: unknown, purpose: string, make: () => unknown): string;
   constantValue(expression: Expression): Datum;
   /** Returns undefined unless the expression is constant during the statement, and neither warns nor fails. */
@@ -127,7 +127,7 @@ export function scaleOf({ form }: Pick<CompiledTerm, 'form'>): number {
 /** Declares a variable for an intermediate result. */
 export function declareTempVariable(writer: KernelWriter): string {
   const name = writer.name();
-  writer.head(`let ${name};`);
+  writer.addPrologueLine(`let ${name};`);
   return name;
 }
 

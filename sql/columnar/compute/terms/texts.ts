@@ -111,8 +111,8 @@ export function stringPredicateCode(context: TermContext, call: CallExpression):
   const order = textOrderOf(type);
   const compare = context.constant(call, 'compare', () => (a: number, b: number) => {
     if (a < 0 || b < 0) return UNKNOWN;
-    const x = one.texts.runOf(a);
-    const y = other.texts.runOf(b);
+    const x = one.texts.chunkOf(a);
+    const y = other.texts.chunkOf(b);
     const sign = order.compare(x, a - x.first, y, b - y.first);
     return (sign < 0 ? less : sign > 0 ? greater : equal) ? TRUE : FALSE;
   });
@@ -133,9 +133,13 @@ function dictionaryPredicateCode(
 ): string | undefined {
   const value = withoutCaseChange(tested);
   const text = stringOperandOf(context, value);
-  if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < SMALL_DICTIONARY_ENTRIES && value.kind === 'column'))
+  if (
+    text === undefined ||
+    !isExecutionConstant(fixed) ||
+    (text.texts.size < SMALL_DICTIONARY_ENTRIES && value.kind === 'column')
+  )
     return undefined;
-  const test = context.shared(call, 'test', () => {
+  const test = context.sharedState(call, 'test', () => {
     const wanted = context.tryTerm(fixed) && (context.constantValue(fixed) as string | Uint8Array | null);
     const condition = wanted === null || wanted === undefined ? undefined : conditionOf(wanted);
     return condition && new DictionaryEntryFilter(text.texts, value === tested ? condition : onlyForAscii(condition));

@@ -9,10 +9,10 @@ import { JsonDocumentPool } from '../json/documents.ts';
 import { memberPathOf } from '../json/read-members.ts';
 import { CACHE_MISS } from '../memo/result-cache.ts';
 import {
+  declareTempVariable,
   MAX_EXACT_INTEGER,
   sideEffectFreeTerm,
   type TermContext,
-  declareTempVariable,
   withTemporaries,
 } from '../terms/term-code.ts';
 import { TextClasses } from '../value-classes.ts';
@@ -60,7 +60,7 @@ export function textBuilderPredicateCode(context: TermContext, call: Expression)
   if (typeof constant === 'string') {
     const steps = compiler.append(value);
     if (steps === undefined) return undefined;
-    const condition = context.shared(call, 'condition', () =>
+    const condition = context.sharedState(call, 'condition', () =>
       outcomes === undefined
         ? likeCondition(constant, value.type.collation)
         : comparisonCondition(constant, value.type, outcomes),

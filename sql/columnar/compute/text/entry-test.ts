@@ -52,7 +52,7 @@ export class DictionaryEntryFilter {
 
   #evaluate(id: number): number {
     if (id < 0) return UNKNOWN;
-    const run = this.#texts.runOf(id);
+    const run = this.#texts.chunkOf(id);
     if (run.first !== this.#lastDictionaryFirstId) {
       this.#wasBulkTested = this.#lastDictionaryFirstId < 0 && this.#results.length > 0;
       this.#lastDictionaryFirstId = run.first;

@@ -16,7 +16,7 @@ export class TextConstant extends TextPool {
     this.#value = value;
   }
 
-  runOf(): StringChunk {
+  chunkOf(): StringChunk {
     this.#chunk ??= StringChunk.of(this.#value);
     return this.#chunk;
   }
@@ -67,10 +67,10 @@ export class CombinedStringPool extends TextPool {
     return list;
   }
 
-  runOf(id: number): StringChunk {
+  chunkOf(id: number): StringChunk {
     const list = this.#poolIndexOf(id);
     const start = this.starts[list]!;
-    const run = this.#lists[list]!.runOf(id - start);
+    const run = this.#lists[list]!.chunkOf(id - start);
     if (run !== this.#lastSourceChunks[list]) {
       const moved = new StringChunk(start + run.first, run.stored ?? run, run.stored !== undefined);
       // A shared dictionary may have grown since the query began.

@@ -20,8 +20,8 @@ export function idComparator(values: ValuePool, type: FieldType): IdComparator {
     const order = textOrderOf(type);
     return (one, other) => {
       if (one === other) return 0;
-      const a = values.runOf(one);
-      const b = values.runOf(other);
+      const a = values.chunkOf(one);
+      const b = values.chunkOf(other);
       return order.compare(a, one - a.first, b, other - b.first);
     };
   }
@@ -62,7 +62,10 @@ export function sortRanksOf(
   try {
     consume(count * RANKING_BYTES_PER_ID);
     const distinct = distinctIds(ids, count);
-    const own = denseRanks(distinct.length, comparatorOverCopiedValues(distinct, values, type, { consume, release: () => {} }));
+    const own = denseRanks(
+      distinct.length,
+      comparatorOverCopiedValues(distinct, values, type, { consume, release: () => {} }),
+    );
     let at = 0;
     for (let i = 0; i < count; i++) {
       const id = ids[i]!;
@@ -78,7 +81,7 @@ export function sortRanksOf(
 function ranksOfDictionary(values: ValuePool, type: FieldType, count: number): Int32Array | undefined {
   if (!(values instanceof TextColumn) || values.size === 0 || values.size === Number.POSITIVE_INFINITY)
     return undefined;
-  const run = values.runOf(0);
+  const run = values.chunkOf(0);
   const { stored } = run;
   if (stored === undefined) return undefined;
   const order = textOrderOf(type);
@@ -101,7 +104,12 @@ function distinctIds(ids: Int32Array | Float64Array, count: number): Int32Array 
 }
 
 /** Copies the values of the ids, and returns a comparator of indexes into `ids`. */
-function comparatorOverCopiedValues(ids: Int32Array, values: ValuePool, type: FieldType, memory: MemoryTracker): IdComparator {
+function comparatorOverCopiedValues(
+  ids: Int32Array,
+  values: ValuePool,
+  type: FieldType,
+  memory: MemoryTracker,
+): IdComparator {
   if (ids.length > 0 && (values instanceof TextPool || values instanceof WidePool)) {
     const { list, add } = copierOf(values, ids[0]!, memory);
     for (const id of ids) add(id);

@@ -33,7 +33,7 @@ export function substringOf(context: TermContext, expression: Expression): Subst
 export function substringKeys(texts: TextPool, steps: readonly SubstringStep[]): (id: number) => number {
   const [keys, range] = [new ByteStringInterner(), { start: 0, end: 0 }];
   return (id) => {
-    const { bytes, ends, first } = texts.runOf(id);
+    const { bytes, ends, first } = texts.chunkOf(id);
     range.start = ends[id - first]!;
     range.end = ends[id - first + 1]!;
     for (const step of steps) step(bytes, range);

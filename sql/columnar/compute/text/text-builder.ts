@@ -27,7 +27,7 @@ export class TextBuilder {
   length = 0;
 
   /** The string as the only entry of a run. */
-  get run(): StringChunk {
+  get resultChunk(): StringChunk {
     this.#resultChunk.ends[1] = this.length;
     return this.#resultChunk;
   }
@@ -43,7 +43,7 @@ export class TextBuilder {
 
   appendText(texts: TextPool, id: number): boolean {
     if (id < 0) return false;
-    const { bytes, ends, first } = texts.runOf(id);
+    const { bytes, ends, first } = texts.chunkOf(id);
     return this.appendBytes(bytes, ends[id - first]!, ends[id - first + 1]!);
   }
 
@@ -99,7 +99,7 @@ export class TextBuilder {
     return this.appendBytes(this.#bytes, range.start, range.end);
   }
 
-  narrow(start: number, step: SubstringStep): boolean {
+  applySubstringStep(start: number, step: SubstringStep): boolean {
     const range = this.#removeFrom(start);
     step(this.#bytes, range);
     return this.appendBytes(this.#bytes, range.start, range.end);

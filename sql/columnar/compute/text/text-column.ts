@@ -47,7 +47,7 @@ export class TextColumn extends TextPool {
     );
   }
 
-  runOf(id: number): StringChunk {
+  chunkOf(id: number): StringChunk {
     if (id >>> ID_BITS !== this.#lastIdRange) {
       this.#lastChunk = this.#findChunk(id);
       this.#lastIdRange = id >>> ID_BITS;

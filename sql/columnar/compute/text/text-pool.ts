@@ -28,15 +28,17 @@ export class StringChunk implements TextEntries {
     this.stored = isStored ? entries : undefined;
   }
 
-  /** Returns a run that holds one value, which `hold` replaces. */
+  /** Returns a run that holds one value, which `setSingleString` replaces. */
   static of(value: string | Uint8Array): StringChunk {
     const encoding = typeof value === 'string' ? 'utf8' : 'binary';
-    return new StringChunk(0, { count: 1, bytes: Buffer.alloc(0), ends: new Uint32Array(2), encoding }, false).hold(
-      value,
-    );
+    return new StringChunk(
+      0,
+      { count: 1, bytes: Buffer.alloc(0), ends: new Uint32Array(2), encoding },
+      false,
+    ).setSingleString(value);
   }
 
-  hold(value: string | Uint8Array): this {
+  setSingleString(value: string | Uint8Array): this {
     const most = typeof value === 'string' ? 3 * value.length : value.length;
     if (most > this.bytes.length) this.resize(2 * most, 0);
     if (typeof value !== 'string') this.bytes.set(value);
@@ -74,24 +76,24 @@ export abstract class TextPool implements ValuePool {
   abstract readonly size: number;
 
   /** Returns the run that contains the id. The caller must not keep many runs, because each may retain a block. */
-  abstract runOf(id: number): StringChunk;
+  abstract chunkOf(id: number): StringChunk;
 
   at(id: number): Datum {
-    const run = this.runOf(id);
+    const run = this.chunkOf(id);
     return entryAt(run, id - run.first);
   }
 
   /** Returns the length in UTF-8, or NaN for NO_ID. */
   byteLength(id: number): number {
     if (id < 0) return Number.NaN;
-    const { ends, first } = this.runOf(id);
+    const { ends, first } = this.chunkOf(id);
     return ends[id - first + 1]! - ends[id - first]!;
   }
 
   /** Returns the position of a byte from 1, or 0. Returns NaN for NO_ID, or if a character before it is not ASCII. */
   asciiPosition(id: number, byte: number): number {
     if (id < 0) return Number.NaN;
-    const { bytes, ends, first } = this.runOf(id);
+    const { bytes, ends, first } = this.chunkOf(id);
     for (let at = ends[id - first]!, end = ends[id - first + 1]!; at < end; at++) {
       if (bytes[at] === byte) return at - ends[id - first]! + 1;
       if (bytes[at]! > 0x7f) return Number.NaN;
@@ -102,7 +104,7 @@ export abstract class TextPool implements ValuePool {
   /** Returns the number of characters, or NaN for NO_ID. */
   characterLength(id: number): number {
     if (id < 0) return Number.NaN;
-    const { bytes, ends, first, encoding } = this.runOf(id);
+    const { bytes, ends, first, encoding } = this.chunkOf(id);
     const start = ends[id - first]!;
     const end = ends[id - first + 1]!;
     if (encoding !== 'utf8') return end - start;
@@ -131,7 +133,7 @@ export class TextList extends TextPool {
     this.memory = memory;
   }
 
-  runOf(id: number): StringChunk {
+  chunkOf(id: number): StringChunk {
     return this.#chunks[id >>> ID_BITS]!;
   }
 
@@ -196,12 +198,12 @@ export class TextCursor {
   /** The result is valid until the next call. */
   seek(id: number): StringChunk {
     if (this.#texts !== undefined) {
-      const run = this.#texts.runOf(id);
+      const run = this.#texts.chunkOf(id);
       this.entry = id - run.first;
       return run;
     }
     const value = this.#pool.at(id) as string | Uint8Array;
-    this.#singleStringChunk = this.#singleStringChunk?.hold(value) ?? StringChunk.of(value);
+    this.#singleStringChunk = this.#singleStringChunk?.setSingleString(value) ?? StringChunk.of(value);
     return this.#singleStringChunk;
   }
 }

@@ -7,8 +7,8 @@ import { type CompiledTerm, exactTerm, INT, type TermContext, withTemporaries } 
 import { DAY_SECONDS, DAYS, MONTHS } from './calendar.ts';
 import {
   dateOf,
-  floorDivideTerm,
   epochDaysOf,
+  floorDivideTerm,
   fractionDigitsOf,
   localTimeOperand,
   mayBeZeroDate,
@@ -53,7 +53,10 @@ const DATE_PART_COMPILERS: Readonly<Record<string, DatePartCompiler>> = {
     const time = withFractionDigits(local, fractionDigitsOf(local));
     return (
       time &&
-      plus(floorDivideTerm(packedTimeToEpoch(writer, time), 10 ** fractionDigitsOf(time)), EPOCH_DAY_NUMBER * DAY_SECONDS)
+      plus(
+        floorDivideTerm(packedTimeToEpoch(writer, time), 10 ** fractionDigitsOf(time)),
+        EPOCH_DAY_NUMBER * DAY_SECONDS,
+      )
     );
   },
   hour: timeOfDayPart(3600, 24),

@@ -172,7 +172,8 @@ export function epochToPackedTime(writer: KernelWriter, epoch: CompiledTerm, dig
     code: withTemporaries(
       writer,
       [epoch.code],
-      (x) => `${x} + (${dayOffsetCode(writer, TO_PACKED, floorDivideTerm({ ...epoch, code: x }, day))} - ${origin}) * ${day}`,
+      (x) =>
+        `${x} + (${dayOffsetCode(writer, TO_PACKED, floorDivideTerm({ ...epoch, code: x }, day))} - ${origin}) * ${day}`,
     ),
     form: { kind: 'datetime', digits },
     nullable: true,

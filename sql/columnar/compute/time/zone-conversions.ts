@@ -5,15 +5,15 @@ import { withInterpreterFallback } from '../terms/boxed.ts';
 import { exactDecimal, padToScale } from '../terms/numbers.ts';
 import { type CompiledTerm, exactTerm, INT, rangeOf, type TermContext, withTemporaries } from '../terms/term-code.ts';
 import {
-  floorDivideTerm,
+  applyZoneOffset,
   epochToPackedTime,
+  floorDivideTerm,
   fractionDigitsOf,
   inLocalTime,
   packedTimeToEpoch,
   withExactDivisionBounds,
   withFractionDigits,
   zoneOffsetsVariable,
-  applyZoneOffset,
 } from './time-code.ts';
 
 export function zoneConversionCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
@@ -73,7 +73,7 @@ function fromUnixTime(context: TermContext, { args, type: { scale } }: CallExpre
 
 function convertZone(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { writer, evaluation } = context;
-  const [from, to] = context.shared(call, 'zones', () =>
+  const [from, to] = context.sharedState(call, 'zones', () =>
     call.args.slice(1).map((arg) => {
       const name = context.constantValueIfWarningFree(arg);
       return typeof name === 'string' ? resolveTimeZoneName(evaluation, name) : undefined;

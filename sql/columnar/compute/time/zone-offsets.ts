@@ -42,7 +42,7 @@ export class ZoneOffsets {
   }
 
   /** Returns whether the local time of an instant has occurred before. */
-  isRepeated(seconds: number): boolean {
+  isRepeatedLocalTime(seconds: number): boolean {
     return this.#entryAt(seconds) < 0 && seconds > 0 && this.#zone.repeatSecondsAt(seconds * MICROS_PER_SECOND) > 0;
   }
 

@@ -8,7 +8,7 @@ import type { NumberEncoding } from '../../storage/number-form.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { idShape } from '../number-rows.ts';
-import { type CompiledTerm, isNull, isVariableName, rangeOf, declareTempVariable } from '../terms/term-code.ts';
+import { type CompiledTerm, declareTempVariable, isNull, isVariableName, rangeOf } from '../terms/term-code.ts';
 import { type WideNumberLayout, type WideNumberList, WidePool } from './wide-pool.ts';
 
 export const LIMB_BASE = 2 ** 32;
@@ -145,7 +145,7 @@ class AssignmentList {
   }
 
   /** Propagates the carries if a limb is larger than `most`. */
-  within(limbs: readonly Limb[], most: number): readonly Limb[] {
+  carryIfAbove(limbs: readonly Limb[], most: number): readonly Limb[] {
     return limbs.some((limb) => limbMagnitude(limb) > most) ? this.carry(limbs) : limbs;
   }
 }
@@ -174,7 +174,7 @@ export function negated(wide: WideNumberTerm): WideNumberTerm {
 /** Adds the integers. The result has the form of `one`. */
 export function sumOf(writer: KernelWriter, one: WideNumberTerm, other: WideNumberTerm): WideNumberTerm {
   const steps = new AssignmentList(writer, one, other);
-  const [a, b] = [steps.within(one.limbs, MAX_LIMB), steps.within(other.limbs, MAX_LIMB)];
+  const [a, b] = [steps.carryIfAbove(one.limbs, MAX_LIMB), steps.carryIfAbove(other.limbs, MAX_LIMB)];
   const limbs = Array.from({ length: Math.max(a.length, b.length) }, (_, k) => steps.add(a[k] ?? ZERO, b[k] ?? ZERO));
   return { setup: steps.setup, limbs, isNull: eitherIsNullCode(one.isNull, other.isNull), form: one.form };
 }
@@ -200,7 +200,7 @@ export function productOf(
     const [factor, ...more] = small.limbs;
     const most = MAX_LIMB / limbMagnitude(factor!);
     if (more.length === 0 && most >= LIMB_BASE)
-      return result(steps.within(large.limbs, most).map((limb) => steps.multiply(limb, factor!)));
+      return result(steps.carryIfAbove(large.limbs, most).map((limb) => steps.multiply(limb, factor!)));
   }
   const a = steps.carry(one.limbs);
   const digits = steps.carry(other.limbs).flatMap((limb) => steps.split(limb, HALF_LIMB_BASE));

@@ -12,12 +12,12 @@ import type { KernelWriter } from '../kernel.ts';
 import { decimalDivision, guardZeroDivisor } from '../terms/numbers.ts';
 import {
   branchesOf,
+  declareTempVariable,
   isSameForm,
   magnitudeOf,
   outOfRange,
   scaleOf,
   type TermContext,
-  declareTempVariable,
 } from '../terms/term-code.ts';
 import {
   atScale,
@@ -142,7 +142,7 @@ function compileDivision(context: TermContext, call: CallExpression): WideNumber
   const { operands, digits, shift } = found;
   if (digits !== call.type.computedScale || digits > MAX_DECIMAL_SCALE) return undefined;
   const { writer } = context;
-  const division = context.shared(call, 'division', () => new LongDivision(shift, magnitudeOf(operands[0])));
+  const division = context.sharedState(call, 'division', () => new LongDivision(shift, magnitudeOf(operands[0])));
   const name = writer.constant(division, 'division', () => division);
   const outcome = declareTempVariable(writer);
   const code = guardZeroDivisor(

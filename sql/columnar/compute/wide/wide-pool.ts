@@ -192,7 +192,11 @@ export function wideNumberReader(column: ColumnInfo, blocks: readonly BlockView[
       if (loading === 'missing') return value === null ? `${NO_ID}` : 'base + i';
       const row = '(base + i) | 0';
       const id = writer.bind(loading.endsWith('null') ? `${arrays.nulls()}[i] === 1 ? ${NO_ID} : ${row}` : row);
-      values.recordLoadedLimbs(writer, id, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
+      values.recordLoadedLimbs(
+        writer,
+        id,
+        limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount),
+      );
       return id;
     },
   };

@@ -59,7 +59,8 @@ export function realSums(values: NumberColumn, { starts, ends }: PerRowRanges, c
   for (let row = 0; row < sums.length; row++) {
     const start = starts[row]!;
     if (start !== from || ends[row]! < to) {
-      if (to - start > MAX_RECOMPUTED_FRAME_ROWS) throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
+      if (to - start > MAX_RECOMPUTED_FRAME_ROWS)
+        throw new Unsupported('a SUM of DOUBLE values over a wide sliding frame');
       from = start;
       to = start;
       sum = 0;

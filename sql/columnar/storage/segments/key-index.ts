@@ -168,7 +168,7 @@ export class KeyIndex {
    * Returns a function that finds the row with a key, or NO_ROW. It takes keys up to the segment's greatest, with their
    * `hashOfKey`. If they ascend, it reads each page at most once.
    */
-  finder(): (key: string, hash: number) => number {
+  createRowLookup(): (key: string, hash: number) => number {
     const directory = this.#readDirectory();
     let page: Page | undefined;
     let pageNumber = -1;

@@ -39,7 +39,7 @@ export interface SegmentAccess {
   readonly cache: DecodedChunkCache;
   readonly values: ValueCodec;
   /** Called before SegmentDamaged is thrown. */
-  damaged(reason: string): void;
+  markDamaged(reason: string): void;
 }
 
 export class ChunkWriter {
@@ -71,6 +71,6 @@ export function readChunk(file: SegmentFile, { offset, length, checksum }: Exten
     problem = error instanceof Error ? error.message : String(error);
   }
   const reason = `a file of a columnar replica is damaged (${problem})`;
-  access.damaged(reason);
+  access.markDamaged(reason);
   throw new SegmentDamaged(reason);
 }

@@ -87,7 +87,7 @@ export function encodeOpenBlock(
   const writer = new SegmentWriter(contents.length, codec);
   for (const id of columns) writer.addColumn(id, contents.part(id)!, contents.summary(id)!);
   if (isLive !== undefined) writer.addKeys(contents.keys(), isLive);
-  return writer.finish(contents.added(), contents.lastAdded);
+  return writer.finish(contents.readInsertionTimes(), contents.lastAdded);
 }
 
 function rowCountOf(part: ColumnChunk): number {
@@ -197,7 +197,7 @@ export class Segment implements BlockContents {
     return part;
   }
 
-  added(): Float64Array | undefined {
+  readInsertionTimes(): Float64Array | undefined {
     const { added } = this.footer;
     return added && (decodeArray(readChunk(this.file, added, this.#access)) as Float64Array);
   }

@@ -96,7 +96,7 @@ export function* buildIndex(indexed: IndexedColumn, vectorAt: VectorAt, keys: Ke
   }
   const directory = writeArrays(writer, DIRECTORY_LAYOUT, {
     centroids: usedCentroids,
-    radii: new Float32Array(used.map(({ rows }) => residuals.longest(rows))),
+    radii: new Float32Array(used.map(({ rows }) => residuals.maxNorm(rows))),
     extents: new Int32Array(extents.flatMap(({ offset, length, checksum }) => [offset, length, checksum])),
     null: new Int32Array(unclustered.null),
     undefined: new Int32Array(unclustered.undefined),
@@ -150,7 +150,7 @@ class QuantizedResiduals {
     this.#signCorrectionFactors[row] = squares / magnitudes;
   }
 
-  longest(rows: readonly number[]): number {
+  maxNorm(rows: readonly number[]): number {
     return Math.sqrt(rows.reduce((most, row) => Math.max(most, this.#squaredLengths[row]!), 0));
   }
 

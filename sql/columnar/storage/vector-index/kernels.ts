@@ -130,7 +130,7 @@ export class ClusterScan {
   }
 
   /** Repeats the test of `candidatesWithinRadius` for one row and a smaller radius. */
-  isNear(position: number, radius: number): boolean {
+  mayBeWithinRadius(position: number, radius: number): boolean {
     return this.#workspace.floats[((this.#rows + this.#stride) >> 2) + position]! <= this.#thresholdForRadius(radius);
   }
 

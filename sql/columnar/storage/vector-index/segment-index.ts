@@ -49,7 +49,7 @@ export class SegmentIndex {
   }
 
   /** Returns the stored words of a cluster's SIGN_BIT_CHUNK_LAYOUT. */
-  signs(directory: ClusterDirectory, cluster: number): Int32Array {
+  signBitsOf(directory: ClusterDirectory, cluster: number): Int32Array {
     const number = 2 * cluster;
     return this.#cachedChunk(number) ?? this.#read(number, extentAt(directory.extents, number), readWords);
   }

@@ -46,7 +46,7 @@ export class TableIndexes {
     this.#storage = storage;
   }
 
-  define(table: TableInfo): void {
+  updateSchema(table: TableInfo): void {
     this.#declaredIndexes = table.indexes.filter(isVectorIndex).map(({ id, columns, metric }) => {
       const column = table.columns[columns[0]!.columnOffset]!;
       return { id, column, indexed: indexedColumn(column, metric) };
@@ -64,7 +64,7 @@ export class TableIndexes {
 
   #discard(index: SegmentIndex): void {
     index.retire();
-    this.#storage.retire(index.stored.file);
+    this.#storage.releaseSegmentFile(index.stored.file);
   }
 
   /** Returns whether an open block with this many rows should be sealed, so that it gets an index. */
@@ -121,11 +121,15 @@ export class TableIndexes {
   *#build(segment: Segment, { column, indexed }: DeclaredIndex, reserve: (bytes: number) => void): Steps<void> {
     const keys = segment.keys();
     reserve(buildBytesOf(indexed, keys));
-    const steps = buildIndex(indexed, vectorsOf(segment.readWithoutCaching(column.id), originalDefaultVector(column)), keys);
+    const steps = buildIndex(
+      indexed,
+      vectorsOf(segment.readWithoutCaching(column.id), originalDefaultVector(column)),
+      keys,
+    );
     while (this.#segments.has(segment) && this.#isDeclared(indexed)) {
       const { done, value } = steps.next();
       if (done === true) {
-        this.#storage.keep(value.file);
+        this.#storage.addSegmentFile(value.file);
         this.#segments.set(segment, [...this.of(segment), new SegmentIndex(value, this.#storage)]);
         return;
       }

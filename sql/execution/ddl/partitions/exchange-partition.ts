@@ -223,7 +223,7 @@ async function checkRows(context: DdlContext, table: TableInfo, at: number, othe
   await scanRows(context, other, other.columns, (rows) => {
     for (const row of rows) {
       const leaf = place.leafOf(row, timeZone);
-      if (leaf < 0) throw place.refusal(row, timeZone);
+      if (leaf < 0) throw place.noPartitionError(row, timeZone);
       if (leaf !== at) throw sqlErrors.rowDoesNotMatchPartition();
     }
   });

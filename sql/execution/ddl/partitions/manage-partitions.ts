@@ -110,7 +110,7 @@ function applyPartitionAction(
       const named =
         definitions.length > 0
           ? define(definitions)
-          : Array.from({ length: added }, (_, i) => builder.counted(`p${partitions.length + i}`));
+          : Array.from({ length: added }, (_, i) => builder.defaultPartition(`p${partitions.length + i}`));
       const whole = emptyPartitions(before, nextId).partitions;
       const listing = definitions.length > 0 ? 'names' : before.listing === 'names' ? 'names' : 'number';
       return checked([...whole, ...named], partitions, listing);

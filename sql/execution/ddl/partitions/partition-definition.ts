@@ -70,7 +70,7 @@ export function buildPartitioning(
   const partitions =
     definitions.length > 0
       ? definitions.map((definition) => builder.partition(rule, definition, perPartition))
-      : Array.from({ length: count }, (_, at) => builder.counted(`p${at}`));
+      : Array.from({ length: count }, (_, at) => builder.defaultPartition(`p${at}`));
   const partitioning: PartitioningInfo = {
     ...rule,
     ...(subpartitions === undefined
@@ -133,7 +133,7 @@ export class PartitionBuilder {
     }
   }
 
-  counted(name: string): PartitionInfo {
+  defaultPartition(name: string): PartitionInfo {
     return { ...this.#buildPartitionPart(name), values: [], subpartitions: [] };
   }
 

@@ -53,7 +53,9 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
   const to = qualify(context, flashbackTarget(node));
   checkTableName(to.name);
   await runRecovery(context, async (schema, recovery) => {
-    const [entry] = await recovery.findInRecycleBin((each) => each.database === from.database && each.table === from.name);
+    const [entry] = await recovery.findInRecycleBin(
+      (each) => each.database === from.database && each.table === from.name,
+    );
     if (entry === undefined)
       throw sqlErrors.notInRecycleBin('dropped/truncated table', `${from.database}.${from.name}`);
     const { info } = requireWritableDatabase(schema, context, to.database);
@@ -85,7 +87,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       requirePrivilege(context, 'TRIGGER', to.database, to.name);
       await recovery.putProgram(info, withTriggerTable(trigger, table));
     }
-    await recovery.log({ tables: [table] });
+    await recovery.writeBinlogRecords({ tables: [table] });
   });
 }
 
@@ -119,7 +121,7 @@ async function undoTruncate(context: DdlContext, recovery: SchemaObjectRecovery,
   const definition = recovery.disableTtlWithWarning({ ...before, options: occupant.options });
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
   recovery.checkForeignKeys();
-  await recovery.log({ refilled: [table] });
+  await recovery.writeBinlogRecords({ refilled: [table] });
 }
 
 /** Updates the foreign keys that refer to the table itself, or to a parent that has been renamed since. */
@@ -177,6 +179,6 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       const placed = table === undefined ? program : withTriggerTable(program, table);
       await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed));
     }
-    await recovery.log({ databases: [info], tables });
+    await recovery.writeBinlogRecords({ databases: [info], tables });
   });
 }

@@ -228,7 +228,7 @@ export class SchemaObjectRecovery {
   }
 
   /** Writes the binlog records. It is the last step of the change. */
-  async log(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
+  async writeBinlogRecords(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
     this.#context.job?.setBinlogRewrite({ statements: [] });
     this.warnings.push(
       ...(await logRecoveredObjects(this.schema, this.#context, { ...objects, programs: this.#programs })),

@@ -118,7 +118,7 @@ export class ObjectRestore {
       }));
     // A trial finds conflicts and missing privileges before any row is copied.
     await catalog
-      .change(async (schema) => {
+      .changeSchema(async (schema) => {
         await this.#addAllToSchema(
           schema,
           backup,
@@ -130,11 +130,11 @@ export class ObjectRestore {
         if (!(error instanceof DryRunRollback)) throw error;
       });
     // The copies belong to an id without a table. The lock on it shows that their process is alive.
-    const owner = await catalog.change((schema) => schema.reserveId());
+    const owner = await catalog.changeSchema((schema) => schema.reserveId());
     const { timeoutMs, checkInterrupted } = serverLockWaitOf(this.#context.statement);
     await catalog.withExclusiveTableLocks([owner], { timeoutMs, checkInterrupted }, async () => {
       try {
-        const { items, ids } = await catalog.change((schema) => {
+        const { items, ids } = await catalog.changeSchema((schema) => {
           const ids: number[] = [];
           return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
         });
@@ -144,13 +144,16 @@ export class ObjectRestore {
       } catch (error) {
         // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
         // If it fails too, a later round of `UnfinishedChanges` does it.
-        await catalog.unfinished.settle(owner).catch(reportIfBug);
+        await catalog.unfinished.cleanUpTable(owner).catch(reportIfBug);
         throw error;
       }
     });
   }
 
-  async #copyRows(contents: BackupContents, items: readonly ResolvedRestoreItem[]): Promise<ReadonlyMap<number, number>> {
+  async #copyRows(
+    contents: BackupContents,
+    items: readonly ResolvedRestoreItem[],
+  ): Promise<ReadonlyMap<number, number>> {
     const copies = items.flatMap(({ selection, copies }) =>
       selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
     );
@@ -172,7 +175,7 @@ export class ObjectRestore {
     ids: readonly number[],
   ): Promise<void> {
     const { catalog, statement } = this.#context;
-    const { warnings } = await catalog.serverLocks.define(serverLockWaitOf(statement), () =>
+    const { warnings } = await catalog.serverLocks.runDdl(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
         const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
         if (registered.size < ids.length)
@@ -223,11 +226,16 @@ export class ObjectRestore {
       }
     }
     recovery.checkForeignKeys();
-    await recovery.log({ databases, tables });
+    await recovery.writeBinlogRecords({ databases, tables });
     return recovery;
   }
 
-  #putTable(recovery: SchemaObjectRecovery, { to }: ResolvedRestoreItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
+  #putTable(
+    recovery: SchemaObjectRecovery,
+    { to }: ResolvedRestoreItem,
+    database: DatabaseInfo,
+    copy: TableInfo,
+  ): TableInfo {
     if (copy.view !== undefined) {
       requirePrivilege(this.#context, 'CREATE VIEW', to.database, to.table);
       this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);

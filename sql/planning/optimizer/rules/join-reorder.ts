@@ -33,7 +33,7 @@ export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   const opened = withFlattenedInputs(plan);
   if (opened !== undefined) return reorderJoins(opened);
   const group = new JoinGroup(plan);
-  const joined = select(usesOnlyColumnar(plan) ? group.columnar() : group.ordered(), group.left);
+  const joined = select(usesOnlyColumnar(plan) ? group.columnarOrder() : group.rowStoreOrder(), group.left);
   return group.hasMoreColumns ? keepColumns(joined, plan.columns) : joined;
 }
 
@@ -126,11 +126,11 @@ class JoinGroup {
     }
   }
 
-  columnar(): LogicalPlan {
+  columnarOrder(): LogicalPlan {
     return orderColumnarJoins(this.inputs, this.#conditions);
   }
 
-  ordered(): LogicalPlan {
+  rowStoreOrder(): LogicalPlan {
     return this.inputs.length > MAX_EXHAUSTIVE_INPUTS ? this.#greedyOrder() : this.#exhaustiveOrder();
   }
 

@@ -25,7 +25,7 @@ export function isReorderable(plan: LogicalPlan): plan is Join {
 /** Returns an equivalent plan in which the group has more inputs, or undefined if there is no input to open. */
 export function withFlattenedInputs(group: Join): LogicalPlan | undefined {
   const opener = new JoinFlattener(group);
-  const opened = opener.open(group, []);
+  const opened = opener.flatten(group, []);
   if (opener.moved.length === 0) return undefined;
   return keepColumns(
     opener.moved.reduce((rows, add) => add(rows), opened),
@@ -50,7 +50,7 @@ class JoinFlattener {
   }
 
   /** `above` are the conditions of the joins above `plan` that stay in the group. */
-  open(plan: LogicalPlan, above: readonly Expression[]): LogicalPlan {
+  flatten(plan: LogicalPlan, above: readonly Expression[]): LogicalPlan {
     if (isReorderable(plan)) return this.#flattenJoinSides(plan, above);
     return containsJoin(plan) && this.#isReducedByJoin(plan) && !hasSideEffects(plan)
       ? this.#flattenInput(plan, above)
@@ -61,13 +61,13 @@ class JoinFlattener {
     if (node.kind === 'projection') return this.#flattenProjection(node, above);
     if (expressionsOf(node).some(isVolatile)) return node;
     if (node.kind === 'selection' && node.isFixed !== true) {
-      const child = this.open(node.child, above);
+      const child = this.flatten(node.child, above);
       if (child === node.child) return node;
       this.moved.push((rows) => select(rows, node.conditions));
       return child;
     }
     if (node.kind !== 'join' || this.#readsAnyColumn(above, uidsOf(node.right.columns))) return node;
-    const left = this.open(node.left, above);
+    const left = this.flatten(node.left, above);
     this.moved.push((rows) => join('left', rows, node.right, node.conditions));
     return left;
   }
@@ -79,8 +79,8 @@ class JoinFlattener {
 
   #flattenJoinSides(plan: Join, above: readonly Expression[]): LogicalPlan {
     const conditions = [...above, ...plan.conditions];
-    const left = this.open(plan.left, conditions);
-    const right = plan.type === 'inner' ? this.open(plan.right, conditions) : plan.right;
+    const left = this.flatten(plan.left, conditions);
+    const right = plan.type === 'inner' ? this.flatten(plan.right, conditions) : plan.right;
     if (left === plan.left && right === plan.right) return plan;
     return join(plan.type, left, right, plan.conditions.map(this.#applyRenames));
   }
@@ -90,7 +90,7 @@ class JoinFlattener {
     const computed = uidsOf(columns.filter((_, i) => expressions[i]?.kind !== 'column'));
     if (expressions.some(isVolatile) || this.#readsAnyColumn(above, computed)) return plan;
     this.#columnRenames.push(new Map(computedColumns(plan)));
-    const child = this.open(plan.child, above);
+    const child = this.flatten(plan.child, above);
     const own = uidsOf(columns);
     this.moved.push((rows) => {
       const others = rows.columns.filter(({ uid }) => !own.has(uid));

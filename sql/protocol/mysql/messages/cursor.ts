@@ -55,14 +55,14 @@ export class Cursor {
 
 /** Collects a result set for a cursor. A result without rows is stored in `okResult`. */
 export class CursorWriter implements ResultWriter {
-  readonly #session: Pick<SqlSession, 'holdRows'>;
+  readonly #session: Pick<SqlSession, 'createRowBuffer'>;
   /** Undefined if the statement returned no result set. The caller must close it. */
   rowBuffer: SpillableRowBuffer | undefined;
   okResult: OkResult | undefined;
   resultColumns: readonly ResultColumn[] | undefined;
   warnings = 0;
 
-  constructor(session: Pick<SqlSession, 'holdRows'>) {
+  constructor(session: Pick<SqlSession, 'createRowBuffer'>) {
     this.#session = session;
   }
 
@@ -72,7 +72,7 @@ export class CursorWriter implements ResultWriter {
 
   columns(columns: readonly ResultColumn[]): void {
     this.resultColumns = columns;
-    this.rowBuffer = this.#session.holdRows(columns.map((column) => column.type));
+    this.rowBuffer = this.#session.createRowBuffer(columns.map((column) => column.type));
   }
 
   rows(batch: Batch): ValueOrPromise<void> {

@@ -75,7 +75,7 @@ export class PacketResultWriter implements ResultWriter {
     out.lenencInt(columns.length);
     this.metadataFlag();
     out.end();
-    return this.definitions(columns, extraStatus);
+    return this.writeDefinitionsAndEof(columns, extraStatus);
   }
 
   /** For clients with optional metadata, writes the byte that says whether definitions follow. */
@@ -88,7 +88,7 @@ export class PacketResultWriter implements ResultWriter {
   }
 
   /** Writes the definitions and their EOF without a column count, as in the response to COM_STMT_PREPARE. */
-  definitions(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
+  writeDefinitionsAndEof(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
     const encoded = encodedColumns(columns, this.#output.resultCharset());
     if (!this.#isMetadataOptional() || this.#output.sendsResultMetadata()) this.#output.out.packets(encoded.bytes);
     if ((this.#output.capabilities & Capability.DEPRECATE_EOF) === 0) this.eof(0, extraStatus);
@@ -117,7 +117,7 @@ export class PacketResultWriter implements ResultWriter {
         write(out, this.#writers, vectors, row);
       } catch (error) {
         // After a partial row, the client would never see the error packet and would wait forever.
-        out.abandon();
+        out.discardPacket();
         throw error;
       }
       if (out.position < FLUSH_THRESHOLD_BYTES) continue;

@@ -57,7 +57,7 @@ export class PacketBuffer {
   }
 
   /** Discards everything appended since `begin`. */
-  abandon(): void {
+  discardPacket(): void {
     this.position = this.#packetStart;
   }
 
@@ -131,7 +131,7 @@ export class PacketBuffer {
    * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `returnBufferToPool`
    * afterwards.
    */
-  get isStream(): boolean {
+  get usesStreamBuffer(): boolean {
     return this.buffer.length === STREAM_BUFFER_BYTES;
   }
 

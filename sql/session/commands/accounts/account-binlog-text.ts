@@ -127,7 +127,7 @@ function alterUserSql(session: Session, { users, ifExists, options }: AlterUser,
 function userText(session: Session, given: UserSpecification, hashOf: PasswordHashLookup, isNew: boolean): string {
   const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
   const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
-  const known = session.server.accounts.named(keyOfAccount(session, given.account))?.plugin;
+  const known = session.server.accounts.getByName(keyOfAccount(session, given.account))?.plugin;
   const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
   return [
     nameText(session, given.account),

@@ -51,7 +51,7 @@ function satisfiesPasswordPolicy({ server, identity: { user } }: Session, passwo
 
 /** Throws error 1819 if no password of `generated_random_password_length` satisfies the server's policy. */
 export function randomPassword(session: Session): string {
-  const length = session.state.number('generated_random_password_length');
+  const length = session.state.numericVariable('generated_random_password_length');
   for (let made = 0; made < MAX_RANDOM_PASSWORDS; made++) {
     const bytes = [...session.env.random.bytes(length)];
     const password = bytes.map((byte) => RANDOM_CHARACTERS[byte % RANDOM_CHARACTERS.length]).join('');
@@ -161,7 +161,7 @@ function checkCurrentPassword(session: Session, account: Account, { replace }: U
   }
   const { access, server } = session;
   const isRequired = account.policy?.requiresCurrent ?? server.globals.number('password_require_current') === 1;
-  if (!isOwn || !isRequired || access.holdsGlobally('CREATE USER')) return;
+  if (!isOwn || !isRequired || access.hasGlobalPrivilege('CREATE USER')) return;
   if (!access.tablePrivileges('mysql', 'user').has('UPDATE')) throw sqlErrors.missingCurrentPassword();
 }
 

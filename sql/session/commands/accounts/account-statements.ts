@@ -93,7 +93,7 @@ async function runAccountStatement(
   if (group !== undefined) requireGroup(session, group);
   const { serverLocks } = session.planner.catalog;
   const { complete, made } = withRandomPasswords(session, statement);
-  const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
+  const changes = await serverLocks.runDdl(session.locks.patience, () => changeAccounts(session, complete, source));
   const reported = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
   return reported.length === 0 ? undefined : generatedPasswordRows(session, reported);
 }
@@ -347,12 +347,12 @@ function setRole(session: Session, { roles }: SetRole): void {
   session.programs.definers.clear();
   const keys = (names: readonly AccountName[]): readonly string[] => names.map((role) => keyOfAccount(session, role));
   if (roles.kind === 'roles') {
-    access.activate(keys(roles.roles));
+    access.activateRoles(keys(roles.roles));
   } else if (roles.kind === 'all') {
     const except = keys(roles.except);
-    access.activate(access.grantedRoles().filter((role) => !except.includes(role)));
+    access.activateRoles(access.grantedRoles().filter((role) => !except.includes(role)));
   } else {
-    access.activate(roles.kind === 'none' ? [] : undefined);
+    access.activateRoles(roles.kind === 'none' ? [] : undefined);
   }
 }
 
@@ -403,7 +403,7 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
 function checkGrantTarget(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
   if (level.schema === '*' || level.object === '*') return;
   const { planner } = session;
-  const schema = planner.schema().stored;
+  const schema = planner.schema().withoutTemporaryTables;
   const routine = routineOf(level.object);
   if (routine !== undefined) {
     const kind = routine.type === 'PROCEDURE' ? 'procedure' : 'function';

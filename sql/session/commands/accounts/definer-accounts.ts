@@ -41,7 +41,7 @@ export function checkDefinerUse(
   const object = findObjectWithDefiner(session.planner.schema(), accountName(user, host));
   if (object === undefined) return;
   const shown = `'${user}'@'${host}'`;
-  if (!session.access.holdsGlobally(...ALLOW_ORPHANS)) throw sqlErrors.accountIsDefiner(operation, shown, object);
+  if (!session.access.hasGlobalPrivilege(...ALLOW_ORPHANS)) throw sqlErrors.accountIsDefiner(operation, shown, object);
   addWarning(session, sqlErrors.referencedAsDefiner(shown, object));
 }
 
@@ -50,7 +50,7 @@ export function checkDefinerUse(
  * the note.
  */
 export function noteMissingDefiner(session: Session, { definer }: AlterProgram | CreateProgram | CreateView): void {
-  if (definer?.kind !== 'account' || !session.access.holdsGlobally(...ALLOW_ORPHANS)) return;
+  if (definer?.kind !== 'account' || !session.access.hasGlobalPrivilege(...ALLOW_ORPHANS)) return;
   if (session.server.accounts.get(definer.user, definer.host) !== undefined) return;
   addNote(session, sqlErrors.noSuchDefiner(definer.user, definer.host));
 }

@@ -46,7 +46,7 @@ export class BatchRanges implements ResultWriter {
     this.#type = { ...type, nullable: true };
     this.#rowsPerRange = size;
     this.#zone = session.state.timeZone;
-    this.#storedRanges = session.holdRows([this.#type, this.#type]);
+    this.#storedRanges = session.createRowBuffer([this.#type, this.#type]);
   }
 
   ok(): void {}

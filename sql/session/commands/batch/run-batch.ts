@@ -63,7 +63,7 @@ export async function runBatch(session: Session, batch: BatchStatement, source: 
   if (target.changesJoinedTable && ranges.count > 1)
     addWarning(session, sqlErrors.invalidBatch('changes a joined table, whose rows may belong to several batches'));
   if (batch.dryRun === undefined) return { columns: RESULT_COLUMNS, rows: [[ranges.count, 'all succeeded']] };
-  return textRows('split statement examples', run.examples());
+  return textRows('split statement examples', run.firstAndLastStatements());
 }
 
 function textRows(name: string, texts: readonly string[]): CommandResult {
@@ -81,7 +81,7 @@ function sizeOf({ size }: BatchStatement, parameters: readonly TypedValue[]): nu
 function checkSessionAllowsBatch({ transaction, gtidNext, state }: Session): void {
   if (!transaction.isAutocommit)
     throw sqlErrors.invalidBatch('commits each batch, so it needs autocommit and cannot run in a transaction');
-  if (gtidNext.isGiven) throw sqlErrors.invalidBatch('commits each batch, so it needs gtid_next = AUTOMATIC');
+  if (gtidNext.isExplicit) throw sqlErrors.invalidBatch('commits each batch, so it needs gtid_next = AUTOMATIC');
   if (state.readStalenessSeconds !== 0) throw sqlErrors.invalidBatch('cannot run while tidb_read_staleness is set');
 }
 
@@ -116,7 +116,7 @@ class BatchRun {
   }
 
   /** Returns the statements of the first and the last batch. */
-  examples(): readonly string[] {
+  firstAndLastStatements(): readonly string[] {
     return [...new Set([this.#ranges.first, this.#ranges.last])]
       .filter((range) => range !== undefined)
       .map((range) =>
@@ -131,7 +131,7 @@ class BatchRun {
     try {
       for await (const range of this.#ranges.read()) {
         await this.#runOne(range);
-        warnings.addAll(state.diagnostics, state.number('max_error_count'));
+        warnings.addAll(state.diagnostics, state.numericVariable('max_error_count'));
         await yieldNow(env.timers);
       }
     } catch (error) {
@@ -149,7 +149,7 @@ class BatchRun {
     const { ids } = this.#session.planner.catalog;
     await (column === undefined
       ? ids.rebase(rowIdKey(table.databaseId, table.id), idAsBigInt(last))
-      : ids.follow(table, idAsBigInt(last)));
+      : ids.advancePast(table, idAsBigInt(last)));
   }
 
   async #runOne(range: BatchRange): Promise<void> {

@@ -202,7 +202,7 @@ export class StoredProgramHost implements ProgramHost {
     return { columns: writer.resultColumns, rows: writer.resultRows };
   }
 
-  async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
+  async queryIntoBuffer(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
     const writer = new CursorWriter(this.#session);
     try {
       await this.#runIntoWriter(statement, parameters, writer);
@@ -210,7 +210,7 @@ export class StoredProgramHost implements ProgramHost {
       await writer.rowBuffer?.close();
       throw error;
     }
-    return writer.rowBuffer ?? this.#session.holdRows([]);
+    return writer.rowBuffer ?? this.#session.createRowBuffer([]);
   }
 
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void> {

@@ -69,7 +69,7 @@ function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): Se
   const { access, server } = session;
   // An event runs in an internal session and must never inherit its unlimited privileges.
   if (kind !== 'event' && (routine?.security === 'INVOKER' || definer === session.currentAccount)) return access;
-  const account = server.accounts.named(definer);
+  const account = server.accounts.getByName(definer);
   if (account === undefined) throw sqlErrors.noSuchDefiner(...splitAccountName(definer));
   const { generation } = server.accounts;
   const known = session.programs.definers.get(definer);
@@ -114,6 +114,6 @@ function checkRecursionDepth({ programs: { running }, state }: Session, info: Pr
   const depth = running.filter(({ id }) => id === info.id).length;
   if (depth === 0) return;
   if (info.kind !== 'procedure') throw sqlErrors.spNoRecursion();
-  const limit = state.number('max_sp_recursion_depth');
+  const limit = state.numericVariable('max_sp_recursion_depth');
   if (depth > limit) throw sqlErrors.spRecursionLimit(limit, info.name);
 }

@@ -34,7 +34,7 @@ export class SessionPrograms implements ProgramRunner {
    * Runs `body`, whose statements are nested in the current one and are part of its transaction. Each sees earlier
    * writes, commits nothing, and on failure undoes only its own changes. They share a separate diagnostics area.
    */
-  inside<T>(body: () => ValueOrPromise<T>): ValueOrPromise<T> {
+  runNested<T>(body: () => ValueOrPromise<T>): ValueOrPromise<T> {
     const { state, locks } = this.#session;
     const { diagnostics } = state;
     state.diagnostics = new Diagnostics();
@@ -76,7 +76,7 @@ export class SessionPrograms implements ProgramRunner {
     const leaveSavepoints = session.transaction.savepoints.enterScope();
     const writer = new ResultSetRejectingWriter(program.info.kind);
     return withFinally(
-      () => this.inside(() => body(new StoredProgramHost(session, { outer, writer }))),
+      () => this.runNested(() => body(new StoredProgramHost(session, { outer, writer }))),
       () => {
         leave();
         leaveSavepoints();

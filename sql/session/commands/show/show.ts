@@ -99,7 +99,7 @@ function tableMetadataResult(session: Session, { schema, name }: TableName, text
   const { temporary } = session.plans;
   const send = (answer: ResultDestination): ValueOrPromise<void> => session.statements.runCachedText(text, answer);
   if (temporary?.has(schema?.name ?? session.state.database ?? '', name.name) !== true) return send;
-  return (answer) => session.statements.describing(temporary.catalog.snapshot(), () => send(answer));
+  return (answer) => session.statements.withDescribedSchema(temporary.catalog.snapshot(), () => send(answer));
 }
 
 interface ShowQuery {

@@ -68,7 +68,7 @@ export class AuditFilter {
   }
 
   /** Returns whether an account is audited. The lists may contain user@host or only the user. */
-  hasAccount(account: string): boolean {
+  auditsAccount(account: string): boolean {
     const isNamed = (names: ReadonlySet<string>): boolean =>
       names.has(account.toLowerCase()) || names.has(userOf(account).toLowerCase());
     return (this.#includedAccounts.size === 0 || isNamed(this.#includedAccounts)) && !isNamed(this.#excludedAccounts);

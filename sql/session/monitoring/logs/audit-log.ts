@@ -51,7 +51,7 @@ export class AuditLog {
     this.#file = file;
   }
 
-  get lost(): number {
+  get droppedCount(): number {
     return this.#file.lost;
   }
 
@@ -64,7 +64,7 @@ export class AuditLog {
     this.#add({ class: 'audit', event, ...(session && sessionFields(session)), settings_data: data });
   }
 
-  connected(session: LoggedSession, { tls, errno, attributes }: AuditedConnection): void {
+  logConnect(session: LoggedSession, { tls, errno, attributes }: AuditedConnection): void {
     this.#add({
       class: 'connection',
       event: 'connect',
@@ -78,11 +78,11 @@ export class AuditLog {
     });
   }
 
-  disconnected(session: LoggedSession): void {
+  logDisconnect(session: LoggedSession): void {
     this.#add({ class: 'connection', event: 'disconnect', ...sessionFields(session) });
   }
 
-  ended(session: LoggedSession, { isPrepared, command, text, errno }: EndedStatement): void {
+  logStatementEnd(session: LoggedSession, { isPrepared, command, text, errno }: EndedStatement): void {
     this.#add({
       class: 'general',
       event: 'status',

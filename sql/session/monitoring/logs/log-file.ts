@@ -45,7 +45,7 @@ export class LogFile {
   }
 
   /** Resolves when every appended entry has been written or dropped. */
-  async settle(): Promise<void> {
+  async flush(): Promise<void> {
     while (this.#pendingWrite !== undefined) await this.#pendingWrite;
   }
 
@@ -127,7 +127,7 @@ export class LogFile {
 
   /** Implements FLUSH LOGS, for use after the file has been moved by an external tool. */
   async reopen(): Promise<void> {
-    await this.settle();
+    await this.flush();
     await this.#close();
   }
 
@@ -142,7 +142,7 @@ export class LogFile {
 
   /** Returns the most recent complete lines, up to `maxBytes` in total, oldest first. */
   async lines(maxBytes: number): Promise<string[]> {
-    await this.settle();
+    await this.flush();
     const path = this.#options.path();
     const paths = [
       path,

@@ -146,43 +146,44 @@ export class ServerLogs {
 
   // ---- events ----
 
-  connected(session: LoggedSession, connection: AuditedConnection): void {
+  logConnect(session: LoggedSession, connection: AuditedConnection): void {
     if (this.logsCommands) {
       const place = `on ${session.database ?? ''} using ${connection.tls ? 'SSL/TLS' : 'TCP/IP'}`;
-      this.heard(session, 'Connect', `${session.user}@${session.host} ${place}`);
+      this.logCommand(session, 'Connect', `${session.user}@${session.host} ${place}`);
     }
-    if (this.#auditFilter.hasLogins && this.#auditFilter.hasAccount(session.account)) {
-      this.audit.connected(session, connection);
+    if (this.#auditFilter.hasLogins && this.#auditFilter.auditsAccount(session.account)) {
+      this.audit.logConnect(session, connection);
     }
   }
 
-  refused(session: LoggedSession, connection: AuditedConnection, message: string): void {
+  logRefusedLogin(session: LoggedSession, connection: AuditedConnection, message: string): void {
     this.#status.abortedConnects++;
-    if (this.logsCommands) this.heard(session, 'Connect', message);
-    if (this.#auditFilter.hasLogins) this.audit.connected(session, connection);
+    if (this.logsCommands) this.logCommand(session, 'Connect', message);
+    if (this.#auditFilter.hasLogins) this.audit.logConnect(session, connection);
   }
 
-  disconnected(session: LoggedSession): void {
-    if (this.logsCommands) this.heard(session, 'Quit', '');
-    if (this.#auditFilter.hasLogins && this.#auditFilter.hasAccount(session.account)) this.audit.disconnected(session);
+  logDisconnect(session: LoggedSession): void {
+    if (this.logsCommands) this.logCommand(session, 'Quit', '');
+    if (this.#auditFilter.hasLogins && this.#auditFilter.auditsAccount(session.account))
+      this.audit.logDisconnect(session);
   }
 
-  heard(session: LoggedSession, command: GeneralCommand, text: string): void {
+  logCommand(session: LoggedSession, command: GeneralCommand, text: string): void {
     this.general.add(session, command, text, this.#targets);
   }
 
-  ended(session: LoggedSession, limits: SlowLogThresholds, statement: StatementEnd): void {
+  logStatementEnd(session: LoggedSession, limits: SlowLogThresholds, statement: StatementEnd): void {
     const isSlow = statement.course.tookMs > limits.longQueryMs;
     if (isSlow) this.#status.slowQueries++;
     const isAudited =
       this.#auditFilter.hasStatements &&
       this.#auditFilter.auditsCommand(statement.command, statement.isGlobal) &&
-      this.#auditFilter.hasAccount(session.account);
+      this.#auditFilter.auditsAccount(session.account);
     const isLogged = this.#isSlowLogOn && this.#qualifiesForSlowLog(isSlow, limits, statement);
     if (!isAudited && !isLogged) return;
     const described = statement.describe();
     if (isLogged) this.slow.add(session, described, this.#targets);
-    if (isAudited) this.audit.ended(session, described);
+    if (isAudited) this.audit.logStatementEnd(session, described);
   }
 
   #qualifiesForSlowLog(isSlow: boolean, { minExaminedRows }: SlowLogThresholds, statement: StatementEnd): boolean {
@@ -191,7 +192,7 @@ export class ServerLogs {
     const isByScan = course.readsWholeTable && globals.number('log_queries_not_using_indexes') === 1;
     if ((!isSlow && !isByScan) || course.rowsExamined < minExaminedRows) return false;
     if (ADMIN_COMMANDS.includes(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
-    return isSlow || this.slow.passes(globals.number('log_throttle_queries_not_using_indexes'));
+    return isSlow || this.slow.passesThrottle(globals.number('log_throttle_queries_not_using_indexes'));
   }
 
   /** FLUSH LOGS. */

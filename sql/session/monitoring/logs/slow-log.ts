@@ -58,7 +58,7 @@ export class SlowLog {
    * Implements log_throttle_queries_not_using_indexes. Allows `perMinute` entries per minute (0 means all), and logs
    * how many were suppressed.
    */
-  passes(perMinute: number): boolean {
+  passesThrottle(perMinute: number): boolean {
     if (perMinute === 0) return true;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#throttleWindowStartMs >= MINUTE_MS) {

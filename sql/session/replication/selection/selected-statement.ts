@@ -83,7 +83,7 @@ class StatementTrimmer {
       case 'flush':
         return statement.tables.length === 0 || this.#keepSelectedItems(statement.tables);
       case 'rename-table':
-        return this.#editor.keep(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
+        return this.#editor.retainItems(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
       case 'create-view':
         return this.#isSelected(statement.view);
       case 'drop-view':
@@ -117,11 +117,11 @@ class StatementTrimmer {
     const { statement } = editor;
     switch (statement.kind) {
       case 'create-user':
-        editor.keep(statement.defaultRoles, (role) => this.#isSelected(role), { keywords: 2, text: ' ' });
-        return editor.keep(statement.users, ({ account }) => this.#isSelected(account));
+        editor.retainItems(statement.defaultRoles, (role) => this.#isSelected(role), { keywords: 2, text: ' ' });
+        return editor.retainItems(statement.users, ({ account }) => this.#isSelected(account));
       case 'alter-user':
         this.#removeUnselectedRoles(statement.defaultRoles);
-        return editor.keep(statement.users, ({ account }) => this.#isSelected(account));
+        return editor.retainItems(statement.users, ({ account }) => this.#isSelected(account));
       case 'set-default-role':
         this.#removeUnselectedRoles(statement.roles);
         return this.#keepSelectedItems(statement.accounts);
@@ -130,7 +130,7 @@ class StatementTrimmer {
       case 'revoke-proxy':
         return this.#keepSelectedItems(statement.accounts);
       case 'rename-user':
-        return editor.keep(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
+        return editor.retainItems(statement.renames, ({ from, to }) => this.#areAllSelected(from, [to]));
       case 'create-role':
       case 'drop-role':
         return this.#keepSelectedItems(statement.roles);
@@ -138,7 +138,8 @@ class StatementTrimmer {
         return this.#isSelected(statement.account ?? { kind: 'current-user' });
       case 'grant':
         return (
-          this.#isLevelSelected(statement.on) && editor.keep(statement.to, ({ account }) => this.#isSelected(account))
+          this.#isLevelSelected(statement.on) &&
+          editor.retainItems(statement.to, ({ account }) => this.#isSelected(account))
         );
       case 'revoke':
         return (
@@ -180,13 +181,13 @@ class StatementTrimmer {
   }
 
   #keepSelectedItems(list: readonly (TableName | AccountName)[]): boolean {
-    return this.#editor.keep(list, (item) => this.#isSelected(item));
+    return this.#editor.retainItems(list, (item) => this.#isSelected(item));
   }
 
   #removeUnselectedRoles(roles: RoleSelection | undefined): void {
     const has = (role: AccountName): boolean => this.#isSelected(role);
-    if (roles?.kind === 'roles') this.#editor.keep(roles.roles, has, { keywords: 0, text: ' NONE ' });
-    else if (roles?.kind === 'all') this.#editor.keep(roles.except, has, { keywords: 1, text: ' ' });
+    if (roles?.kind === 'roles') this.#editor.retainItems(roles.roles, has, { keywords: 0, text: ' NONE ' });
+    else if (roles?.kind === 'all') this.#editor.retainItems(roles.except, has, { keywords: 1, text: ' ' });
   }
 
   #mayAlter(table: TableName, actions: readonly AlterTableAction[]): boolean {

@@ -63,11 +63,11 @@ describe('columnar replicas', () => {
         const ready = told.splice(0).sort(() => random.float() - 0.5);
         follow(copy, ready);
         if (seed > 1 && random.below(2) === 0) copy.flush();
-        copy.resolve(ts(at));
+        copy.advanceResolvedTs(ts(at));
         copy.compact();
       }
       follow(copy, told);
-      copy.resolve(ts(120));
+      copy.advanceResolvedTs(ts(120));
       for (const { at, rows } of history.filter((_, i) => i % 7 === 0)) {
         const expected = rows.sort((one, other) => Number(one[0]) - Number(other[0]));
         assert.deepEqual(rowsOf(copy.view(at), table), expected, `seed ${seed}`);
@@ -82,7 +82,7 @@ describe('columnar replicas', () => {
     follow(copy, [changeOf(table, 1, [1], ts(12))]);
     assert.equal(copy.view(ts(9)), undefined);
     assert.equal(copy.view(ts(12)), undefined);
-    copy.resolve(ts(12));
+    copy.advanceResolvedTs(ts(12));
     assert.deepEqual(rowsOf(copy.view(ts(12)), table), [[1, 1]]);
     assert.deepEqual(rowsOf(copy.view(ts(11)), table), []);
   });
@@ -97,7 +97,7 @@ describe('columnar replicas', () => {
         copy,
         Array.from({ length: rows }, (_, handle) => changeOf(table, handle, [round, `${handle}`], at)),
       );
-      copy.resolve(at);
+      copy.advanceResolvedTs(at);
     }
     const early = ts(49 * 5000);
     while (copy.compact());
@@ -113,7 +113,7 @@ describe('columnar replicas', () => {
     }
     assert.equal(copy.view(ts(5000)), undefined);
     follow(copy, [changeOf(table, 7, undefined, ts(260_000)), changeOf(table, 8, [-1, 'new'], ts(260_000))]);
-    copy.resolve(ts(260_000));
+    copy.advanceResolvedTs(ts(260_000));
     const last = rowsOf(copy.view(ts(260_000)), table);
     assert.equal(last.length, rows - 1);
     assert.deepEqual(last[7], [8, -1, 'new']);
@@ -129,9 +129,9 @@ describe('columnar replicas', () => {
         types,
         types.map((_, i) => (i === 0 ? undefined : `since ${i}`)),
       );
-      copy.define(table);
+      copy.updateSchema(table);
       follow(copy, [changeOf(table, round, [round], ts(round)), changeOf(table, 100, [round], ts(round))]);
-      copy.resolve(ts(round));
+      copy.advanceResolvedTs(ts(round));
     }
     const table = tableOf(
       types,
@@ -146,7 +146,7 @@ describe('columnar replicas', () => {
       seen,
     );
     follow(copy, [changeOf(table, 1, undefined, ts(7)), changeOf(table, 2, [0], ts(7))]);
-    copy.resolve(ts(7));
+    copy.advanceResolvedTs(ts(7));
     assert.deepEqual(
       rowsOf(copy.view(ts(7)), table).map(([handle, value]) => [handle, value]),
       [2, 3, 4, 5, 6, 100].map((handle) => [handle, handle === 2 ? 0 : Math.min(handle, 6)]),
@@ -159,7 +159,7 @@ describe('columnar replicas', () => {
     const document = (handle: number): Json => new Json(new Map([['lines', [handle, 'x'.repeat(30_000)]]]));
     // One transaction arrives in many batches.
     for (let handle = 0; handle < 20; handle++) follow(copy, [changeOf(table, handle, [document(handle)], ts(1))]);
-    copy.resolve(ts(1));
+    copy.advanceResolvedTs(ts(1));
     assert.deepEqual(
       copy.view(ts(1))?.blocks.map(({ length }) => length),
       [4, 4, 4, 4, 4],
@@ -171,17 +171,17 @@ describe('columnar replicas', () => {
     const after = tableOf([fieldTypes.int(), fieldTypes.varchar(9)], [undefined, 'origin']);
     const copy = replicaOf(before, ts(0));
     follow(copy, [changeOf(before, 1, [1], ts(1))]);
-    copy.resolve(ts(1));
-    copy.define(after);
+    copy.advanceResolvedTs(ts(1));
+    copy.updateSchema(after);
     follow(copy, [changeOf(after, 2, [2, 'two'], ts(2))]);
-    copy.resolve(ts(2));
+    copy.advanceResolvedTs(ts(2));
     assert.deepEqual(rowsOf(copy.view(ts(2)), after), [
       [1, 1, 'origin'],
       [2, 2, 'two'],
     ]);
     const late = replicaOf(before, ts(0));
     follow(late, [changeOf(after, 2, [2, 'two'], ts(2))]);
-    assert.throws(() => late.resolve(ts(2)), ReplicaOutdated);
-    assert.throws(() => late.define(tableOf([fieldTypes.double()])), ReplicaOutdated);
+    assert.throws(() => late.advanceResolvedTs(ts(2)), ReplicaOutdated);
+    assert.throws(() => late.updateSchema(tableOf([fieldTypes.double()])), ReplicaOutdated);
   });
 });

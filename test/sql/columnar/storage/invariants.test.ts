@@ -16,7 +16,7 @@ const options = { columns: table.columns, oldest: 0, storage: memoryStorage(), d
 function replicaWithTwoRows(): ColumnTable {
   const replica = replicaOf(table, ts(0));
   follow(replica, [changeOf(table, 1, [10], ts(1)), changeOf(table, 2, [20], ts(1))]);
-  replica.resolve(ts(2));
+  replica.advanceResolvedTs(ts(2));
   return replica;
 }
 
@@ -30,14 +30,14 @@ function sealedBlock(length = 2): SealedBlock {
 test('a row change fails an assertion if the columnar replica has already applied all commits up to its timestamp', () => {
   const replica = replicaWithTwoRows();
   follow(replica, [changeOf(table, 3, [30], ts(2))]);
-  assert.throws(() => replica.resolve(ts(3)), /AssertionError: changes are applied in commit order/);
+  assert.throws(() => replica.advanceResolvedTs(ts(3)), /AssertionError: changes are applied in commit order/);
 });
 
 test('a replica row count that differs from the sum over its blocks fails an assertion at the next change', () => {
   const replica = replicaWithTwoRows();
   replica.rows++;
   follow(replica, [changeOf(table, 1, undefined, ts(3))]);
-  assert.throws(() => replica.resolve(ts(3)), /AssertionError: the live rows of the blocks add up/);
+  assert.throws(() => replica.advanceResolvedTs(ts(3)), /AssertionError: the live rows of the blocks add up/);
 });
 
 test('removing a row twice fails an assertion', () => {

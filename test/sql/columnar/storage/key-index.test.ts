@@ -33,7 +33,7 @@ for (const [name, keyOf] of Object.entries(KINDS)) {
       const live = new Map<string, number>();
       for (const [place, text] of texts.entries()) if (!live.has(text) || random.below(2) === 0) live.set(text, place);
       const [index, greatest] = indexOf(texts, (place) => live.get(texts[place]!) === place);
-      const find = index.finder();
+      const find = index.createRowLookup();
       for (const key of Array.from({ length: KEYS }, (_, i) => keyOf(i)).sort()) {
         if (key <= greatest) assert.equal(find(key, hashOfKey(key)), live.get(key) ?? NO_ROW);
       }

@@ -85,7 +85,7 @@ export function changeOf(
 }
 
 export function follow(copy: ColumnTable, changes: readonly CommittedChange[]): void {
-  copy.change(decodeChanges(encodeChanges(changes)));
+  copy.bufferChanges(decodeChanges(encodeChanges(changes)));
 }
 
 export function rowsOf(view: TableView | undefined, table: TableInfo): Datum[][] {
@@ -115,9 +115,9 @@ export function memoryStorage({ blockRows = BLOCK_ROWS, cacheBytes = 0 }: Sizes 
     ...{ id: 1, isClosed: false, blockRows, partBytes: Number.POSITIVE_INFINITY },
     ...{ disk: new MemoryDisk(), cache: new DecodedChunkCache(cacheBudget(cacheBytes)), values: VALUE_CODEC },
     dictionaryLimit: () => Number.POSITIVE_INFINITY,
-    keep: () => undefined,
-    retire: () => undefined,
-    damaged: assert.fail,
+    addSegmentFile: () => undefined,
+    releaseSegmentFile: () => undefined,
+    markDamaged: assert.fail,
   };
 }
 

@@ -26,7 +26,7 @@ function replicas(count: number, index: number): RegionCheckpoint[] {
 function written(items: readonly LogItem[]): LogItem[] {
   const writer = new ByteWriter(64);
   for (const item of items) writeItem(writer, item);
-  return [...readItems(Buffer.from(writer.written))];
+  return [...readItems(Buffer.from(writer.writtenView))];
 }
 
 test('a checkpoint reads back as it was written, in parts of bounded size', () => {

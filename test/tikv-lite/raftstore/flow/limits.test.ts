@@ -28,7 +28,7 @@ class Host {
   /** Proposes `bytes` repeatedly until it is rejected, and returns the number of accepted proposals. */
   fill(region: ProposalLoadCounter, bytes: number): number {
     let taken = 0;
-    for (; this.flow.refusal(bytes, region) === undefined; taken++) region.add(bytes);
+    for (; this.flow.proposalRejection(bytes, region) === undefined; taken++) region.add(bytes);
     return taken;
   }
 }
@@ -46,13 +46,13 @@ test('a region without pending proposals is throttled only if the limit of the s
   const host = new Host();
   const hot = host.region();
   host.fill(hot, 100);
-  assert.equal(host.flow.refusal(400, host.region()), undefined);
-  assert.equal(host.flow.refusal(501, host.region())?.kind, 'server-is-busy');
+  assert.equal(host.flow.proposalRejection(400, host.region()), undefined);
+  assert.equal(host.flow.proposalRejection(501, host.region())?.kind, 'server-is-busy');
 });
 
 test('a proposal larger than the limit is accepted when no other is pending', () => {
   const host = new Host();
-  assert.equal(host.flow.refusal(5 * LIMIT, host.region()), undefined);
+  assert.equal(host.flow.proposalRejection(5 * LIMIT, host.region()), undefined);
 });
 
 test('completed Raft proposals no longer count towards the limit on pending proposals', () => {
@@ -98,7 +98,7 @@ test('a throttled proposal gets the estimated time to drain the backlog as its b
   }
   const region = host.region();
   host.fill(region, 10);
-  const { details } = host.flow.refusal(10, region) ?? {};
+  const { details } = host.flow.proposalRejection(10, region) ?? {};
   assert.deepEqual(details, { backOffMs: 250, estimatedWaitMs: 250 });
 });
 
@@ -116,7 +116,7 @@ test('appends from other stores are refused above a byte limit, and accepted aga
   flow.logWriteEnded();
   assert.equal(flow.tryAdmitEntries(append), true);
   flow.onLogIdle();
-  assert.equal(flow.arrivedBytes, 0);
+  assert.equal(flow.unloggedReceivedBytes, 0);
 });
 
 test('small writes do not inflate the estimated time for a 64 MiB write, and a few are accepted while it is pending', () => {
@@ -132,7 +132,7 @@ test('small writes do not inflate the estimated time for a 64 MiB write, and a f
   const region = new ProposalLoadCounter(flow.underWay);
   region.add(64 << 20);
   assert.equal(Math.round(flow.estimatedWaitMs), 257);
-  assert.equal(flow.refusal(1 << 20, region)?.kind, 'server-is-busy');
-  while (flow.refusal(100, region) === undefined) region.add(100);
+  assert.equal(flow.proposalRejection(1 << 20, region)?.kind, 'server-is-busy');
+  while (flow.proposalRejection(100, region) === undefined) region.add(100);
   assert.equal(region.count, 64);
 });

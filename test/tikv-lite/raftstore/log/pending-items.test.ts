@@ -19,8 +19,8 @@ test('repeated changes to the Raft term, vote and commit index of a replica are 
     },
   };
   assert.ok(pending.isEmpty);
-  pending.remember(owner);
-  pending.remember(owner);
+  pending.queueHardState(owner);
+  pending.queueHardState(owner);
   pending.add([{ kind: 'truncated', regionId, index: 5, term: 5 }]);
   hardState = { term: 6, vote: 1, commit: 47 };
   assert.deepEqual(pending.takeInitialItems(), [{ kind: 'truncated', regionId, index: 5, term: 5 }]);
@@ -29,6 +29,6 @@ test('repeated changes to the Raft term, vote and commit index of a replica are 
     { kind: 'hard-state', regionId, hardState: { term: 6, vote: 1, commit: 47 } },
   ]);
   assert.ok(pending.isEmpty);
-  pending.remember(owner);
+  pending.queueHardState(owner);
   assert.deepEqual(pending.takeHardStates(), []);
 });

@@ -29,7 +29,7 @@ async function check(cluster: Cluster) {
 }
 
 function reportedRegions({ store }: StoreNode): readonly number[] {
-  return store.health.troubles.flatMap(({ replicas = [] }) => replicas.map(({ regionId }) => regionId));
+  return store.health.faults.flatMap(({ replicas = [] }) => replicas.map(({ regionId }) => regionId));
 }
 
 test('a consistency check finds no difference between replicas during concurrent writes and deletes', async () => {
