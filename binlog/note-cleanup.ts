@@ -45,13 +45,15 @@ export function startMetadataCleanup(
 
 /** Deletes the records of a range that are visible at `readUpTo`, all of which are already in the binlog. */
 async function deleteUpTo(storage: Storage, range: KeyRange, readUpTo: Ts, isOver: () => boolean): Promise<void> {
+  if (isOver()) return;
   for await (const read of pagesOf(storage.snapshot(readUpTo).scan(range, {}), DELETE_BATCH_SIZE)) {
-    if (isOver()) return;
     const now = await storage.currentTs();
     const left = await storage.snapshot(now).batchGet(read.map(({ key }) => key));
-    if (left.size === 0) continue;
-    const transaction = storage.begin(now, { mode: 'optimistic', maxMemoryBytes: MAX_DELETION_BYTES });
-    for (const key of left.keys()) transaction.delete(key);
-    await transaction.commit();
+    if (left.size > 0) {
+      const transaction = storage.begin(now, { mode: 'optimistic', maxMemoryBytes: MAX_DELETION_BYTES });
+      for (const key of left.keys()) transaction.delete(key);
+      await transaction.commit();
+    }
+    if (isOver()) return;
   }
 }

@@ -17,7 +17,6 @@ import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
 const NODE_KEY_RANGE: KeyRange = prefixRange(keyOf(PREFIX));
-const MAX_NODES = 64;
 const RECORD_BYTES = 1 << 20;
 
 function nodeKey(address: string): Key {
@@ -30,7 +29,7 @@ export async function binlogAddresses(storage: Storage): Promise<readonly string
 
 /** Returns the newest feature version that each node supports, by address. */
 export async function nodeVersions(storage: Storage): Promise<ReadonlyMap<string, number>> {
-  const pairs = await scanLatest(storage, NODE_KEY_RANGE, { limit: MAX_NODES });
+  const pairs = await scanLatest(storage, NODE_KEY_RANGE);
   return new Map(
     pairs.map(({ key, value }) => [keyToBytes(key).toString().slice(PREFIX.length), versionOf(Buffer.from(value))]),
   );

@@ -164,7 +164,8 @@ function scanRanges(driver: PlacementDriver, request: pdpb.BatchScanRegionsReque
     if (request.limit > 0 && left <= 0) break;
     const found = driver.scanRegions(range, left);
     // A result that has reached the limit need only be without gaps.
-    const { end } = found[left - 1]?.region.range ?? range;
+    const last = left > 0 ? found[left - 1] : undefined;
+    const { end } = last?.region.range ?? range;
     if (request.containAllKeyRange && !coversKeyRange(found, { start: range.start, end })) {
       throw new PdError('regions-have-gaps', 'the regions do not cover the whole range at the moment');
     }

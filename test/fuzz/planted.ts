@@ -18,8 +18,8 @@ export const PLANTED: readonly Planted[] = [
   {
     name: 'IN is wrong',
     module: 'engine/expression/functions/comparison.js',
-    from: "makeCallExpression('in', listComparable(args, ' IN ', options))",
-    to: "makeCallExpression('in', listComparable(args, ' IN ', options).slice(0, -1))",
+    from: "makeCallExpression('in', castListOperands(args, ' IN ', options))",
+    to: "makeCallExpression('in', castListOperands(args, ' IN ', options).slice(0, -1))",
   },
   {
     name: 'string = is wrong',

@@ -53,9 +53,10 @@ export function recordsInKeyOrder(
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {
-    const rest = recordRangesFrom(physicalTableIds(table), start).filter(
-      (range) => end === undefined || range.start < end,
-    );
+    const rest = ranges
+      .filter((range) => range.end === undefined || range.end > start)
+      .map((range) => (range.start < start ? { start, end: range.end } : range))
+      .filter((range) => end === undefined || range.start < end);
     return new RangesScanner(reader, rest, options);
   };
   const joined: Reader = { get: (key) => reader.get(key), batchGet: (keys) => reader.batchGet(keys), scan };

@@ -60,7 +60,7 @@ export function compileMinMax(states: Accumulators, name: string, arg: Expressio
     const best = states.groupElementCode(state.column);
     if (name === 'any_value') return `if (${best} < 0) ${best} = ${code};`;
     if (isCopied)
-      return `if (${code} >= 0) ${best} = ${writer.constant(state, 'copies', () => state.copies)}.better(${best}, ${code});`;
+      return `if (${code} >= 0) ${best} = ${writer.constant(state, 'copies', () => state.copies)}.pickMinOrMax(${best}, ${code});`;
     const compare = writer.constant(state, 'order', () => {
       const own = comparatorOf(arg.type);
       return arg.type.class === 'json'

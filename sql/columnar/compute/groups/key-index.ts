@@ -76,7 +76,7 @@ export class KeyIndex {
     if (isDirect && !hasClasses) search = `${table.addKeyCode(writer, number, words)} ${added}`;
     else if (only?.id !== undefined && others.length === 0) {
       const word = words[keys.slice(0, keys.indexOf(only)).flatMap((key) => key.words).length];
-      const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${word});`;
+      const find = `${number} = ${writer.constant(table, 'table', () => table)}.findDense(${word});`;
       search = `${find} if (${number} < 0) { ${table.addKeyCode(writer, number, words, `addDense(${word})`)} ${added} }`;
     } else search = table.lookup(writer, number, words, added);
     if (!isDirect) return `let ${number}; ${setup}\n${search}`;

@@ -94,6 +94,6 @@ function convertZone(context: TermContext, call: CallExpression): CompiledTerm |
     if (term.form.kind !== 'instant' || term.form.zone.isFixed || from.isFixed) return code;
     // The second occurrence of a local time keeps its instant, which its encoding as a DATETIME would lose.
     const seconds = floorDivideTerm(packedTimeToEpoch(writer, term), 10 ** scale);
-    return `${zoneOffsetsVariable(writer, term.form.zone)}.isRepeated(${seconds.code}) ? NaN : ${code}`;
+    return `${zoneOffsetsVariable(writer, term.form.zone)}.isRepeatedLocalTime(${seconds.code}) ? NaN : ${code}`;
   });
 }

@@ -1,5 +1,6 @@
 /** Encodes the session state changes in an OK packet, for clients with CLIENT_SESSION_TRACK. */
 
+import { assertNever } from '../../../../base/index.ts';
 import type { SessionStateChange } from '../session-port.ts';
 import { PacketBuffer } from '../wire/packet-buffer.ts';
 
@@ -23,9 +24,20 @@ function byKindAndName(left: SessionStateChange, right: SessionStateChange): num
 
 function encodeStateChange(change: SessionStateChange): Buffer {
   const data = new PacketBuffer();
-  // The state is the one kind whose data has no length of its own.
-  if (change.kind === 'state') data.text('1');
-  else data.lenencText(change.name);
-  if (change.kind === 'variable') data.lenencText(change.value);
+  switch (change.kind) {
+    case 'variable':
+      data.lenencText(change.name);
+      data.lenencText(change.value);
+      break;
+    case 'schema':
+      data.lenencText(change.name);
+      break;
+    case 'state':
+      // The one kind whose data has no length of its own.
+      data.text('1');
+      break;
+    default:
+      assertNever(change);
+  }
   return data.takeCopy();
 }
