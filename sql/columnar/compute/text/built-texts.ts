@@ -46,7 +46,7 @@ export function textBuilderValueCode(context: TermContext, expression: Expressio
   if (!(values instanceof TextClasses)) return undefined;
   return compiler.build(
     compiler.append(expression),
-    (builder) => `${context.writer.constant(values, 'texts', () => values)}.copyOf(${builder}.run)`,
+    (builder) => `${context.writer.constant(values, 'texts', () => values)}.copyOf(${builder}.resultChunk)`,
   );
 }
 
@@ -66,7 +66,7 @@ export function textBuilderPredicateCode(context: TermContext, call: Expression)
         : comparisonCondition(constant, value.type, outcomes),
     );
     const name = context.constant(call, 'condition', () => condition);
-    return condition && compiler.build(steps, (builder) => `${name}.test(${builder}.run, 0) || ${CACHE_MISS}`);
+    return condition && compiler.build(steps, (builder) => `${name}.test(${builder}.resultChunk, 0) || ${CACHE_MISS}`);
   }
   const bound = encodeComparisonConstant(constant instanceof Json ? constant.root : constant, value.type);
   const number = bound === undefined || value.kind !== 'call' ? undefined : compiler.number(value);
@@ -167,7 +167,7 @@ class TextCompiler {
       return `replace(${start}, ${texts.map((text, at) => context.constant(call, `bytes ${at}`, () => Buffer.from(text))).join(', ')})`;
     }
     const step = substringStepOf(context, call);
-    if (step !== undefined) return `narrow(${start}, ${context.constant(call, 'narrowing', () => step)})`;
+    if (step !== undefined) return `applySubstringStep(${start}, ${context.constant(call, 'narrowing', () => step)})`;
     if (!['left', 'substring', 'substr', 'mid'].includes(name)) return undefined;
     const numbers = args.slice(1).map((arg) => sideEffectFreeTerm(context, arg));
     if (!numbers.every((term) => term?.form.kind === 'int')) return undefined;
