@@ -8,11 +8,9 @@
 import {
   type Collation,
   type ColumnInfo,
-  defaultCollation,
   type FieldType,
   fieldTypes,
   findCharset,
-  findCollation,
   type IndexInfo,
   sqlErrors,
   withVectorFormat,
@@ -29,7 +27,7 @@ import {
 } from './column-definition.ts';
 import { checkNoDependents, referencedColumnNamesInSql } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
-import { charsetCollation, columnCollation } from './ddl-context.ts';
+import { charsetCollation, collationOf, columnCollation } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
 import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
@@ -41,10 +39,6 @@ import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
 type ActionOf<K extends ddl.AlterTableAction['kind']> = Extract<ddl.AlterTableAction, { kind: K }>;
-
-function tableCollation(draft: TableDraft): Collation {
-  return findCollation(draft.table.collation) ?? defaultCollation;
-}
 
 export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): void {
   for (const action of actions) applyOption(draft, action);
@@ -89,7 +83,7 @@ function applyOption(draft: TableDraft, action: ddl.AlterTableAction): void {
       convertCharset(draft, action);
       return;
     case 'options': {
-      const options = readOptions(draft.context, action.options, tableCollation(draft), draft.table.name);
+      const options = readOptions(draft.context, action.options, collationOf(draft.table), draft.table.name);
       const hasComment = action.options.some((option) => option.kind === 'comment');
       draft.table = {
         ...draft.table,
@@ -133,7 +127,7 @@ function addColumn(draft: TableDraft, action: ActionOf<'add-column'>): BuiltColu
     throw sqlErrors.dupFieldName(name);
   }
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
-  const built = buildColumn(draft.context, action.column, tableCollation(draft), place);
+  const built = buildColumn(draft.context, action.column, collationOf(draft.table), place);
   draft.insert(built.column, action.position);
   return built;
 }
@@ -205,7 +199,7 @@ function redefineColumn(
   if (action.ifExists && draft.findOriginal(from) === undefined) return recordSkippedAction(draft, action);
   const old = draft.requireOriginal(from);
   const place = { id: old.id, offset: old.offset };
-  const built = buildColumn(draft.context, action.column, tableCollation(draft), place);
+  const built = buildColumn(draft.context, action.column, collationOf(draft.table), place);
   const inPrimary = draft.indexes.some(
     ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
   );

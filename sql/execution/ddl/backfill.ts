@@ -35,7 +35,7 @@ import type { DdlContext } from './ddl-context.ts';
 
 const BATCH_ROWS = 512;
 const LOCK_WAIT_MS = 50_000;
-const TRANSACTION_BYTES = 256 << 20;
+export const TRANSACTION_BYTES = 256 << 20;
 
 /** Handles the records of one batch inside the batch's transaction. */
 type BatchWork = (transaction: Transaction, records: readonly KvPair[]) => Promise<void>;
@@ -167,24 +167,31 @@ export async function copyRowsInKeyOrder(
   const decoder = source.rowDecoder();
   let number = 0;
   for await (const page of keys) {
-    const ts = await storage.currentTs();
-    const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
-    try {
+    await inCopyTransaction(storage, 'pessimistic', async (transaction) => {
       for (const { key, value } of await readRecordsByKey(transaction, page)) {
         const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
-        await target.putShadowRow(
-          transaction,
-          { handle: target.codec.handle(values, BigInt(number), zone), values },
-          zone,
-        );
+        const handle = target.codec.handle(values, BigInt(number), zone);
+        await target.putShadowRow(transaction, { handle, values }, zone);
       }
-      await transaction.commit();
-    } catch (error) {
-      await transaction.rollback();
-      throw error;
-    }
+    });
   }
   return number;
+}
+
+/** Commits `edit`. Unlike `inTransaction`, it is not repeated after a conflict. */
+export async function inCopyTransaction(
+  storage: Storage,
+  mode: 'optimistic' | 'pessimistic',
+  edit: (transaction: Transaction) => Promise<void>,
+): Promise<void> {
+  const transaction = storage.begin(await storage.currentTs(), { mode, maxMemoryBytes: TRANSACTION_BYTES });
+  try {
+    await edit(transaction);
+    await transaction.commit();
+  } catch (error) {
+    await transaction.rollback();
+    throw error;
+  }
 }
 
 /** Returns the records in the order of `keys`. */

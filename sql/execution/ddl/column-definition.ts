@@ -114,9 +114,7 @@ export function buildColumn(
     ...(isStoredAsBytes(declared) ? { declaredType: declared.name } : {}),
     invisible: definition.options.findLast((o) => o.kind === 'visible' || o.kind === 'invisible')?.kind === 'invisible',
     state: 'public',
-    ...(generated === undefined
-      ? {}
-      : { generated: { text: expressionText(generated.expression), stored: generated.stored } }),
+    ...(generated && { generated: { text: expressionText(generated.expression), stored: generated.stored } }),
   };
   return {
     column,
@@ -183,8 +181,7 @@ export function checkColumnName(name: string, wrongName: (name: string) => SqlEr
 
 function withNullability(definition: ddl.ColumnDefinition, type: FieldType, implied: boolean): FieldType {
   const last = definition.options.findLast((option) => option.kind === 'null' || option.kind === 'not-null');
-  if (last?.kind === 'not-null' || implied) return { ...type, nullable: false };
-  return { ...type, nullable: true };
+  return { ...type, nullable: last?.kind !== 'not-null' && !implied };
 }
 
 export type DefaultClause = Pick<OptionOf<'default'>, 'value' | 'parenthesised'>;

@@ -1,5 +1,6 @@
 /** Generates names for unnamed constraints: table_ibfk_1 for foreign keys and table_chk_1 for checks. */
 
+import { compareStrings } from '../../../base/index.ts';
 import type { CheckInfo, ForeignKeyInfo, TableInfo } from '../../../engine/index.ts';
 
 const FOREIGN_KEY_NAME_INFIX = '_ibfk_';
@@ -50,8 +51,5 @@ export function renamedTable(table: TableInfo, to: string): TableInfo {
 
 /** Constraints in the order in which MySQL shows them. */
 export function sortedByName<T extends { readonly name: string }>(constraints: readonly T[]): readonly T[] {
-  return constraints.toSorted((left, right) => {
-    const [a, b] = [left.name.toLowerCase(), right.name.toLowerCase()];
-    return a < b ? -1 : a > b ? 1 : 0;
-  });
+  return constraints.toSorted((left, right) => compareStrings(left.name.toLowerCase(), right.name.toLowerCase()));
 }

@@ -69,12 +69,8 @@ export async function createTableAsSelect(
   try {
     const { catalog, statement } = context;
     const target = { database, table: catalog.snapshot().table(database, table.name) ?? table };
-    return await writeAndStoreVectorFormats(
-      statement,
-      [target],
-      () => catalog,
-      () => copy({ database, info: table }, names, select),
-    );
+    const write = (): Promise<number> => copy({ database, info: table }, names, select);
+    return await writeAndStoreVectorFormats(statement, [target], () => catalog, write);
   } catch (error) {
     await dropCreatedTable(context, node, quoteQualified(database, table.name));
     throw error;
@@ -112,12 +108,8 @@ async function canPublishWithRows({ catalog, job }: DdlContext, node: ddl.Create
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
 async function dropCreatedTable(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
   const job = context.job?.forFollowUp({ type: 'drop table', query: `DROP TABLE ${name}` });
-  const tables = [table];
-  await dropTables(
-    { ...context, job },
-    { kind: 'drop-table', tables, temporary: false, ifExists: true, start, end },
-    { isRecoverable: false },
-  );
+  const drop: ddl.DropTable = { kind: 'drop-table', tables: [table], temporary: false, ifExists: true, start, end };
+  await dropTables({ ...context, job }, drop, { isRecoverable: false });
 }
 
 /** Returns a column definition for an output column of the query. */

@@ -1,13 +1,7 @@
 /** CREATE, ALTER and DROP DATABASE. */
 
 import type { DatabaseId } from '../../../base/index.ts';
-import {
-  type Collation,
-  type DatabaseInfo,
-  defaultCollation,
-  findCollation,
-  sqlErrors,
-} from '../../../engine/index.ts';
+import { type Collation, sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
@@ -16,6 +10,7 @@ import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-t
 import {
   changeSchema,
   charsetCollation,
+  collationOf,
   type DdlContext,
   requireWritableDatabase,
   throwOrAddNote,
@@ -28,7 +23,8 @@ export async function createDatabase(context: DdlContext, node: ddl.CreateDataba
   const name = node.name.name;
   checkDatabaseName(name);
   logDatabaseChange(context);
-  const collation = databaseCollation(context, node.options, serverCollation(context));
+  const server = { collation: String(context.statement.variable('collation_server').value) };
+  const collation = databaseCollation(context, node.options, collationOf(server));
   const chosen = node.options.placementPolicy && resolvePlacementPolicy(context, node.options.placementPolicy);
   await changeSchema(context, (schema) => {
     if (schema.snapshot.hasDatabase(name)) {
@@ -51,11 +47,6 @@ export function checkDatabaseName(name: string): void {
   if (name.length > 64) throw sqlErrors.tooLongIdent(name);
 }
 
-function serverCollation(context: DdlContext): Collation {
-  const { value } = context.statement.variable('collation_server');
-  return findCollation(String(value)) ?? defaultCollation;
-}
-
 function databaseCollation(context: DdlContext, options: ddl.DatabaseOptions, inherited: Collation): Collation {
   if (options.collation !== undefined) return checkedCollation(options.collation, options.charset);
   return options.charset === undefined ? inherited : charsetCollation(context, options.charset);
@@ -70,11 +61,10 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   const chosen = placementPolicy && resolvePlacementPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {
     const { info } = requireWritableDatabase(schema, context, name);
-    const collation = databaseCollation(context, node.options, findCollation(info.collation) ?? defaultCollation);
+    const collation = databaseCollation(context, node.options, collationOf(info));
     const policy = chosen === undefined ? info.placement : chosen.policy;
     const placement = policy && { id: policy.id, name: policy.name };
-    const changed: DatabaseInfo = { ...info, charset: collation.charset, collation: collation.name, placement };
-    schema.putDatabase(changed);
+    schema.putDatabase({ ...info, charset: collation.charset, collation: collation.name, placement });
   });
   return 1;
 }

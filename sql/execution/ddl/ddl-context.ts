@@ -5,6 +5,7 @@ import {
   type Collation,
   compileExpression,
   type Datum,
+  defaultCollation,
   type Expression,
   findCollation,
   legacyCollationVariant,
@@ -53,6 +54,11 @@ export interface DdlContext {
 /** Returns the variant of a collation that a new column uses. */
 export function columnCollation({ features }: DdlContext, collation: Collation): Collation {
   return features.has('language-collations') ? collation : legacyCollationVariant(collation);
+}
+
+/** Returns the default collation of a database or a table. */
+export function collationOf({ collation }: { readonly collation: string }): Collation {
+  return findCollation(collation) ?? defaultCollation;
 }
 
 /** Returns the default collation of a character set. Throws 1115 if it is unknown. */

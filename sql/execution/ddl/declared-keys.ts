@@ -3,7 +3,7 @@
 import type { ColumnInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { BuiltColumn } from './column-definition.ts';
-import { type ForeignKeyRequest, implicitIndexRequest } from './foreign-key.ts';
+import { type ForeignKeyRequest, implicitIndexRequest, wholeColumnPart } from './foreign-key.ts';
 import type { IndexRequest } from './index-definition.ts';
 
 export interface CheckConstraintSpec {
@@ -21,8 +21,7 @@ export class DeclaredKeys {
   readonly checks: CheckConstraintSpec[] = [];
 
   addColumn({ column, primaryKey, unique, references, checks }: BuiltColumn): void {
-    const name = { name: column.name, quoted: false };
-    const parts = [{ kind: 'column', name, length: undefined, descending: false } as const];
+    const parts = [wholeColumnPart(column.name)];
     if (primaryKey) this.indexes.push({ type: 'primary', name: undefined, parts, options: primaryKey });
     if (unique) this.indexes.push({ type: 'unique', name: undefined, parts, options: unique });
     for (const request of references) this.#addForeignKey(request);

@@ -88,10 +88,7 @@ export function eventInfo(context: DdlContext, node: ast.EventDefinition, before
 function handleExpiredEvent({ statement }: DdlContext, event: EventInfo, exists: boolean): EventInfo | undefined {
   if (!event.isPreserved && exists) throw sqlErrors.eventCannotAlterInThePast();
   if (event.isPreserved && event.status !== 'ENABLED') return event;
-  reportAsWarning(
-    statement,
-    event.isPreserved ? sqlErrors.eventExecTimeInThePast() : sqlErrors.eventCannotCreateInThePast(),
-    'Note',
-  );
+  const note = event.isPreserved ? sqlErrors.eventExecTimeInThePast() : sqlErrors.eventCannotCreateInThePast();
+  reportAsWarning(statement, note, 'Note');
   return event.isPreserved ? { ...event, status: 'DISABLED' } : undefined;
 }

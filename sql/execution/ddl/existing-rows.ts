@@ -31,11 +31,11 @@ const MAX_CACHED_PARENT_KEYS = 10_000;
  * as stored.
  */
 export async function checkExistingRows(context: DdlContext, change: TableChange): Promise<number> {
-  const { database, before, after: table } = change;
+  const { before, after: table } = change;
   const keys = checksForeignKeys(context.statement) ? newForeignKeys(table, before) : [];
   const tests = [
     ...newCheckValidators(context, before, table),
-    ...keys.map((key) => foreignKeyValidator(context, database, table, key)),
+    ...keys.map((key) => foreignKeyValidator(context, change, key)),
   ];
   if (tests.length === 0) return 0;
   let count = 0;
@@ -60,12 +60,8 @@ function newCheckValidators(context: DdlContext, before: TableInfo, table: Table
     });
 }
 
-function foreignKeyValidator(
-  context: DdlContext,
-  database: string,
-  table: TableInfo,
-  key: ForeignKeyInfo,
-): RowValidator {
+function foreignKeyValidator(context: DdlContext, change: TableChange, key: ForeignKeyInfo): RowValidator {
+  const { database, after: table } = change;
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = namedOffsets(table, key.columns);

@@ -53,15 +53,14 @@ export function implicitIndexRequest({ name, indexName, columns }: ForeignKeyReq
   return {
     type: 'index',
     name: name ?? indexName,
-    parts: columns.map((column) => ({
-      kind: 'column',
-      name: { name: column, quoted: true },
-      length: undefined,
-      descending: false,
-    })),
+    parts: columns.map(wholeColumnPart),
     options: undefined,
     implied: true,
   };
+}
+
+export function wholeColumnPart(name: string): ddl.KeyPart {
+  return { kind: 'column', name: { name, quoted: true }, length: undefined, descending: false };
 }
 
 /** Removes implicit indexes that are a prefix of another index, which can serve the foreign key instead. */
@@ -80,12 +79,9 @@ export function matchesImplicitPart(isPrefix: boolean, { descending }: { readonl
 function supersedesImplicitIndex(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
   if (other === implied || other.type === 'fulltext' || other.type === 'spatial' || other.type === 'vector')
     return false;
-  if (
-    other.parts.some(
-      (part) => part.kind === 'expression' && part.expression.kind === 'cast' && part.expression.type.array,
-    )
-  )
-    return false;
+  const isArray = (part: ddl.KeyPart): boolean =>
+    part.kind === 'expression' && part.expression.kind === 'cast' && part.expression.type.array === true;
+  if (other.parts.some(isArray)) return false;
   const isLonger = other.parts.length > implied.parts.length;
   if (other.implied === true && !isLonger && !(isLater && other.parts.length === implied.parts.length)) return false;
   return implied.parts.every((part, i) => {

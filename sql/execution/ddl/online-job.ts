@@ -163,10 +163,9 @@ export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: un
   if (job === undefined) return;
   note.setProgress({ state: 'rollback done', schemaState: 'none', error: toJobError(cause) });
   await catalog.changeSchema((schema) => {
-    const database = [...schema.databases().values()].find(({ tables }) =>
-      [...tables.values()].some((table) => table.job === job.id),
-    );
-    const current = [...(database?.tables.values() ?? [])].find((table) => table.job === job.id);
+    const hasJob = (table: TableInfo): boolean => table.job === job.id;
+    const database = [...schema.databases().values()].find(({ tables }) => [...tables.values()].some(hasJob));
+    const current = [...(database?.tables.values() ?? [])].find(hasJob);
     if (database === undefined || current === undefined || job.work === undefined) return;
     const before = tableBeforeJob(job);
     // Ids are not reused, because other gateways may briefly still write under them.

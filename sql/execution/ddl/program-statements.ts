@@ -162,16 +162,15 @@ function checkBinlogSafety({ statement }: DdlContext, definition: ast.ProgramDef
 
 /** Throws 1146, 1361, 1435 and 1465. */
 function resolveTriggerTable(context: DdlContext, { table }: ast.TriggerDefinition, database: string): TableInfo {
-  const place = { database: table.schema?.name ?? database, name: table.name.name };
+  const schema = table.schema?.name ?? database;
+  const { name } = table.name;
   const { catalog } = context.environment;
-  if (catalog.database(place.database) === undefined && catalog.hasDatabase(place.database)) {
-    throw sqlErrors.noTriggersOnSystemSchema();
-  }
-  if (place.database !== database) throw sqlErrors.trgInWrongSchema();
-  const found = catalog.table(place.database, place.name);
-  if (found === undefined) throw sqlErrors.noSuchTable(place.database, place.name);
-  if (found.view !== undefined) throw sqlErrors.wrongObject(place.database, place.name, 'BASE TABLE');
-  if (isTemporaryTable(found)) throw sqlErrors.trgOnViewOrTempTable(place.name);
+  if (catalog.database(schema) === undefined && catalog.hasDatabase(schema)) throw sqlErrors.noTriggersOnSystemSchema();
+  if (schema !== database) throw sqlErrors.trgInWrongSchema();
+  const found = catalog.table(database, name);
+  if (found === undefined) throw sqlErrors.noSuchTable(database, name);
+  if (found.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+  if (isTemporaryTable(found)) throw sqlErrors.trgOnViewOrTempTable(name);
   return found;
 }
 

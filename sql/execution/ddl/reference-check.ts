@@ -181,16 +181,14 @@ export function checkForeignKeyIndexesKept(before: TableInfo, after: TableInfo):
  * column is dropped, and 1553 if the last suitable index is.
  */
 function updateChildForeignKeys(schema: SchemaEdit, { database, before, after }: TableChange): void {
-  for (const { database: childDatabase, table: child } of schema.snapshot.referencingForeignKeys(
-    database,
-    before.name,
-  )) {
+  const children = schema.snapshot.referencingForeignKeys(database, before.name);
+  for (const { database: childDatabase, table: child } of children) {
     const current = child.id === before.id ? undefined : schema.table(childDatabase, child.name);
     const info = schema.snapshot.database(childDatabase)?.info;
     if (current === undefined || info === undefined) continue;
     const foreignKeys = current.foreignKeys.map((key) => {
       if (key.referencedTable !== before.name || key.referencedDatabase !== database) return key;
-      const followed = withRenamedParentColumns(key, before, after, current.name);
+      const followed = withRenamedParentColumns(key, { database, before, after }, current.name);
       const served = findIndex(before, namedOffsets(before, key.referencedColumns));
       if (served !== undefined && findIndex(after, namedOffsets(after, followed.referencedColumns)) === undefined) {
         throw sqlErrors.dropIndexFk(served.name);
@@ -204,12 +202,7 @@ function updateChildForeignKeys(schema: SchemaEdit, { database, before, after }:
 }
 
 /** Returns the foreign key with the new names of its referenced columns, or the same object if none was renamed. */
-function withRenamedParentColumns(
-  key: ForeignKeyInfo,
-  before: TableInfo,
-  after: TableInfo,
-  child: string,
-): ForeignKeyInfo {
+function withRenamedParentColumns(key: ForeignKeyInfo, { before, after }: TableChange, child: string): ForeignKeyInfo {
   const referencedColumns = key.referencedColumns.map((name) => {
     const old = findNamed(before.columns, name);
     if (old === undefined) return name;

@@ -93,10 +93,8 @@ export function rowMapping(
     return values;
   };
   if (!isFromMysql(context)) return { map, numbering };
-  const [ofDefaults, ofNumbering] = [
-    unreproducibleDefaultError(before, after),
-    unreproducibleAutoIncrementError(before),
-  ];
+  const ofDefaults = unreproducibleDefaultError(before, after);
+  const ofNumbering = unreproducibleAutoIncrementError(before);
   const checked: RowMapping = (row, number) => {
     const values = map(row, number);
     const refusal = ofDefaults ?? (numbering.hasGenerated && number > 1 ? ofNumbering : undefined);

@@ -23,17 +23,12 @@ const OLD_GATEWAYS_MESSAGE = 'not all gateways support it yet';
 export function withSharding(context: DdlContext, table: TableInfo, options: readonly ddl.TableOption[]): TableInfo {
   const checked = withCheckedAutoRandom(context, table, (column) => autoRandomProblem(context, table, column));
   const layout = autoRandomLayout(checked);
-  if (layout === undefined) {
-    requestedAutoRandomBase(context, layout, options);
-    return withShardOptions(context, checked, options);
+  if (layout !== undefined) {
+    const note = sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`);
+    reportAsWarning(context.statement, note, 'Note');
   }
-  reportAsWarning(
-    context.statement,
-    sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`),
-    'Note',
-  );
   const autoIncrementStart = Number(requestedAutoRandomBase(context, layout, options) ?? 0n);
-  return withShardOptions(context, { ...checked, autoIncrementStart }, options);
+  return withShardOptions(context, layout === undefined ? checked : { ...checked, autoIncrementStart }, options);
 }
 
 /** Applies the clauses of ALTER TABLE, and raises the counter to AUTO_RANDOM_BASE. Throws error 8216. */

@@ -49,13 +49,12 @@ import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { rowHandleFromLogKey, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
-import { preservedRowHandle, type RowMapping } from './backfill.ts';
+import { inCopyTransaction, preservedRowHandle, type RowMapping, TRANSACTION_BYTES } from './backfill.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { asInsertEvaluation } from './row-mapping.ts';
 
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 8 << 20;
-const TRANSACTION_BYTES = 256 << 20;
 const MAX_OPEN_TRANSACTIONS = 3;
 /** After this many pages, the copier waits for all commits and reports its position. */
 const PAGES_PER_CHECKPOINT = 16;
@@ -132,10 +131,6 @@ export class TableCopier {
     }
   }
 
-  #yieldIfDue(): Promise<void> | undefined {
-    return yieldOrInterrupt(this.#evaluation);
-  }
-
   /**
    * Copies the remaining rows. `reached` receives positions from which a later copier can resume. Throws if a row does
    * not fit, including 1062 for a duplicate.
@@ -146,7 +141,7 @@ export class TableCopier {
       for (const { start, end } of recordRangesFrom([...this.#sourcePhysicalTableIds], this.#nextKeyToCopy)) {
         this.#nextKeyToCopy = start;
         while (await this.#copyPage({ start: this.#nextKeyToCopy, end })) {
-          await this.#yieldIfDue();
+          await yieldOrInterrupt(this.#evaluation);
           if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
           await this.#awaitCommits();
           await reached(keyToBytes(this.#nextKeyToCopy).toString('hex'), this.rows);
@@ -290,7 +285,7 @@ export class TableCopier {
         last = handle;
       }
       yield { handles, keys: page.map(({ key }) => key) };
-      await this.#yieldIfDue();
+      await yieldOrInterrupt(this.#evaluation);
     }
   }
 
@@ -298,7 +293,7 @@ export class TableCopier {
     const { handlesId } = this.#options;
     const zone = this.#evaluation.timeZone;
     const { codec } = this.#target;
-    await this.#runInTransaction(async (transaction) => {
+    await inCopyTransaction(this.#catalog.storage, 'optimistic', async (transaction) => {
       const copied = handlesId === undefined ? [...handles] : [];
       if (handlesId !== undefined) {
         const found = await transaction.batchGet(handles.map((handle) => recordKey(handlesId, handle)));
@@ -313,11 +308,8 @@ export class TableCopier {
       const rows = await transaction.batchGet(copied.map((handle) => codec.recordKey(handle)));
       for (const [key, value] of rows) {
         const handle = codec.handleOf(key);
-        this.#target.deleteShadowRow(
-          transaction,
-          { handle, values: codec.rowDecoder().decode(handle, value, zone) },
-          zone,
-        );
+        const values = codec.rowDecoder().decode(handle, value, zone);
+        this.#target.deleteShadowRow(transaction, { handle, values }, zone);
       }
     });
   }
@@ -325,7 +317,7 @@ export class TableCopier {
   /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
   async #recopyRows(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
-    await this.#runInTransaction(async (transaction) => {
+    await inCopyTransaction(this.#catalog.storage, 'optimistic', async (transaction) => {
       const records = handles.flatMap((handle) => {
         const key = this.#source.recordKey(handle);
         const value = rows.get(key);
@@ -334,19 +326,6 @@ export class TableCopier {
       await this.#writeRows(transaction, records);
       for (const key of keys) transaction.delete(key);
     });
-  }
-
-  async #runInTransaction(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
-    const { storage } = this.#catalog;
-    const ts = await storage.currentTs();
-    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES });
-    try {
-      await edit(transaction);
-      await transaction.commit();
-    } catch (error) {
-      await transaction.rollback();
-      throw error;
-    }
   }
 }
 

@@ -1,14 +1,7 @@
 /** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
 
 import type { Key, TableId } from '../../../base/index.ts';
-import {
-  defaultCollation,
-  type ForeignKeyInfo,
-  findCollation,
-  sqlErrors,
-  stableTableId,
-  type TableInfo,
-} from '../../../engine/index.ts';
+import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
@@ -25,6 +18,7 @@ import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
   changeSchema,
+  collationOf,
   type DdlContext,
   nowSeconds,
   type QualifiedName,
@@ -77,8 +71,7 @@ function newTable(
   const { database, name } = qualify(context, node.table);
   const { info } = requireWritableDatabase(schema, context, database);
   if (isNameTaken(context, schema, node)) return undefined;
-  const collation = findCollation(info.collation) ?? defaultCollation;
-  const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
+  const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation: collationOf(info) };
   const scoped = withIndexScopes(context, complete(buildTable(context, node, place)), node.partitioning);
   const sharded = withSharding(context, scoped, node.options);
   const defined = withTtlOptions(context, sharded, node.options);
@@ -347,8 +340,7 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
     rejectMergeTable(table);
-    const users = schema.snapshot.referencingForeignKeys(database, name).filter((user) => user.table.id !== table.id);
-    const [user] = users;
+    const user = schema.snapshot.referencingForeignKeys(database, name).find((child) => child.table.id !== table.id);
     if (user !== undefined && checksForeignKeys(context.statement)) {
       throw sqlErrors.truncateIllegalFk(
         `\`${user.database}\`.\`${user.table.name}\`, CONSTRAINT \`${user.foreignKey.name}\``,

@@ -5,6 +5,7 @@ import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
 import type { QualifiedName } from './ddl-context.ts';
+import { findNamed } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_VIEW_DEPTH = 64;
@@ -61,13 +62,9 @@ export function isViewValid(view: TableInfo, database: string, table: FindTable,
     if (found?.view === undefined) return found !== undefined;
     return depth < MAX_VIEW_DEPTH && isViewValid(found, named.database, table, depth + 1);
   });
-  return (
-    hasTables &&
-    referencesIn(view).columns.every((column) => {
-      const found = table(column.schema, column.table);
-      return found?.columns.some(({ name }) => name.toLowerCase() === column.name.toLowerCase()) === true;
-    })
-  );
+  const exists = (column: ViewReferences['columns'][number]): boolean =>
+    findNamed(table(column.schema, column.table)?.columns ?? [], column.name) !== undefined;
+  return hasTables && referencesIn(view).columns.every(exists);
 }
 
 function collectReferences(select: string): ViewReferences {

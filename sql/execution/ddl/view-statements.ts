@@ -32,16 +32,14 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
   for (const alias of bound.temporaryTables.values()) throw sqlErrors.viewSelectTmptable(alias);
   checkViewCreator(context.statement.access, context.environment.needs);
   const hasList = node.columns.length > 0;
-  const named = nameColumns(
-    node.query,
-    output.map((item) => item.name),
-    hasList,
-  );
+  const outputNames = output.map((item) => item.name);
+  const named = nameColumns(node.query, outputNames, hasList);
   const names = hasList ? node.columns.map((column) => column.name) : named.names;
   if (names.length !== output.length) throw sqlErrors.viewWrongList();
   checkColumnNames(names);
   const sources = viewTables(context.environment, database);
   const { catalog } = context.environment;
+  const findTable = catalog.table.bind(catalog);
   const variable = (each: string): string => String(context.statement.variable(each).value ?? '');
   const altered = node.mode === 'alter' ? catalog.table(database, name)?.view : undefined;
   const view: ViewInfo = {
@@ -57,7 +55,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     characterSetClient: variable('character_set_client'),
     collationConnection: variable('collation_connection'),
   };
-  if (view.checkOption !== 'NONE' && !isUpdatable(view, database, (...place) => catalog.table(...place))) {
+  if (view.checkOption !== 'NONE' && !isUpdatable(view, database, findTable)) {
     throw sqlErrors.viewNonupdCheck(database, name);
   }
   const columns = viewColumns(catalog, output, names);
@@ -83,10 +81,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
       createTime: nowSeconds(context),
       options: { [VIEW_DATABASE_OPTION]: context.statement.currentDatabase() ?? database },
     };
-    if (
-      existing !== undefined &&
-      readsTable(table, database, [{ database, name }], (...place) => catalog.table(...place))
-    ) {
+    if (existing !== undefined && readsTable(table, database, [{ database, name }], findTable)) {
       throw sqlErrors.noSuchTable(database, name);
     }
     schema.putTable(info, table);

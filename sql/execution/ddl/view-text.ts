@@ -20,6 +20,7 @@ import {
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { ExpressionText } from '../../planning/binder/expression-text.ts';
+import { findNamed } from './ddl-context.ts';
 import { type FromText, type NamedColumn, type PrintedQuery, printFromClause } from './from-text.ts';
 
 export interface ViewTables {
@@ -77,12 +78,12 @@ class ViewPrinter {
     const scope: Scope = { from: undefined, outer, ctes, items: NO_SELECT_ITEMS };
     const tables = (query.with?.tables ?? []).map((table) => {
       const names = table.columns.map(({ name }) => name);
-      if (query.with?.recursive === true && names.length > 0) ctes.set(table.name.name.toLowerCase(), names);
-      if (query.with?.recursive === true && names.length === 0) {
-        ctes.set(table.name.name.toLowerCase(), this.#recursiveCteColumnNames(table.query, scope));
+      const key = table.name.name.toLowerCase();
+      if (query.with?.recursive === true) {
+        ctes.set(key, names.length > 0 ? names : this.#recursiveCteColumnNames(table.query, scope));
       }
       const printed = this.query(table.query, scope, true);
-      ctes.set(table.name.name.toLowerCase(), names.length > 0 ? names : printed.columns);
+      ctes.set(key, names.length > 0 ? names : printed.columns);
       return `${quoteIdentifier(table.name.name)}${columnList(names)} as (${printed.text})`;
     });
     const recursive = query.with?.recursive === true ? 'recursive ' : '';
@@ -255,13 +256,8 @@ class ViewPrinter {
 }
 
 function unqualifiedColumnText({ from, items }: Scope, name: string): string | undefined {
-  const merged = from?.merged.get(name);
-  if (merged !== undefined) return merged.text;
-  for (const { columns } of from?.relations ?? []) {
-    const column = columns.find((candidate) => candidate.name.toLowerCase() === name);
-    if (column !== undefined) return column.text;
-  }
-  return items.get(name);
+  const columns = from?.relations.flatMap((relation) => relation.columns) ?? [];
+  return (from?.merged.get(name) ?? findNamed(columns, name))?.text ?? items.get(name);
 }
 
 function qualifiedColumnText({ from }: Scope, node: ColumnReference, name: string): string | undefined {

@@ -65,10 +65,6 @@ function editorOf({ statement }: DdlContext, job: JobRecorder): DdlTextEditor {
   return new DdlTextEditor(job.query, statement.evaluation.sqlMode);
 }
 
-function nameText({ database, name }: QualifiedName): string {
-  return quoteQualified(database, name);
-}
-
 function isLoggedOption(option: ddl.TableOption): boolean {
   if (option.kind !== 'other') return option.kind !== 'ttl' && option.kind !== 'placement-policy';
   return isShownOption(option.name) || (option.name === 'encryption' && String(option.value).toUpperCase() === 'N');
@@ -188,7 +184,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   }
   const local = tableInZone(table, context.statement.evaluation.timeZone);
   const shown = showCreateTable(database, local, BigInt(table.autoIncrementStart));
-  const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
+  const name = node.table.schema === undefined ? quoteIdentifier(table.name) : quoteQualified(database, table.name);
   const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
   job.setBinlogRewrite({
     statements: [
@@ -238,12 +234,8 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     UNLOGGED_ACTIONS.has(action.kind) ||
     (action.kind === 'options' && !action.options.some(isLoggedOption));
   const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
-  const extensions = extensionStatements(
-    change.target,
-    after,
-    changedExtensionClauses(actions, after),
-    hasBackslashEscapes,
-  );
+  const clauses = changedExtensionClauses(actions, after);
+  const extensions = extensionStatements(change.target, after, clauses, hasBackslashEscapes);
   const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
     isUnlogged(action, i) ||
     (extensions.length > 0 &&
@@ -267,11 +259,9 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     editVectorColumns(context, editor, logged);
     inlinePartitionBounds(context, editor, logged);
     if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
-    following.push(
-      ...[...editActions(editor, logged, { ...change, after }), ...demotedKeyColumnActions(change)].map(
-        (text) => `ALTER TABLE ${nameText(change.target)} ${text}`,
-      ),
-    );
+    const deferred = [...editActions(editor, logged, { ...change, after }), ...demotedKeyColumnActions(change)];
+    const target = quoteQualified(change.target.database, change.target.name);
+    following.push(...deferred.map((text) => `ALTER TABLE ${target} ${text}`));
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && replicaComputesOtherValues(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);

@@ -59,14 +59,11 @@ function discardForeignKeys(editor: DdlTextEditor, node: TableStatement, before:
   const indexed = indexedColumns(node, before);
   for (const key of constraintsOf(node).filter((constraint) => constraint.kind === 'foreign-key')) {
     const columns = key.columns.map(lowerName);
-    const name = key.name ?? key.indexName;
+    const given = key.name ?? key.indexName;
+    const name = given === undefined ? '' : quoteIdentifier(given.name);
     if (indexed.some((index) => columns.every((column, i) => index[i] === column)))
       editor.omit(actions.find((action) => action.kind === 'add-constraint' && action.constraint === key) ?? key);
-    else
-      editor.replace(
-        key,
-        `KEY ${name === undefined ? '' : quoteIdentifier(name.name)} (${columns.map(quoteIdentifier).join(', ')})`,
-      );
+    else editor.replace(key, `KEY ${name} (${columns.map(quoteIdentifier).join(', ')})`);
     indexed.push(columns);
   }
   if (before?.foreignKeys.length === 0)

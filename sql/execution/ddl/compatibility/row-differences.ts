@@ -117,11 +117,8 @@ export async function checkGeneratedFromZeroDates(context: DdlContext, { before,
     ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
   );
   if (dates.length === 0) return;
-  const rows = await readDatesOfFirstRows(
-    context,
-    before,
-    dates.map(([old]) => old),
-  );
+  const oldColumns = dates.map(([old]) => old);
+  const rows = await readDatesOfFirstRows(context, before, oldColumns);
   for (const [position, row] of rows.entries()) {
     const value = row.find(isZeroDate);
     const [old, column] = dates[row.findIndex(isZeroDate)] ?? [];

@@ -112,7 +112,7 @@ function applyPartitionAction(
           ? define(definitions)
           : Array.from({ length: added }, (_, i) => builder.defaultPartition(`p${partitions.length + i}`));
       const whole = emptyPartitions(before, nextId).partitions;
-      const listing = definitions.length > 0 ? 'names' : before.listing === 'names' ? 'names' : 'number';
+      const listing = definitions.length > 0 || before.listing === 'names' ? 'names' : 'number';
       return checked([...whole, ...named], partitions, listing);
     }
     case 'coalesce-partition': {
@@ -126,10 +126,8 @@ function applyPartitionAction(
       if (!isListed) throw sqlErrors.onlyOnRangeListPartition('DROP');
       const dropped = findNamedPartitions(partitions, action.partitions, 'DROP');
       if (dropped.size === partitions.length) throw sqlErrors.dropLastPartition();
-      return checked(
-        partitions.filter((partition) => !dropped.has(partition)),
-        [],
-      );
+      const kept = partitions.filter((partition) => !dropped.has(partition));
+      return checked(kept, []);
     }
     case 'truncate-partition':
       return { partitioning: withPartitionsTruncated(table, before, action.partitions, nextId), moved: [] };

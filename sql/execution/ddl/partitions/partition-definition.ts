@@ -73,9 +73,7 @@ export function buildPartitioning(
       : Array.from({ length: count }, (_, at) => builder.defaultPartition(`p${at}`));
   const partitioning: PartitioningInfo = {
     ...rule,
-    ...(subpartitions === undefined
-      ? {}
-      : { subpartitions, subpartitionListing: declarationStyleOf(given > 0, inner?.count) }),
+    ...(subpartitions && { subpartitions, subpartitionListing: declarationStyleOf(given > 0, inner?.count) }),
     partitions,
     listing: declarationStyleOf(definitions.length > 0, node.count),
   };

@@ -117,10 +117,8 @@ function publishPartitionChange(
   { database, table, exchange }: PartitionChange,
   after: TableInfo,
 ): void {
-  schema.putTable(
-    requireWritableDatabase(schema, context, database).info,
-    exchange === undefined ? after : withoutInstantChanges(after),
-  );
+  const { info } = requireWritableDatabase(schema, context, database);
+  schema.putTable(info, exchange === undefined ? after : withoutInstantChanges(after));
   if (after.id !== table.id) schema.transaction.delete(tableKey(table.databaseId, table.id));
   exchange?.publish(schema);
 }
@@ -136,12 +134,10 @@ async function replaceWithWritersBlocked(context: DdlContext, change: PartitionC
     for (const id of [...moved, ...dropped]) schema.discardRange(tableRange(id));
   };
   if (moved.length === 0 && exchange === undefined)
-    return changeSchema(context, (schema) =>
-      swap(
-        schema,
-        change.partitioning(() => schema.allocateId()),
-      ),
-    );
+    return changeSchema(context, (schema) => {
+      const partitioning = change.partitioning(() => schema.allocateId());
+      return swap(schema, partitioning);
+    });
   const copyIds: number[] = [];
   const partitioning = await changeSchema(context, (schema) =>
     change.partitioning(() => beginTableCopy(schema, table.id, copyIds)),

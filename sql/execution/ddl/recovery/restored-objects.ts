@@ -119,11 +119,8 @@ export class ObjectRestore {
     // A trial finds conflicts and missing privileges before any row is copied.
     await catalog
       .changeSchema(async (schema) => {
-        await this.#addAllToSchema(
-          schema,
-          backup,
-          place(() => schema.allocateId()),
-        );
+        const items = place(() => schema.allocateId());
+        await this.#addAllToSchema(schema, backup, items);
         throw new DryRunRollback();
       })
       .catch((error: unknown) => {
@@ -161,10 +158,8 @@ export class ObjectRestore {
       return await contents.copy(copies);
     } catch (error) {
       // Discarded ranges would keep their space until garbage collection.
-      await destroyImmediately(
-        this.#context.catalog.storage,
-        copies.flatMap(({ to }) => tableRanges(to)),
-      );
+      const ranges = copies.flatMap(({ to }) => tableRanges(to));
+      await destroyImmediately(this.#context.catalog.storage, ranges);
       throw error;
     }
   }
@@ -195,10 +190,8 @@ export class ObjectRestore {
     items: readonly ResolvedRestoreItem[],
   ): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
-    await checkTablesSupported(
-      this.#context.catalog,
-      items.flatMap(({ copies }) => copies),
-    );
+    const allCopies = items.flatMap(({ copies }) => copies);
+    await checkTablesSupported(this.#context.catalog, allCopies);
     const recovery = new SchemaObjectRecovery(this.#context, schema, await readPolicies(schema.transaction));
     const databases: DatabaseInfo[] = [];
     const tables: TableInfo[] = [];
