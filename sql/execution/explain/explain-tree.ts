@@ -216,21 +216,19 @@ function pointLookupText({ alias, table, index, key }: PhysicalPointGet): string
 
 function scanText(scan: PhysicalScan): string {
   const { alias, table, index, covering, ranges, reverse } = scan;
-  const isTable = index === undefined;
   const order = reverse ? ' (reverse)' : '';
+  const start = covering ? 'Covering index' : 'Index';
+  const name = `on ${alias} using ${keyName(scan)}`;
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
   if (scan.candidates !== undefined) return `Vector index search on ${alias} using ${scan.candidates.index.name}`;
   if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedIndexNames(scan)}`;
-  if (scan.window !== undefined) return `Index range scan on ${alias} using ${keyName(scan)}`;
-  if (scan.array !== undefined)
-    return `Index lookup on ${alias} using ${keyName(scan)} (${expressionListText([scan.array.wanted])})`;
+  if (scan.window !== undefined) return `Index range scan ${name}`;
+  if (scan.array !== undefined) return `Index lookup ${name} (${expressionListText([scan.array.wanted])})`;
   if (scan.skipping !== undefined) {
     const purpose = scan.skipping.loose === undefined ? '' : ' for grouping';
-    return `${covering ? 'Covering index' : 'Index'} skip scan${purpose} on ${alias} using ${keyName(scan)}`;
+    return `${start} skip scan${purpose} ${name}`;
   }
-  if (isTable && !isRestricted(ranges)) return `Table scan on ${alias}${order}`;
-  const start = covering ? 'Covering index' : 'Index';
-  const name = `on ${alias} using ${keyName(scan)}`;
+  if (index === undefined && !isRestricted(ranges)) return `Table scan on ${alias}${order}`;
   if (!isRestricted(ranges)) return `${start} scan ${name}${order}`;
   const { points, low, high, condition } = ranges;
   const isLookup = low === undefined && high === undefined && condition === undefined;

@@ -21,12 +21,8 @@ export const compressors: Compressors = {
     snappyUncompress(input, output);
     return output;
   }),
-  GZIP: withLengthCheck((input, maxOutputLength) =>
-    gunzipSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
-  ),
-  BROTLI: withLengthCheck((input, maxOutputLength) =>
-    brotliDecompressSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
-  ),
+  GZIP: withLengthCheck((input, length) => gunzipSync(input, { maxOutputLength: Math.max(1, length) })),
+  BROTLI: withLengthCheck((input, length) => brotliDecompressSync(input, { maxOutputLength: Math.max(1, length) })),
   LZ4: withLengthCheck(uncompressHadoopLz4),
   LZ4_RAW: withLengthCheck(uncompressLz4),
   ZSTD: withLengthCheck((input, length) => unpackZstd(input, new Uint8Array(length))),

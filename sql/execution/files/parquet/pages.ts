@@ -46,12 +46,8 @@ export async function* dataPages(
   let dictionary: ValueAccessor | undefined;
   for (let at = start, remaining = Number(chunk.num_values); at < end && remaining > 0; ) {
     const [header, headerBytes] = await readHeader(file, at, end);
-    const bytes = await readBody(
-      file,
-      header,
-      at + headerBytes,
-      `the page at ${at} of column ${pathInSchema.join('.')}`,
-    );
+    const page = `the page at ${at} of column ${pathInSchema.join('.')}`;
+    const bytes = await readBody(file, header, at + headerBytes, page);
     at += headerBytes + bytes.length;
     if (header.type === 'DICTIONARY_PAGE') dictionary = decodeDictionary(bytes, header, decoder);
     else if (header.type !== 'INDEX_PAGE') {

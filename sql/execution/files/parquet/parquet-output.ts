@@ -43,10 +43,8 @@ export class ParquetOutput implements FileOutput {
     }
     this.#columns = columns.map((column) => parquetColumn(column, zone));
     this.#values = columns.map(() => []);
-    this.#maxRowsPerGroup = Math.max(
-      1,
-      Math.min(ROW_GROUP_MAX_ROWS, Math.floor(ROW_GROUP_MAX_VALUES / columns.length)),
-    );
+    const fittingRows = Math.floor(ROW_GROUP_MAX_VALUES / columns.length);
+    this.#maxRowsPerGroup = Math.max(1, Math.min(ROW_GROUP_MAX_ROWS, fittingRows));
     const root: SchemaElement = { name: 'root', num_children: columns.length };
     this.#byteWriter = new writing.ByteWriter();
     const schema = [root, ...this.#columns.flatMap(({ element, descendants = [] }) => [element, ...descendants])];
