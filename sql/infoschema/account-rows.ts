@@ -3,7 +3,7 @@
  * server started.
  */
 
-import { groupBy } from '../../base/index.ts';
+import { groupBy, memoized } from '../../base/index.ts';
 import { type AccountActivity, StatementTotals } from '../session/monitoring/account-activity.ts';
 import type { Process } from '../session/monitoring/process-list.ts';
 import { totalsColumns } from './statement-rows.ts';
@@ -42,9 +42,7 @@ function* statementSummaryRows(context: VirtualContext, ...columns: readonly Acc
   for (const { names, activities } of groupByAccount(context, columns)) {
     const totals = new Map<string, StatementTotals>();
     for (const [event, own] of activities.flatMap((activity) => [...activity.statements])) {
-      const sum = totals.get(event) ?? new StatementTotals();
-      sum.merge(own);
-      totals.set(event, sum);
+      memoized(totals, event, () => new StatementTotals()).merge(own);
     }
     for (const [event, sum] of totals) {
       yield { ...names, EVENT_NAME: event, ...totalsColumns(sum) };

@@ -9,8 +9,6 @@ import { GLOBAL_PRIVILEGES, listedDynamicPrivileges } from '../schema/privilege/
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-const CATALOG = 'def';
-
 function expandAllPrivileges(grant: Grant, listed?: readonly string[]): readonly string[] {
   return grant.privileges.includes('ALL PRIVILEGES') ? allPrivilegesAt(grant, listed) : grant.privileges;
 }
@@ -75,7 +73,7 @@ function* privilegeRowsAtLevel(context: VirtualContext, level: Level): Generator
 function privilegeRow({ user, host }: Account, grant: Grant | undefined, name: string): VirtualRow {
   return {
     GRANTEE: `'${user}'@'${host}'`,
-    TABLE_CATALOG: CATALOG,
+    TABLE_CATALOG: 'def',
     ...(grant !== undefined && levelOf(grant) !== 'global' && { TABLE_SCHEMA: grant.schema }),
     ...(grant !== undefined && levelOf(grant) === 'table' && { TABLE_NAME: grant.object }),
     PRIVILEGE_TYPE: name,
@@ -133,12 +131,10 @@ const PRIVILEGE_COLUMNS: ReadonlyMap<string, string> = new Map([
   ['CREATE TEMPORARY TABLES', 'Create_tmp_table_priv'],
   ['REPLICATION SLAVE', 'Repl_slave_priv'],
   ['REPLICATION CLIENT', 'Repl_client_priv'],
-  ['CREATE TABLESPACE', 'Create_tablespace_priv'],
 ]);
 
 function privilegeColumn(name: string): string {
-  const words = name.toLowerCase().replaceAll(' ', '_');
-  return PRIVILEGE_COLUMNS.get(name) ?? `${words.slice(0, 1).toUpperCase()}${words.slice(1)}_priv`;
+  return PRIVILEGE_COLUMNS.get(name) ?? `${titleCase(name).replaceAll(' ', '_')}_priv`;
 }
 
 function privilegeFlags(grant: Grant | undefined): Record<string, string> {
@@ -184,10 +180,12 @@ function userRow(account: Account, context: VirtualContext): VirtualRow {
   };
 }
 
+function grantKeyColumns({ host, user }: Account, { schema }: Grant): VirtualRow {
+  return { Host: host, Db: schema, User: user };
+}
+
 export const grantTableRows: RowProviders = {
-  *user(context) {
-    for (const account of context.server.accounts.all()) yield userRow(account, context);
-  },
+  user: (context) => context.server.accounts.all().map((account) => userRow(account, context)),
   *password_history(context) {
     for (const { user, host, formerPasswords = [] } of context.server.accounts.all()) {
       for (const { authentication, sinceMs } of formerPasswords)
@@ -196,16 +194,14 @@ export const grantTableRows: RowProviders = {
   },
   *db(context) {
     for (const { account, grant } of grantsAtLevel(context, 'schema')) {
-      yield { Host: account.host, Db: grant.schema, User: account.user, ...privilegeFlags(grant) };
+      yield { ...grantKeyColumns(account, grant), ...privilegeFlags(grant) };
     }
   },
   *tables_priv(context) {
     for (const { account, grant } of grantsAtLevel(context, 'table')) {
       const titles = (names: readonly string[]): string => names.map(titleCase).join(',');
       yield {
-        Host: account.host,
-        Db: grant.schema,
-        User: account.user,
+        ...grantKeyColumns(account, grant),
         Table_name: grant.object,
         Grantor: '',
         Table_priv: titles(expandAllPrivileges(grant)),
@@ -217,9 +213,7 @@ export const grantTableRows: RowProviders = {
     for (const { account, grant } of grantsAtLevel(context, 'routine')) {
       const names = grant.grantOption ? [...expandAllPrivileges(grant), 'GRANT'] : expandAllPrivileges(grant);
       yield {
-        Host: account.host,
-        Db: grant.schema,
-        User: account.user,
+        ...grantKeyColumns(account, grant),
         Routine_name: routineOf(grant.object)?.name ?? '',
         Routine_type: routineOf(grant.object)?.type ?? '',
         Grantor: '',
@@ -235,9 +229,7 @@ export const grantTableRows: RowProviders = {
       }
       for (const [column, names] of byColumn) {
         yield {
-          Host: account.host,
-          Db: grant.schema,
-          User: account.user,
+          ...grantKeyColumns(account, grant),
           Table_name: grant.object,
           Column_name: column,
           Column_priv: names.join(','),

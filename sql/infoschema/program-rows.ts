@@ -1,5 +1,6 @@
 /** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
+import { compareStrings } from '../../base/index.ts';
 import { type DateTime, type FieldType, findTimeZone, stableTableId, type TimeZone } from '../../engine/index.ts';
 import { returnTypeText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
@@ -40,7 +41,7 @@ function schemasWithPrograms(context: VirtualContext, kinds: readonly ProgramKin
 }
 
 function byName(left: ProgramInfo, right: ProgramInfo): number {
-  return compare(left.name.toLowerCase(), right.name.toLowerCase());
+  return compareStrings(left.name.toLowerCase(), right.name.toLowerCase());
 }
 
 /** Returns the routines or events that pass the filters and that the account may see, ordered by database and name. */
@@ -57,10 +58,6 @@ function canSeeProgram(access: StatementAccess, program: ProgramInfo): boolean {
   return program.kind === 'event'
     ? access.hasDatabasePrivilege(program.database, 'EVENT')
     : seesRoutine(access, program);
-}
-
-function compare(left: string, right: string): number {
-  return left < right ? -1 : left > right ? 1 : 0;
 }
 
 /** Returns the columns that describe a type in ROUTINES and PARAMETERS. */
@@ -139,14 +136,7 @@ function* parameters(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-const TRIGGER_TIMES = [
-  'BEFORE INSERT',
-  'AFTER INSERT',
-  'BEFORE UPDATE',
-  'AFTER UPDATE',
-  'BEFORE DELETE',
-  'AFTER DELETE',
-];
+const TRIGGER_TIMES = ['INSERT', 'UPDATE', 'DELETE'].flatMap((event) => [`BEFORE ${event}`, `AFTER ${event}`]);
 
 interface TableTrigger {
   readonly program: ProgramInfo;
@@ -173,8 +163,8 @@ function triggersInOrder(context: VirtualContext): readonly TableTrigger[] {
   const timeOf = ({ trigger: { time, event } }: TableTrigger): number => TRIGGER_TIMES.indexOf(`${time} ${event}`);
   return found.sort(
     (left, right) =>
-      compare(left.program.database, right.program.database) ||
-      compare(left.table, right.table) ||
+      compareStrings(left.program.database, right.program.database) ||
+      compareStrings(left.table, right.table) ||
       timeOf(left) - timeOf(right) ||
       left.trigger.order - right.trigger.order,
   );

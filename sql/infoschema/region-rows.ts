@@ -187,15 +187,7 @@ function storeRow(
     ADDRESS: store.address,
     STORE_STATE: STORE_STATE_CODES[store.state],
     STORE_STATE_NAME: STORE_HEALTH_LABELS[condition],
-    LABEL: new Json(
-      store.labels.map(
-        ({ key, value }): JsonNode =>
-          new Map([
-            ['key', key],
-            ['value', value],
-          ]),
-      ),
-    ),
+    LABEL: new Json(store.labels.map(({ key, value }): JsonNode => new Map(Object.entries({ key, value })))),
     VERSION: store.version,
     CAPACITY: gibibytes(report?.capacityBytes),
     AVAILABLE: gibibytes(report?.availableBytes),

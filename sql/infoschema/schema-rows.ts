@@ -134,23 +134,24 @@ const KEY_COLUMN_USAGE: ColumnGetters<KeyColumn> = {
   REFERENCED_COLUMN_NAME: ({ foreign, position }) => foreign?.referencedColumns[position],
 };
 
+function isHidden({ statement }: VirtualContext, schema: string, table: string, column: string): boolean {
+  return statement.access.columnPrivileges(schema, table, column).length === 0;
+}
+
 function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
-  const { access } = context.statement;
   const rowOf = rowBuilder(context, KEY_COLUMN_USAGE);
-  const isHidden = (schema: string, table: string, column: string): boolean =>
-    access.columnPrivileges(schema, table, column).length === 0;
   for (const { schema, table } of matchingTables(context)) {
     for (const index of indexesOf(table)) {
       if (!index.unique && !index.primary) continue;
       for (const [position, { columnOffset }] of index.columns.entries()) {
         const { name: column = '', isIndexExpression } = table.columns[columnOffset] ?? {};
-        if (isIndexExpression === true || isHidden(schema, table.name, column)) continue;
+        if (isIndexExpression === true || isHidden(context, schema, table.name, column)) continue;
         yield rowOf({ schema, table, constraint: index.name, column, position, foreign: undefined });
       }
     }
     for (const foreign of table.foreignKeys) {
       for (const [position, column] of foreign.columns.entries()) {
-        if (isHidden(schema, table.name, column)) continue;
+        if (isHidden(context, schema, table.name, column)) continue;
         yield rowOf({ schema, table, constraint: foreign.name, column, position, foreign });
       }
     }
@@ -286,11 +287,7 @@ function* namesOfTables(context: VirtualContext): Generator<VirtualRow> {
 function* namesOfColumns(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table } of storedTables(context)) {
     for (const { name, isIndexExpression } of table.columns) {
-      if (
-        isIndexExpression === true ||
-        context.statement.access.columnPrivileges(schema, table.name, name).length === 0
-      )
-        continue;
+      if (isIndexExpression === true || isHidden(context, schema, table.name, name)) continue;
       yield { TABLE_CATALOG: CATALOG, TABLE_SCHEMA: schema, TABLE_NAME: table.name, COLUMN_NAME: name };
     }
   }

@@ -35,10 +35,6 @@ function* collations(): Generator<VirtualRow> {
   }
 }
 
-function* collationApplicability(): Generator<VirtualRow> {
-  for (const { name, charset } of allCollations()) yield { COLLATION_NAME: name, CHARACTER_SET_NAME: charset };
-}
-
 /** Tables may be declared with any engine, but all use the same transactional store, which is reported as InnoDB. */
 const ENGINES: readonly VirtualRow[] = [
   {
@@ -142,13 +138,8 @@ async function binlogReaders(context: VirtualContext): Promise<VirtualRow[]> {
     const process = processes.find(id);
     if (process === undefined || !mayRead(process)) return [];
     const { file, position } = reader.position;
-    const left = files.slice(
-      Math.max(
-        0,
-        files.findIndex(({ name }) => name === file),
-      ),
-    );
-    const bytes = left.reduce((sum, each) => sum + each.bytes, -position);
+    const current = files.findIndex(({ name }) => name === file);
+    const bytes = files.slice(Math.max(0, current)).reduce((sum, each) => sum + each.bytes, -position);
     return {
       ID: id,
       USER: process.user,
@@ -222,18 +213,17 @@ async function preparedXaTransactions({ server, statement }: VirtualContext): Pr
   }));
 }
 
-function* keywords(): Generator<VirtualRow> {
-  const words = [
-    ...RESERVED_WORDS.map((word) => ({ word: word.toUpperCase(), reserved: 1 })),
-    ...NONRESERVED_WORDS.map((word) => ({ word: word.toUpperCase(), reserved: 0 })),
-  ].sort((left, right) => (left.word < right.word ? -1 : 1));
-  for (const { word, reserved } of words) yield { WORD: word, RESERVED: reserved };
+function keywords(): VirtualRow[] {
+  return [
+    ...RESERVED_WORDS.map((word) => ({ WORD: word.toUpperCase(), RESERVED: 1 })),
+    ...NONRESERVED_WORDS.map((word) => ({ WORD: word.toUpperCase(), RESERVED: 0 })),
+  ].sort((left, right) => (left.WORD < right.WORD ? -1 : 1));
 }
 
 export const serverRows: RowProviders = {
   character_sets: characterSets,
   collations,
-  collation_character_set_applicability: collationApplicability,
+  collation_character_set_applicability: collations,
   engines: () => ENGINES,
   plugins: () => PLUGINS,
   prepared_xa_transactions: preparedXaTransactions,

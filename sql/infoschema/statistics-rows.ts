@@ -39,20 +39,22 @@ async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> 
 }
 
 /** Skips tables that have never been analyzed. An account that may read the tables in `mysql` sees all their rows. */
-function* analyzedTables(context: VirtualContext): Generator<TableInSchema & { readonly summary: TableSummary }> {
-  for (const located of baseTables(context, fullAccess)) {
-    const summary = context.statistics.summary(located.table);
-    if (summary.atSeconds > 0) yield { ...located, summary };
+function* analyzedTables(
+  context: VirtualContext,
+): Generator<{ table: TableInfo; summary: TableSummary; base: VirtualRow }> {
+  for (const { schema, table } of baseTables(context, fullAccess)) {
+    const summary = context.statistics.summary(table);
+    const updated = zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone);
+    const base = { database_name: schema, table_name: table.name, last_update: updated };
+    if (summary.atSeconds > 0) yield { table, summary, base };
   }
 }
 
 function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, summary } of analyzedTables(context)) {
+  for (const { table, summary, base } of analyzedTables(context)) {
     const bytes = table.indexes.reduce((sum, index) => sum + summary.indexBytes(index), 0);
     yield {
-      database_name: schema,
-      table_name: table.name,
-      last_update: zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone),
+      ...base,
       n_rows: summary.rows,
       clustered_index_size: summary.dataBytes / PAGE_BYTES,
       sum_of_other_index_sizes: bytes / PAGE_BYTES,
@@ -61,12 +63,7 @@ function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* indexStatistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, summary } of analyzedTables(context)) {
-    const base = {
-      database_name: schema,
-      table_name: table.name,
-      last_update: zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone),
-    };
+  for (const { table, summary, base } of analyzedTables(context)) {
     const primary = table.indexes.find((index) => index.primary);
     const keys = indexColumnNames(table, primary);
     const rows = (name: string, names: readonly string[], index: IndexInfo | undefined): VirtualRow[] => {

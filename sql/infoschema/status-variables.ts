@@ -57,7 +57,7 @@ const STATUS_NAMES_WITH_BINLOG = STATUS_NAMES.flatMap((name) =>
     : [name],
 );
 
-/** Variables whose value is text; every other one is a number. */
+/** The placeholder variables whose value is text; every other one is a number. */
 const STRING_VALUED_VARIABLES: ReadonlySet<string> = new Set([
   'Caching_sha2_password_rsa_public_key',
   'Current_tls_ca',
@@ -68,14 +68,11 @@ const STRING_VALUED_VARIABLES: ReadonlySet<string> = new Set([
   'Current_tls_crl',
   'Current_tls_crlpath',
   'Current_tls_key',
-  'Last_query_cost',
   'Rsa_public_key',
-  'Ssl_cipher',
   'Ssl_cipher_list',
   'Ssl_server_not_after',
   'Ssl_server_not_before',
   'Ssl_session_cache_mode',
-  'Ssl_version',
   'Tls_library_version',
 ]);
 
@@ -122,7 +119,6 @@ export async function statusVariables(context: VirtualContext, session: boolean)
     Innodb_page_size: 16_384,
     Ssl_cipher: tls?.cipher ?? '',
     Ssl_version: tls?.version ?? '',
-    Last_query_cost: '0.000000',
     ...(names.some((name) => name.startsWith('Binlog_snapshot_')) ? await binlogSnapshotVariables(context) : {}),
   };
   return names.map((name) => ({

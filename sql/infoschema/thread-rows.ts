@@ -53,11 +53,7 @@ function* currentStatements({ server }: VirtualContext): Generator<VirtualRow> {
 function* currentTransactions({ server }: VirtualContext): Generator<VirtualRow> {
   const nowMs = server.env.clock.nowMs();
   for (const { connectionId, transaction } of server.processes.all()) {
-    const {
-      open,
-      mode: { isolation, isReadOnly },
-      inTransaction,
-    } = transaction;
+    const { open, mode, inTransaction } = transaction;
     if (open === undefined) continue;
     yield {
       THREAD_ID: connectionId,
@@ -66,8 +62,8 @@ function* currentTransactions({ server }: VirtualContext): Generator<VirtualRow>
       STATE: 'ACTIVE',
       TRX_ID: open.startTs,
       TIMER_WAIT: picoseconds(Math.max(0, nowMs - physicalMsOf(open.startTs))),
-      ACCESS_MODE: isReadOnly ? 'READ ONLY' : 'READ WRITE',
-      ISOLATION_LEVEL: isolation.replace('-', ' '),
+      ACCESS_MODE: mode.isReadOnly ? 'READ ONLY' : 'READ WRITE',
+      ISOLATION_LEVEL: mode.isolation.replace('-', ' '),
       AUTOCOMMIT: inTransaction ? 'NO' : 'YES',
     };
   }

@@ -86,28 +86,22 @@ export function* rowsInColumnOrder(
 ): Generator<readonly Datum[]> {
   const fields = columns.map(({ name, type }) => ({
     name,
-    fallback: type.nullable ? null : emptyValue(type.class),
-    convert: columnValueConverter(type),
+    type,
+    empty: type.nullable ? null : emptyValue(type.class),
   }));
   for (const record of records) {
-    yield fields.map(({ name, fallback, convert }) => {
+    yield fields.map(({ name, type, empty }) => {
       const value = record[name];
-      return value === undefined ? fallback : convert(value);
+      if (value === undefined) return empty;
+      return typeof value === 'string' ? valueOfText(value, type) : value;
     });
   }
 }
 
-function columnValueConverter(type: TableInfo['columns'][number]['type']): (value: Datum) => Datum {
-  if (type.class === 'enum') {
-    return (value) => (typeof value === 'string' ? type.elements.indexOf(value) + 1 : value);
-  }
-  if (type.class === 'set') {
-    return (value) => (typeof value === 'string' ? setValueToBitmask(value, type.elements) : value);
-  }
-  if (type.class === 'bytes') {
-    return (value) => (typeof value === 'string' ? Buffer.from(value, 'utf8') : value);
-  }
-  return (value) => value;
+function valueOfText(text: string, type: ColumnInfo['type']): Datum {
+  if (type.class === 'enum') return type.elements.indexOf(text) + 1;
+  if (type.class === 'set') return setValueToBitmask(text, type.elements);
+  return type.class === 'bytes' ? Buffer.from(text, 'utf8') : text;
 }
 
 function setValueToBitmask(text: string, elements: readonly string[]): number {

@@ -1,5 +1,6 @@
 /** Lists the schemas and tables that a scan of a system table must visit, according to its pushed-down filters. */
 
+import { memoized } from '../../base/index.ts';
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
@@ -33,27 +34,18 @@ const DEFAULT_NAME_COLUMNS: NameFilterColumns = { schema: ['TABLE_SCHEMA', 'CONS
 const schemaNameIndexCache = new WeakMap<CatalogSnapshot, NameIndex<SchemaWithTables>>();
 const tableNameIndexCache = new WeakMap<object, NameIndex<TableInfo>>();
 
-function cachedNameIndex<K extends object, T extends { readonly name: string }>(
-  indexes: WeakMap<K, NameIndex<T>>,
-  key: K,
-  items: () => readonly T[],
-): NameIndex<T> {
-  const index = indexes.get(key) ?? new NameIndex(items());
-  indexes.set(key, index);
-  return index;
-}
-
 function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): SchemaWithTables[] {
   const stored = [...databases].map(([name, { tables }]): SchemaWithTables => {
     const list = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
-    return { name, isVirtual: false, tables: () => cachedNameIndex(tableNameIndexCache, tables, list) };
+    return { name, isVirtual: false, tables: () => memoized(tableNameIndexCache, tables, () => new NameIndex(list())) };
   });
   const virtual = [...virtualSchemas.values()].map((schema): SchemaWithTables => {
     const list = (): TableInfo[] => [
       ...[...schema.tables.values()].map(({ info }) => info),
       ...(schema.views?.values() ?? []),
     ];
-    return { name: schema.name, isVirtual: true, tables: () => cachedNameIndex(tableNameIndexCache, schema, list) };
+    const tables = (): NameIndex<TableInfo> => memoized(tableNameIndexCache, schema, () => new NameIndex(list()));
+    return { name: schema.name, isVirtual: true, tables };
   });
   return [...stored, ...virtual];
 }
@@ -64,10 +56,8 @@ export function matchingSchemas(
   columns: readonly string[],
   isVisible: (schema: string) => boolean,
 ): readonly SchemaWithTables[] {
-  return cachedNameIndex(schemaNameIndexCache, catalog, () => listSchemas(catalog)).matching(
-    columns.flatMap(filters),
-    isVisible,
-  );
+  const index = memoized(schemaNameIndexCache, catalog, () => new NameIndex(listSchemas(catalog)));
+  return index.matching(columns.flatMap(filters), isVisible);
 }
 
 /** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */
