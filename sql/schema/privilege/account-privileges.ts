@@ -91,11 +91,7 @@ export const accountStatementPrivileges = {
     ...secondPasswordPrivileges(statement.users),
   ],
   'drop-user': ({ accounts }) => accountChangePrivileges(accounts, 'DELETE'),
-  'rename-user': ({ renames }) =>
-    accountChangePrivileges(
-      renames.map(({ from }) => from),
-      'UPDATE',
-    ),
+  'rename-user': ({ renames }) => renames.flatMap(({ from }) => accountChangePrivileges([from], 'UPDATE')),
   'create-role': () => [{ kind: 'global', anyOf: ['CREATE USER', 'CREATE ROLE'] }],
   'drop-role': dropRolePrivileges,
   'set-password': (statement) => {

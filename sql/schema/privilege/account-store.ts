@@ -3,7 +3,7 @@
  * All accounts are cached in memory. A version record signals other gateways to reload.
  */
 
-import { groupBy, type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
+import { compareStrings, groupBy, type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { accountsVersionKey } from '../catalog/meta-keys.ts';
 import { changeKeys, type TransactionWriter } from '../catalog/metadata-transaction.ts';
@@ -224,8 +224,8 @@ export class AccountStore {
   }
 
   all(): readonly Account[] {
-    return [...this.#accounts.values()].sort((left, right) =>
-      left.host < right.host ? -1 : left.host > right.host ? 1 : left.user < right.user ? -1 : 1,
+    return [...this.#accounts.values()].sort(
+      (a, b) => compareStrings(a.host, b.host) || compareStrings(a.user, b.user),
     );
   }
 

@@ -178,12 +178,8 @@ export function hasRoutinePrivilege(
 function checkRoutine(need: RoutineRequirement, holder: Principal): void {
   const { database, name, privilege, exempt } = need;
   if (hasRoutinePrivilege(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
-  throw sqlErrors.procAccessDenied(
-    deniedCommandText([privilege]).toLowerCase(),
-    holder.user,
-    holder.host,
-    `${database}.${name}`,
-  );
+  const command = deniedCommandText([privilege]).toLowerCase();
+  throw sqlErrors.procAccessDenied(command, holder.user, holder.host, `${database}.${name}`);
 }
 
 /* ------------------------------------------------------------------ accounts */
@@ -275,12 +271,8 @@ function definerOf(definer: string, invoker: Principal, store: AccountStore): Pr
 
 /** Returns the account's privileges with the roles that a login would activate. */
 function principalFor(account: Account, store: AccountStore): Principal {
-  const granted = account.roles.map(({ role }) => role);
-  const roles = withInherited(
-    store,
-    account.defaultRoles.filter((role) => granted.includes(role)),
-  );
-  const rights = new EffectivePrivileges({ own: [account], roles });
+  const active = account.defaultRoles.filter((name) => account.roles.some(({ role }) => role === name));
+  const rights = new EffectivePrivileges({ own: [account], roles: withInherited(store, active) });
   const { user, host } = account;
   return { rights, user, host, clientHost: host, databasePrivileges: (database) => rights.onDatabase(database) };
 }

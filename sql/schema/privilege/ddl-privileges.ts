@@ -41,11 +41,8 @@ function referencesPrivileges(
 ): readonly PrivilegeRequirement[] {
   const inColumns = columns.flatMap(({ options }) => options.filter((option) => option.kind === 'references'));
   const keys = [...inColumns, ...constraints.filter((constraint) => constraint.kind === 'foreign-key')];
-  return tablePrivileges(
-    keys.map((key) => key.references.table),
-    database,
-    'REFERENCES',
-  ).map((need) => ({ ...need, isNamedInFull: true }));
+  const parents = keys.map((key) => key.references.table);
+  return tablePrivileges(parents, database, 'REFERENCES').map((need) => ({ ...need, isNamedInFull: true }));
 }
 
 /** Returns the privileges for a rename. `source` holds those required on the old name. */

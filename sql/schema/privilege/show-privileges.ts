@@ -94,10 +94,7 @@ export function showStatementPrivileges(
         isOnWhole: true,
       }));
     case 'create view':
-      return [
-        ...tablePrivileges([what.table], database, 'SELECT'),
-        ...tablePrivileges([what.table], database, 'SHOW VIEW'),
-      ];
+      return ['SELECT', 'SHOW VIEW'].flatMap((privilege) => tablePrivileges([what.table], database, privilege));
     case 'table regions':
     case 'table next_row_id':
       return tablePrivileges([what.table], database, 'SELECT');

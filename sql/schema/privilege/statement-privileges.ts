@@ -106,19 +106,13 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   ...accountStatementPrivileges,
   // Maintenance
   'table-maintenance': ({ tables, operation, isLocal }, database) => {
-    if (operation === 'checksum') return tablePrivilegesUnlessTemporary(tables, database, 'SELECT');
-    if (operation === 'assign_to_keycache' || operation === 'preload_keys')
-      return tablePrivilegesUnlessTemporary(tables, database, 'INDEX');
+    const needs = (...privileges: string[]) => tablePrivilegesUnlessTemporary(tables, database, ...privileges);
+    if (operation === 'checksum') return needs('SELECT');
+    if (operation === 'assign_to_keycache' || operation === 'preload_keys') return needs('INDEX');
+    if (operation === 'check') return needs('SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     if (operation === 'optimize' && isLocal)
-      return tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT').map((need) => ({
-        ...need,
-        orGlobally: 'OPTIMIZE_LOCAL_TABLE',
-      }));
-    if (operation !== 'check') return tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT');
-    return tablePrivilegesUnlessTemporary(tables, database, 'SELECT').map((need) => ({
-      ...need,
-      orAnythingOnTable: true,
-    }));
+      return needs('SELECT', 'INSERT').map((need) => ({ ...need, orGlobally: 'OPTIMIZE_LOCAL_TABLE' }));
+    return needs('SELECT', 'INSERT');
   },
   'analyze-table': ({ tables }, database) => tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT'),
   flush: flushPrivileges,
@@ -142,11 +136,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   /** The rest are refused as not supported. */
   other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_REQUIREMENTS),
   // Locks
-  'lock-tables': ({ tables }, database) =>
-    lockPrivileges(
-      tables.map(({ table }) => table),
-      database,
-    ),
+  'lock-tables': ({ tables }, database) => tables.flatMap(({ table }) => lockPrivileges([table], database)),
   'unlock-tables': noPrivileges,
   'placement-policy': requiresGlobal('SUPER'),
   'set-config': requiresGlobal('SUPER'),

@@ -261,8 +261,7 @@ class CollectedColumnEstimates implements ColumnEstimates {
     if (at < 0) return this.#rowsEqual(pattern);
     if (at === 0 || typeof text !== 'string' || this.#type.class !== 'string') return this.#rows * LIKE_SELECTIVITY;
     const start = text.slice(0, at);
-    const [low, high] = [start, start + LAST_CHARACTER].map((value) => valueKey(value, this.#type));
-    if (low === undefined || high === undefined) return this.#rows * LIKE_SELECTIVITY;
+    const [low, high] = [valueKey(start, this.#type), valueKey(start + LAST_CHARACTER, this.#type)];
     return this.#rows * shareBetween(this.#distribution, { key: low, behind: false }, { key: high, behind: true });
   }
 

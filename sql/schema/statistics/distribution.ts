@@ -3,7 +3,7 @@
  * Frequencies are fractions of all rows ("shares"), so a distribution remains usable while its table grows.
  */
 
-import { partitionPoint } from '../../../base/index.ts';
+import { memoized, partitionPoint } from '../../../base/index.ts';
 import { positionBetween } from './value-keys.ts';
 
 export interface FrequentValue {
@@ -37,16 +37,12 @@ const infrequentShareCache = new WeakMap<Distribution, number>();
 
 /** Returns the fraction of rows that have neither NULL nor a frequent value. */
 export function infrequentValuesShare(distribution: Distribution): number {
-  let share = infrequentShareCache.get(distribution);
-  if (share === undefined) {
-    const { frequent, nullShare } = distribution;
-    share = Math.max(
-      0,
-      frequent.reduce((rest, value) => rest - value.share, 1 - nullShare),
-    );
-    infrequentShareCache.set(distribution, share);
-  }
-  return share;
+  return memoized(infrequentShareCache, distribution, computeInfrequentShare);
+}
+
+function computeInfrequentShare({ frequent, nullShare }: Distribution): number {
+  const share = frequent.reduce((rest, value) => rest - value.share, 1 - nullShare);
+  return Math.max(0, share);
 }
 
 /** Returns the average fraction of rows per non-frequent value. */

@@ -9,6 +9,7 @@
 
 import {
   bytesOfPairs,
+  compareStrings,
   type Key,
   type KeyRange,
   type KvPair,
@@ -276,7 +277,7 @@ class KeySpace {
     this.#orderedRanges ??= [
       ...this.#probes,
       ...this.#gaps.map((gap): KeyRangeProbe => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
-    ].sort((left, right) => (left.from < right.from ? -1 : left.from > right.from ? 1 : 0));
+    ].sort((left, right) => compareStrings(left.from, right.from));
     let passed = 0;
     for (const { from, to, rows } of this.#orderedRanges) {
       if (passed + rows >= n) return interpolateKey(from, to, rows === 0 ? 0 : (n - passed) / rows);

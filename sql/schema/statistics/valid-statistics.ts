@@ -4,7 +4,7 @@
  * one, so that the rest, in particular the users' histograms, stays usable until the table is analyzed again.
  */
 
-import type { CollectedTable } from './collected-table.ts';
+import type { CollectedTable, IndexStatistics } from './collected-table.ts';
 import type { Distribution } from './distribution.ts';
 import type { TableRowCount } from './table-count.ts';
 
@@ -16,6 +16,8 @@ export interface Validated<T> {
 
 /** No table has more rows, and no row has more bytes. */
 const MAX_STATISTIC_VALUE = 2 ** 50;
+
+type IndexSummary = Pick<IndexStatistics, 'distinct' | 'entryBytes'>;
 
 class Validator {
   wasRepaired = false;
@@ -33,6 +35,11 @@ class Validator {
 
   validFraction(figure: unknown): number {
     return this.validNumber(figure, 0, 1);
+  }
+
+  index(index: IndexSummary, rows: number): IndexSummary {
+    const distinct = index.distinct.map((count) => this.validNumber(count, rows));
+    return { distinct, entryBytes: this.validNumber(index.entryBytes, 0) };
   }
 
   distribution({ distinct, nullShare, frequent, bounds, spread }: Distribution): Distribution {
@@ -53,10 +60,7 @@ export function validateTableStatistics(table: CollectedTable): Validated<Collec
   const columns = [...table.columns].map(
     ([id, column]) => [id, { ...column, distribution: check.distribution(column.distribution) }] as const,
   );
-  const indexes = [...table.indexes].map(([id, index]) => {
-    const distinct = index.distinct.map((count) => check.validNumber(count, rows));
-    return [id, { ...index, distinct, entryBytes: check.validNumber(index.entryBytes, 0) }] as const;
-  });
+  const indexes = [...table.indexes].map(([id, index]) => [id, { ...index, ...check.index(index, rows) }] as const);
   const value: CollectedTable = {
     rows,
     sampledRows,
@@ -79,10 +83,7 @@ export function validateCount(count: TableRowCount): Validated<TableRowCount> {
   if (summary !== undefined) {
     const sampledRows = check.rows(summary.sampledRows, 0);
     const rows = check.rows(summary.rows, sampledRows);
-    const indexes = Object.entries(summary.indexes).map(([id, { distinct, entryBytes }]) => [
-      id,
-      { distinct: distinct.map((one) => check.validNumber(one, rows)), entryBytes: check.validNumber(entryBytes, 0) },
-    ]);
+    const indexes = Object.entries(summary.indexes).map(([id, index]) => [id, check.index(index, rows)]);
     const rowBytes = check.validNumber(summary.rowBytes, 0);
     summary = { ...summary, rows, sampledRows, rowBytes, indexes: Object.fromEntries(indexes) };
   }
