@@ -223,54 +223,32 @@ function backupResultSelectList({ target, bytes, ts, startedMs, finishedMs }: Ba
   });
 }
 
-function showBackupsSelectList(record: BackupRecord): string {
+function showBackupsSelectList(record: Partial<BackupRecord>): string {
+  const { target = '', state = 'Completed', progress = 0, startedMs = 0, connectionId = 0, message = '' } = record;
   return selectListSql({
-    Destination: literal(record.target),
-    State: literal(record.state),
-    Progress: (record.progress * 100).toFixed(2),
-    Queue_time: time(record.startedMs),
-    Execution_time: time(record.startedMs),
+    Destination: literal(target),
+    State: literal(state),
+    Progress: (progress * 100).toFixed(2),
+    Queue_time: time(startedMs),
+    Execution_time: time(startedMs),
     Finish_time: time(record.finishedMs),
-    Connection: String(record.connectionId),
-    Message: literal(record.message),
+    Connection: String(connectionId),
+    Message: literal(message),
   });
 }
 
-function logStatusSelectList(status: LogBackupStatus, skewMs: number): string {
+function logStatusSelectList(status: Partial<LogBackupStatus>, skewMs: number): string {
   return selectListSql({
-    Destination: literal(status.target),
-    State: literal(status.state),
-    File: literal(status.file),
-    Position: String(status.position),
-    Shipped_until: time(status.reachedMs - skewMs),
-    Lag_seconds: String(status.lagSeconds),
-    Lag_bytes: String(status.behindBytes),
-    Message: literal(status.message),
+    Destination: literal(status.target ?? ''),
+    State: literal(status.state ?? 'shipping'),
+    File: literal(status.file ?? ''),
+    Position: String(status.position ?? 0),
+    Shipped_until: time((status.reachedMs ?? 0) - skewMs),
+    Lag_seconds: String(status.lagSeconds ?? 0),
+    Lag_bytes: String(status.behindBytes ?? 0),
+    Message: literal(status.message ?? ''),
   });
 }
-
-const EMPTY_BACKUP_RECORD: BackupRecord = {
-  kind: 'backup',
-  target: '',
-  state: 'Completed',
-  progress: 0,
-  bytes: 0,
-  ts: 0n,
-  startedMs: 0,
-  finishedMs: 0,
-  connectionId: 0,
-  message: '',
-};
-const EMPTY_LOG_BACKUP_STATUS: LogBackupStatus = {
-  target: '',
-  state: 'shipping',
-  file: '',
-  position: 0,
-  reachedMs: 0,
-  lagSeconds: 0,
-  behindBytes: 0,
-  message: '',
-};
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
 export async function showBackups(
@@ -288,7 +266,7 @@ export async function showBackups(
     rows = backups.records.filter((record) => record.kind === wanted).map(showBackupsSelectList);
   }
   // An empty result still needs its columns.
-  const none = `${kind === 'backup logs status' ? logStatusSelectList(EMPTY_LOG_BACKUP_STATUS, 0) : showBackupsSelectList(EMPTY_BACKUP_RECORD)} LIMIT 0`;
+  const none = `${kind === 'backup logs status' ? logStatusSelectList({}, 0) : showBackupsSelectList({ finishedMs: 0 })} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
   return { query: `SELECT * FROM (${text}) AS shown${where}` };
 }

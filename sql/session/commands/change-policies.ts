@@ -4,6 +4,7 @@ import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.
 import { type PlacementPolicyStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { notePlacementIgnored } from '../../execution/ddl/placement-options.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { allTables } from '../../schema/catalog/catalog-snapshot.ts';
 import { type PlacementSettings, settingsText } from '../../schema/catalog/placement-policy.ts';
 import {
   dropPolicy,
@@ -69,11 +70,8 @@ async function applyPolicyChange(
 }
 
 function tablesUsingPolicy(schema: SchemaEdit, policy: string): readonly TableInfo[] {
-  return [...schema.databases().values()].flatMap(({ tables }) =>
-    [...tables.values()].filter((table) =>
-      policiesOf(table).some((name) => name.toLowerCase() === policy.toLowerCase()),
-    ),
-  );
+  const isPolicy = (name: string): boolean => name.toLowerCase() === policy.toLowerCase();
+  return allTables(schema.databases()).filter((table) => policiesOf(table).some(isPolicy));
 }
 
 function isUsed(schema: SchemaEdit, policy: string): boolean {

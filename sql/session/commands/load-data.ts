@@ -25,6 +25,7 @@ import {
   type FunctionCall,
   type LoadData,
   parse,
+  plainColumn,
   quoteQualified,
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
@@ -122,11 +123,10 @@ async function loadParquet(session: Session, statement: Load, destination: LoadD
   await withResource(await openRandomAccess(session, statement), async (file) => {
     const source = await ParquetSource.open(statement.file, file);
     const table = destination.hidden?.info ?? tableOf(session, statement);
-    const { start, end } = statement;
     const columnFor = (name: string): ColumnReference => {
       if (!table.columns.some((column) => column.name.toLowerCase() === name.toLowerCase()))
         throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
-      return { kind: 'column', schema: undefined, table: undefined, name: { name, quoted: true }, start, end };
+      return plainColumn({ name, quoted: true }, statement);
     };
     const columns =
       statement.columns.length === 0 ? source.importedFieldNames(table.columns).map(columnFor) : statement.columns;

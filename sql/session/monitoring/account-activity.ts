@@ -3,6 +3,7 @@
  * statement costs one map lookup and a few additions.
  */
 
+import { memoized } from '../../../base/index.ts';
 import { MAX_TRACKED_ACCOUNTS } from './limits.ts';
 
 export class StatementTotals {
@@ -73,13 +74,8 @@ export class AccountActivities {
   /** `host` is the client's host. */
   of(user: string, host: string): AccountActivity {
     const key = `${user}\0${host}`;
-    let activity = this.#byAccount.get(key);
-    if (activity === undefined) {
-      if (this.#byAccount.size >= MAX_TRACKED_ACCOUNTS) return this.#overflowActivity;
-      activity = new AccountActivity(user, host);
-      this.#byAccount.set(key, activity);
-    }
-    return activity;
+    if (this.#byAccount.size >= MAX_TRACKED_ACCOUNTS) return this.#byAccount.get(key) ?? this.#overflowActivity;
+    return memoized(this.#byAccount, key, () => new AccountActivity(user, host));
   }
 
   /** Returns the accounts that have connected. */

@@ -3,7 +3,7 @@
  * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
  */
 
-import { type Clock, detachString, LruCache } from '../../../base/index.ts';
+import { type Clock, detachString, LruCache, memoized } from '../../../base/index.ts';
 import { digestText, mentionsPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
@@ -129,9 +129,7 @@ export class StatementSummaries {
       this.#byHash.clear();
       this.#cachedHashCount = 1;
     }
-    const hashes = this.#byHash.get(schema);
-    if (hashes === undefined) this.#byHash.set(schema, new Map([[hash, summary]]));
-    else hashes.set(hash, summary);
+    memoized(this.#byHash, schema, () => new Map<number, StatementSummary>()).set(hash, summary);
     return summary;
   }
 

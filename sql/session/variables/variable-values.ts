@@ -10,13 +10,8 @@ import {
 } from '../../../engine/index.ts';
 import type { VariableDefinition } from './variable-definition.ts';
 
-/** Formats a value for an error message. */
-function valueForErrorMessage(value: Datum): string {
-  return value === null ? 'NULL' : value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
-}
-
 function wrongValue(definition: VariableDefinition, value: Datum): Error {
-  return sqlErrors.wrongValueForVariable(definition.name, valueForErrorMessage(value));
+  return sqlErrors.wrongValueForVariable(definition.name, String(value ?? 'NULL'));
 }
 
 /**
@@ -88,14 +83,9 @@ function convertSet(definition: VariableDefinition, value: Datum): Datum {
 
 function convertEnum(definition: VariableDefinition, value: Datum): Datum {
   const { members } = definition;
-  if (typeof value === 'number') {
-    const member = members[value];
-    if (member === undefined) throw wrongValue(definition, value);
-    return member;
-  }
-  if (typeof value !== 'string') throw wrongValue(definition, value);
-  if (members.length === 0) return value;
-  const member = members.find((known) => known.toUpperCase() === value.toUpperCase());
+  if (typeof value === 'string' && members.length === 0) return value;
+  const word = typeof value === 'string' ? value.toUpperCase() : undefined;
+  const member = typeof value === 'number' ? members[value] : members.find((known) => known.toUpperCase() === word);
   if (member === undefined) throw wrongValue(definition, value);
   return member;
 }

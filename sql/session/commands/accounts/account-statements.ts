@@ -24,7 +24,7 @@ import type {
 } from '../../../../parser/index.ts';
 import { changeKeys } from '../../../schema/catalog/metadata-transaction.ts';
 import { withOptions } from '../../../schema/privilege/account-options.ts';
-import { type Account, accountName, newAccount, splitAccountName } from '../../../schema/privilege/account-store.ts';
+import { type Account, accountName, newAccount } from '../../../schema/privilege/account-store.ts';
 import {
   addGrant,
   checkGrantable,
@@ -177,8 +177,7 @@ function quotedName(session: Session, name: AccountName): string {
 }
 
 function pendingAccount(session: Session, changes: Changes, key: string): Account | undefined {
-  if (changes.has(key)) return changes.get(key);
-  return session.server.accounts.get(...splitAccountName(key));
+  return changes.has(key) ? changes.get(key) : session.server.accounts.getByName(key);
 }
 
 /**
@@ -188,8 +187,7 @@ function pendingAccount(session: Session, changes: Changes, key: string): Accoun
 function skippedAccounts(session: Session, statement: AccountChange, conditional: boolean): readonly AccountName[] {
   const operation = operationOf(statement);
   const creates = operation.startsWith('CREATE');
-  const exists = (name: AccountName) =>
-    session.server.accounts.get(...splitAccountName(keyOfAccount(session, name))) !== undefined;
+  const exists = (name: AccountName) => session.server.accounts.getByName(keyOfAccount(session, name)) !== undefined;
   const skipped = targetAccounts(statement).filter((name) => exists(name) === creates);
   const quoted = skipped.map((name) => quotedName(session, name));
   if (skipped.length > 0 && !conditional) throw sqlErrors.cannotUser(operation, quoted.join(','));

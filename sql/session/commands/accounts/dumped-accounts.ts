@@ -3,6 +3,7 @@
 import { tryOr } from '../../../../base/index.ts';
 import { quoteIdentifier, quoteString } from '../../../../parser/index.ts';
 import { accountName } from '../../../schema/privilege/account-store.ts';
+import { isInternalAccount } from '../../replication/selection/selection.ts';
 
 /** The values of a row by lower-case column name. NULL is undefined. */
 export type DumpedRow = ReadonlyMap<string, Buffer | undefined>;
@@ -39,7 +40,6 @@ const RESOURCE_LIMIT_COLUMNS = {
 };
 const PRIVILEGE_NAME_PATTERN = /^(\w+|(create|show) view|(alter|show create) routine)$/i;
 const MARIADB_SSL_TYPES = ['', 'ANY', 'X509', 'SPECIFIED'];
-const INTERNAL_ACCOUNT = /^(mysql\.(sys|session|infoschema)|mariadb\.sys)@localhost$/;
 
 interface UserAttributes {
   readonly metadata?: unknown;
@@ -127,16 +127,14 @@ function parseJsonObject(json: string): object {
 
 function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
   const { key, sql } = accountOf(row);
-  if (INTERNAL_ACCOUNT.test(key)) return [];
+  if (isInternalAccount(key)) return [];
   const attributes: UserAttributes = parseJsonObject(text(row, 'user_attributes'));
   if (attributes.Restrictions !== undefined || attributes.multi_factor_authentication !== undefined) {
     const loss = 'it has partial revokes or several authentication factors, which Shoal could not enforce';
     return [{ account: key, needs: [], sql: undefined, loss }];
   }
   // MySQL 5.6 and MariaDB before 10.4 have the hash in the column Password.
-  const hash = (text(row, 'authentication_string') ? row.get('authentication_string') : row.get('password'))?.toString(
-    'hex',
-  );
+  const hash = row.get('authentication_string')?.toString('hex') || row.get('password')?.toString('hex');
   const clauses = [
     `CREATE USER ${sql} IDENTIFIED WITH ${quoteString(text(row, 'plugin') || 'mysql_native_password')}`,
     hash ? `AS 0x${hash}` : '',
@@ -148,11 +146,10 @@ function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
     attributes.metadata === undefined ? '' : `ATTRIBUTE ${quoteString(JSON.stringify(attributes.metadata))}`,
   ];
   const loss = attributes.additional_password === undefined ? undefined : 'its secondary password was not loaded';
-  const role = new Map([...row, ['role', row.get('default_role')]]);
   return [
     { account: key, provides: key, needs: [], sql: clauses.join(' '), loss },
     ...grant(row, privilegesFromFlagColumns(row), '*.*'),
-    ...(text(row, 'default_role') === '' ? [] : defaultRole(accountOf(row), accountOf(role, 'role', ''))),
+    ...(text(row, 'default_role') === '' ? [] : defaultRole(accountOf(row), accountOf(row, 'default_role', ''))),
   ];
 }
 

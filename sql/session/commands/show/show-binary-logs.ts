@@ -42,13 +42,13 @@ const EVENT_COLUMNS = [
   textColumn('Info', 65_535),
 ];
 
-function replicaColumns([server, source, uuid]: readonly [string, string, string]): readonly ResultColumn[] {
+function replicaColumns(server: string, source: string, uuid: string): readonly ResultColumn[] {
   return [smallNumber(server), text('Host', 255), smallNumber('Port'), smallNumber(source), text(uuid, 36)];
 }
 
 const COLUMNS = {
-  replicas: replicaColumns(['Server_Id', 'Source_Id', 'Replica_UUID']),
-  'slave hosts': replicaColumns(['Server_id', 'Master_id', 'Slave_UUID']),
+  replicas: replicaColumns('Server_Id', 'Source_Id', 'Replica_UUID'),
+  'slave hosts': replicaColumns('Server_id', 'Master_id', 'Slave_UUID'),
 } as const;
 
 export async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts'): Promise<CommandResult> {
@@ -61,10 +61,7 @@ export async function showReplicas(session: Session, kind: 'replicas' | 'slave h
 
 export async function showBinlogStatus(session: Session): Promise<CommandResult> {
   const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
-  const rows =
-    status === undefined || status.file === ''
-      ? []
-      : [[status.file, status.position, '', '', status.executed.toString()]];
+  const rows = status?.file ? [[status.file, status.position, '', '', status.executed.toString()]] : [];
   return { columns: STATUS_COLUMNS, rows };
 }
 

@@ -72,9 +72,8 @@ export function showCreate(session: Session, what: ShowTarget): ValueOrPromise<C
     case 'create event':
       return showProgram(session, 'event', what.name);
     case 'engine':
-      return what.about === 'status' && what.engine.toLowerCase() === 'innodb'
-        ? showEngineStatus(session)
-        : showWithoutQuery(session, what);
+      if (what.about === 'status' && what.engine.toLowerCase() === 'innodb') return showEngineStatus(session);
+      return showWithoutQuery(session, what);
     default:
       return showWithoutQuery(session, what);
   }

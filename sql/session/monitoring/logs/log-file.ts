@@ -125,6 +125,10 @@ export class LogFile {
       .sort((left, right) => left - right);
   }
 
+  async #rotatedPaths(path: string): Promise<string[]> {
+    return (await this.#rotatedFileNumbers(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`);
+  }
+
   /** Implements FLUSH LOGS, for use after the file has been moved by an external tool. */
   async reopen(): Promise<void> {
     await this.flush();
@@ -135,8 +139,7 @@ export class LogFile {
   async clear(): Promise<void> {
     await this.reopen();
     const path = this.#options.path();
-    for (const number of await this.#rotatedFileNumbers(path).catch(recoverWith(() => [])))
-      await this.#disk.remove(`${path}.${number}`);
+    for (const rotated of await this.#rotatedPaths(path)) await this.#disk.remove(rotated);
     if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
   }
 
@@ -144,10 +147,7 @@ export class LogFile {
   async lines(maxBytes: number): Promise<string[]> {
     await this.flush();
     const path = this.#options.path();
-    const paths = [
-      path,
-      ...(await this.#rotatedFileNumbers(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`),
-    ];
+    const paths = [path, ...(await this.#rotatedPaths(path))];
     const pieces: string[][] = [];
     let left = maxBytes;
     for (const each of paths) {

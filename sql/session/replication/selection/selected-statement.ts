@@ -65,10 +65,8 @@ class StatementTrimmer {
       case 'drop-database':
         return this.#mayDrop(statement.name.name);
       case 'create-table':
-        return (
-          this.#isSelected(statement.table) &&
-          this.#areAllSelected(statement.table, foreignKeyParents(statement.table, statement.constraints))
-        );
+        if (!this.#isSelected(statement.table)) return false;
+        return this.#areAllSelected(statement.table, foreignKeyParents(statement.table, statement.constraints));
       case 'create-table-like':
         return this.#isSelected(statement.table) && this.#areAllSelected(statement.table, [statement.like]);
       case 'alter-table':
@@ -100,10 +98,7 @@ class StatementTrimmer {
       }
       case 'alter-program': {
         const { name, changes } = statement;
-        return this.#areAllSelected(
-          name,
-          'renameTo' in changes && changes.renameTo !== undefined ? [changes.renameTo] : [],
-        );
+        return this.#areAllSelected(name, 'renameTo' in changes ? [changes.renameTo ?? name] : []);
       }
       case 'drop-program':
         return this.#isSelected(statement.name);
@@ -118,10 +113,10 @@ class StatementTrimmer {
     switch (statement.kind) {
       case 'create-user':
         editor.retainItems(statement.defaultRoles, (role) => this.#isSelected(role), { keywords: 2, text: ' ' });
-        return editor.retainItems(statement.users, ({ account }) => this.#isSelected(account));
+        return this.#keepSelectedUsers(statement.users);
       case 'alter-user':
         this.#removeUnselectedRoles(statement.defaultRoles);
-        return editor.retainItems(statement.users, ({ account }) => this.#isSelected(account));
+        return this.#keepSelectedUsers(statement.users);
       case 'set-default-role':
         this.#removeUnselectedRoles(statement.roles);
         return this.#keepSelectedItems(statement.accounts);
@@ -137,10 +132,7 @@ class StatementTrimmer {
       case 'set-password':
         return this.#isSelected(statement.account ?? { kind: 'current-user' });
       case 'grant':
-        return (
-          this.#isLevelSelected(statement.on) &&
-          editor.retainItems(statement.to, ({ account }) => this.#isSelected(account))
-        );
+        return this.#isLevelSelected(statement.on) && this.#keepSelectedUsers(statement.to);
       case 'revoke':
         return (
           (statement.on === undefined || this.#isLevelSelected(statement.on)) && this.#keepSelectedItems(statement.from)
@@ -182,6 +174,10 @@ class StatementTrimmer {
 
   #keepSelectedItems(list: readonly (TableName | AccountName)[]): boolean {
     return this.#editor.retainItems(list, (item) => this.#isSelected(item));
+  }
+
+  #keepSelectedUsers(users: readonly { readonly account: AccountName }[]): boolean {
+    return this.#editor.retainItems(users, ({ account }) => this.#isSelected(account));
   }
 
   #removeUnselectedRoles(roles: RoleSelection | undefined): void {
