@@ -11,6 +11,7 @@ import { crc32 } from 'node:zlib';
 import { copyBytes, type Key, type KvPair, keyFromBytes, partitionPoint, viewOf } from '../base/index.ts';
 import type { PackedRows } from '../engine/index.ts';
 import type { BaseBackupBlocks, FileIndex, IndexedBlock } from './block-index.ts';
+import { checksumText } from './layout.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
 
 const MAGIC = Buffer.from('SHOALKV1');
@@ -181,7 +182,12 @@ export class BlockWriter {
     this.#usedBytes = HEADER_BYTES + END_BLOCK_BYTES;
     await this.#flush(BLOCK_KIND.end);
     await this.#writer.commit();
-    return { bytes: this.#writtenBytes, pairs: this.#pairCount, checksum: hex(this.#checksum), blocks: this.#blocks };
+    return {
+      bytes: this.#writtenBytes,
+      pairs: this.#pairCount,
+      checksum: checksumText(this.#checksum),
+      blocks: this.#blocks,
+    };
   }
 }
 
@@ -200,24 +206,16 @@ function firstRowAtOrAfterKey(rows: PackedRows, from: number, cut: Buffer): numb
  * whole blocks were deleted.
  */
 function rowCrossesBlockBoundary(rows: PackedRows, row: number, base: BaseBackupBlocks): boolean {
-  let isPassed = false;
-  for (
-    ;
-    base.nextBoundary !== undefined && isRowAtOrAfterKey(rows, row, base.nextBoundary.bytes);
-    base.advanceBoundary()
-  )
-    isPassed = true;
-  return isPassed;
+  const first = base.nextBoundary;
+  while (base.nextBoundary !== undefined && isRowAtOrAfterKey(rows, row, base.nextBoundary.bytes))
+    base.advanceBoundary();
+  return base.nextBoundary !== first;
 }
 
 function keyCrossesBlockBoundary(key: Key, base: BaseBackupBlocks): boolean {
   let isPassed = false;
   for (; base.nextBoundary !== undefined && key >= base.nextBoundary.key; base.advanceBoundary()) isPassed = true;
   return isPassed;
-}
-
-function hex(checksum: number): string {
-  return checksum.toString(16).padStart(8, '0');
 }
 
 /** Reads the blocks of a data file and verifies their checksums. `name` is used in error messages. */
@@ -292,7 +290,7 @@ export class BlockReader {
 
   /** Valid after `next` has returned undefined. */
   get summary(): FileSummary {
-    return { bytes: this.#reader.bytes, pairs: this.#pairCount, checksum: hex(this.#checksum) };
+    return { bytes: this.#reader.bytes, pairs: this.#pairCount, checksum: checksumText(this.#checksum) };
   }
 }
 

@@ -6,10 +6,11 @@
  * of the blocks. An unchanged block is not written again: the index points into the earlier backup's file.
  */
 
-import { type Key, keyFromBytes } from '../base/index.ts';
+import { type Key, memoized } from '../base/index.ts';
 import type { FileSummary } from './block-file.ts';
 import { encodeRecord, FORMAT, folderOf, type Manifest, readRecord } from './layout.ts';
-import { BackupError, type BackupTarget } from './target.ts';
+import { keyFromHex } from './plan.ts';
+import { type BackupTarget, ignoreBackupError } from './target.ts';
 
 export interface IndexedBlock {
   /** The first key of the block, in hexadecimal. */
@@ -42,8 +43,7 @@ const indexFileName = (file: string): string => file.replace(/\.data$/, '.index'
 export async function writeIndex(target: BackupTarget, file: string, { blocks, ...summary }: FileIndex): Promise<void> {
   const numbers = new Map<string, number>();
   const stored = blocks.map((block): StoredBlock => {
-    const number = numbers.get(block.file) ?? numbers.size;
-    numbers.set(block.file, number);
+    const number = memoized(numbers, block.file, () => numbers.size);
     return [block.key, block.digest, number, block.at, block.bytes, block.checksum];
   });
   const index: StoredIndex = { format: FORMAT, ...summary, files: [...numbers.keys()], blocks: stored };
@@ -54,14 +54,10 @@ export async function writeIndex(target: BackupTarget, file: string, { blocks, .
 export async function readIndex(target: BackupTarget, file: string): Promise<FileIndex | undefined> {
   const stored = await readRecord<StoredIndex>(target, indexFileName(file));
   if (stored === undefined) return undefined;
-  const { files, blocks, bytes, pairs, checksum } = stored;
-  return {
-    ...{ bytes, pairs, checksum },
-    blocks: blocks.map(([key, digest, number, at, length, crc]) => ({
-      ...{ key, digest, at, file: files[number] ?? '' },
-      ...{ bytes: length, checksum: crc },
-    })),
-  };
+  const blocks = stored.blocks.map(([key, digest, number, at, bytes, checksum]) => {
+    return { key, digest, at, file: stored.files[number] ?? '', bytes, checksum };
+  });
+  return { bytes: stored.bytes, pairs: stored.pairs, checksum: stored.checksum, blocks };
 }
 
 /** A cursor over the blocks of the base backup in a key range, in key order. */
@@ -72,10 +68,7 @@ export class BaseBackupBlocks {
 
   constructor(blocks: readonly IndexedBlock[]) {
     this.#blocks = new Map(blocks.map((block) => [block.key, block]));
-    this.#boundaries = blocks.map(({ key }) => {
-      const bytes = Buffer.from(key, 'hex');
-      return { bytes, key: keyFromBytes(bytes) };
-    });
+    this.#boundaries = blocks.map(({ key }) => ({ bytes: Buffer.from(key, 'hex'), key: keyFromHex(key) }));
   }
 
   /** The next block boundary: the first key of the next block of the base. */
@@ -104,11 +97,8 @@ export async function readBaseBackupBlocks(
   const blocks: IndexedBlock[] = [];
   for (const file of base.files) {
     if ((file.end !== '' && file.end <= start) || (end !== '' && file.start >= end)) continue;
-    const index = await readIndex(target, `${folderOf(base)}/${file.file}`).catch((error: unknown) => {
-      // If the index is unreadable, all of its blocks are written again.
-      if (error instanceof BackupError) return undefined;
-      throw error;
-    });
+    // If the index is unreadable, all of its blocks are written again.
+    const index = await readIndex(target, `${folderOf(base)}/${file.file}`).catch(ignoreBackupError);
     for (const block of index?.blocks ?? [])
       if (block.key >= start && (end === '' || block.key < end)) blocks.push(block);
   }

@@ -53,14 +53,12 @@ export async function* pairsInKeyRanges(
   }
 }
 
-export type BlockLocationListener = (place: { readonly at: number; readonly checksum: number }) => void;
-
 /** Yields only the blocks stored in the data file `name`, and calls `take` with the offset and checksum of each. */
 export async function* blocksStoredInFile(
   target: BackupTarget,
   name: string,
   { bytes, pairs, checksum }: BackupDataFile,
-  take?: BlockLocationListener,
+  take?: (place: Pick<IndexedBlock, 'at' | 'checksum'>) => void,
 ): AsyncGenerator<Buffer> {
   const shown = `${target.url}/${name}`;
   const reader = await requireFile(target, name);

@@ -38,7 +38,7 @@ const sizeOf = ({ lengths }: AppendableFile): number => lengths.reduce((sum, len
 function segmentReader(
   bytes: number,
   load: (index: number) => Promise<Buffer>,
-  close: () => Promise<void>,
+  close = (): Promise<void> => Promise.resolve(),
 ): TargetReader {
   let cached: { readonly index: number; readonly contents: Buffer } | undefined;
   const read: TargetReader['read'] = async (at, length, into) => {
@@ -213,11 +213,7 @@ export class EncryptedTarget implements BackupTarget {
   async #openAppendableFile(name: string): Promise<TargetReader | undefined> {
     const file = await this.#findAppendableFile(name);
     if (file.lengths.length === 0) return undefined;
-    return segmentReader(
-      sizeOf(file),
-      (index) => this.#readSegment(file, index),
-      () => Promise.resolve(),
-    );
+    return segmentReader(sizeOf(file), (index) => this.#readSegment(file, index));
   }
 
   async remove(name: string): Promise<void> {

@@ -96,10 +96,14 @@ export function folderOf({ ts, base, scope }: Pick<BackupPlan, 'ts' | 'base' | '
 export const planName = (folder: string): string => `${folder}/plan.json`;
 export const manifestName = (folder: string): string => `${folder}/manifest.json`;
 
+export function checksumText(checksum: number): string {
+  return checksum.toString(16).padStart(8, '0');
+}
+
 /** Encodes a metadata file. Indentation is for files that people may read. */
 export function encodeRecord(record: object, indent = 1): Buffer {
   const text = JSON.stringify(record, undefined, indent);
-  return Buffer.from(`${text}\n${crc32(text).toString(16).padStart(8, '0')}\n`);
+  return Buffer.from(`${text}\n${checksumText(crc32(text))}\n`);
 }
 
 /** Throws BackupError if the file is corrupt or has a format version other than FORMAT and `otherFormats`. */

@@ -1,7 +1,6 @@
 /** Reads the events of a backed-up binlog, from the position of a snapshot backup up to the recovery point. */
 
 import {
-  DamagedLog,
   EVENT_LENGTH_OFFSET,
   gtidText,
   isGtidEvent,
@@ -14,9 +13,9 @@ import {
 import type { RestoreOptions } from '../sql/index.ts';
 import { requireFile } from './copied-file.ts';
 import type { BackupLogPosition } from './layout.ts';
-import { eventsOf, filesBetween } from './log-events.ts';
+import { describeDamage, eventsOf, filesBetween } from './log-events.ts';
 import { logFolder, type UploadProgress } from './shipped-log.ts';
-import { BackupError, type BackupTarget } from './target.ts';
+import type { BackupTarget } from './target.ts';
 
 export type RestorePoint = NonNullable<RestoreOptions['until']>;
 
@@ -85,9 +84,7 @@ export class LogCursor {
           }
         }
       } catch (error) {
-        throw error instanceof DamagedLog
-          ? new BackupError(`${shown} is damaged, ${error.message}: use another backup`)
-          : error;
+        throw describeDamage(error, shown);
       } finally {
         await reader.close();
       }

@@ -49,3 +49,9 @@ export function filesBetween(first: string, last: string): readonly string[] {
     names.push(`${log}.${String(number).padStart(digits.length, '0')}`);
   return names;
 }
+
+/** Converts DamagedLog to a BackupError that names the file. Other errors are returned unchanged. */
+export function describeDamage(error: unknown, name: string): unknown {
+  if (!(error instanceof DamagedLog)) return error;
+  return new BackupError(`${name} is damaged, ${error.message}: use another backup`);
+}

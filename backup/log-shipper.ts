@@ -90,13 +90,8 @@ class LogUpload {
 
   private constructor(
     options: LogShipperOptions,
-    {
-      order,
-      target,
-      start,
-      uploadedPosition: place,
-      reachedMs,
-    }: Pick<LogUpload, 'order' | 'target' | 'start' | 'uploadedPosition' | 'reachedMs'>,
+    { order, target, start, reachedMs }: Pick<LogUpload, 'order' | 'target' | 'start' | 'reachedMs'>,
+    place: LogPosition,
     { all, end }: SettingsFile,
   ) {
     this.#options = options;
@@ -135,14 +130,12 @@ class LogUpload {
     const shipped = await readUploadProgress(target, start);
     const settings = await readSettings(target, start);
     const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
-    if (shipped !== undefined && names.has(shipped.file))
-      return new LogUpload(options, { ...parts, uploadedPosition: shipped }, settings);
+    if (shipped !== undefined && names.has(shipped.file)) return new LogUpload(options, parts, shipped, settings);
     // Upload whole files, starting early enough to include the position of the newest whole backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
     const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
     const [first = file] = [newest?.log?.file ?? file, file].sort();
-    const place = { file: first, position: MAGIC.length };
-    return new LogUpload(options, { ...parts, uploadedPosition: place }, settings);
+    return new LogUpload(options, parts, { file: first, position: MAGIC.length }, settings);
   }
 
   get uploadedPosition(): LogPosition {

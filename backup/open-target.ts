@@ -26,11 +26,9 @@ async function openUnencrypted(env: Env, url: string): Promise<BackupTarget> {
  */
 export function refuseForeignEndpoint(env: Env, url: string, isStored: boolean): void {
   if (!isS3(url)) return;
-  const { credentials, endpoint, shown } = s3LocationOf(
-    isStored ? withoutTemporaryCredentials(url) : url,
-    env.host.variables,
-  );
-  if (credentials !== undefined || endpoint === s3LocationOf(shown, env.host.variables).endpoint) return;
+  const { variables } = env.host;
+  const { credentials, endpoint, shown } = s3LocationOf(isStored ? withoutTemporaryCredentials(url) : url, variables);
+  if (credentials !== undefined || endpoint === s3LocationOf(shown, variables).endpoint) return;
   const remedy = 'add a permanent access-key and secret-access-key to the URL, or use an account with SUPER';
   throw new BackupError(`${shown}: the server uses its own credentials only with its own endpoint: ${remedy}`);
 }

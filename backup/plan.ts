@@ -11,9 +11,12 @@ export function hexOf(key: Key | undefined): string {
   return key === undefined ? '' : keyToBytes(key).toString('hex');
 }
 
+export function keyFromHex(hex: string): Key {
+  return keyFromBytes(Buffer.from(hex, 'hex'));
+}
+
 export function rangeOf({ start, end }: PlannedRange): KeyRange {
-  const [from, to] = [start, end].map((hex) => keyFromBytes(Buffer.from(hex, 'hex')));
-  return end === '' ? { start: from as Key } : { start: from as Key, end: to };
+  return end === '' ? { start: keyFromHex(start) } : { start: keyFromHex(start), end: keyFromHex(end) };
 }
 
 /** Returns the parts of `range` that are outside `other`. */

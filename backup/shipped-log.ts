@@ -4,9 +4,10 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Key, type KvPair, keyFromBytes, keyToBytes } from '../base/index.ts';
+import type { KvPair } from '../base/index.ts';
 import type { SkewedPeriod } from '../sql/index.ts';
-import { encodeRecord, FORMAT, readRecord } from './layout.ts';
+import { checksumText, encodeRecord, FORMAT, readRecord } from './layout.ts';
+import { hexOf, keyFromHex } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 /** The binlog is in the target up to this position, which includes every transaction committed until `reachedMs`. */
@@ -53,24 +54,16 @@ export function writeUploadProgress(
 
 /** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
 function encodeSettings({ atMs, pairs }: SettingsSnapshot): Buffer {
-  const text = JSON.stringify([
-    atMs,
-    pairs.map(({ key, value }) => [keyToBytes(key).toString('hex'), Buffer.from(value).toString('base64')]),
-  ]);
-  return Buffer.from(`${crc32(text).toString(16).padStart(8, '0')} ${text}\n`);
+  const encoded = pairs.map(({ key, value }) => [hexOf(key), Buffer.from(value).toString('base64')]);
+  const text = JSON.stringify([atMs, encoded]);
+  return Buffer.from(`${checksumText(crc32(text))} ${text}\n`);
 }
 
 function decodeSettings(line: string): SettingsSnapshot | undefined {
   const text = line.slice(9);
   if (Number.parseInt(line.slice(0, 8), 16) !== crc32(text)) return undefined;
   const [atMs, pairs] = JSON.parse(text) as [number, [string, string][]];
-  return {
-    atMs,
-    pairs: pairs.map(([key, value]) => ({
-      key: keyFromBytes(Buffer.from(key, 'hex')) as Key,
-      value: Buffer.from(value, 'base64'),
-    })),
-  };
+  return { atMs, pairs: pairs.map(([key, value]) => ({ key: keyFromHex(key), value: Buffer.from(value, 'base64') })) };
 }
 
 export interface SettingsFile {

@@ -16,6 +16,7 @@ import {
   Task,
   type Timers,
   type Ts,
+  withResource,
 } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
@@ -50,7 +51,7 @@ import {
 import { secretRange } from './log-record.ts';
 import { planRanges, rangeOf, rangesWithin, rangesWithout } from './plan.ts';
 import { isSameScope, type Scope, scopeText } from './scope.ts';
-import { BackupError, type BackupTarget } from './target.ts';
+import { BackupError, type BackupTarget, ignoreBackupError } from './target.ts';
 import { type JobControl, WorkerPool } from './worker-pool.ts';
 
 /** Prevents garbage collection of the versions that a snapshot reads. */
@@ -268,17 +269,12 @@ class SnapshotBackup {
     const name = this.#nameOf(range);
     const reader = await this.#job.target.open(name);
     if (reader === undefined) return undefined;
-    try {
+    return withResource(reader, async () => {
       const blocks = new BlockReader(reader, name);
       while ((await blocks.next()) !== undefined) await this.#throttle(0);
       const index = await readIndex(this.#job.target, name);
       return index?.checksum === blocks.summary.checksum ? index : undefined;
-    } catch (error) {
-      if (error instanceof BackupError) return undefined;
-      throw error;
-    } finally {
-      await reader.close();
-    }
+    }).catch(ignoreBackupError);
   }
 
   async #write(range: PlannedRange, contents: readonly KeyRange[]): Promise<FileIndex> {

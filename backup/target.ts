@@ -50,3 +50,8 @@ export interface BackupTarget {
    */
   lock(): Promise<{ release(): Promise<void> }>;
 }
+
+/** A handler for `catch` that ignores BackupError, and rethrows any other error. */
+export function ignoreBackupError(error: unknown): undefined {
+  if (!(error instanceof BackupError)) throw error;
+}

@@ -1,6 +1,6 @@
 /** Verifies all checksums in a backup target, for `shoal verify`. It needs no server. */
 
-import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
+import { MAGIC, readEvents } from '../binlog/index.ts';
 import { blocksStoredInFile, indexedBlocks } from './copied-file.ts';
 import {
   type BackupDataFile,
@@ -11,7 +11,7 @@ import {
   readRecord,
   requireMarker,
 } from './layout.ts';
-import { eventsOf, filesBetween } from './log-events.ts';
+import { describeDamage, eventsOf, filesBetween } from './log-events.ts';
 import { logFolder, logsIn, readSettings, readUploadProgress, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -69,8 +69,7 @@ async function verifyLog(target: BackupTarget, start: string): Promise<VerifyRes
         throw new BackupError(`${shown} is truncated at byte ${reader.bytes}: use another backup`);
       for await (const events of eventsOf(reader, MAGIC.length, end, shown)) for (const _ of readEvents(events, 0));
     } catch (error) {
-      if (!(error instanceof DamagedLog)) throw error;
-      throw new BackupError(`${shown} is damaged, ${error.message}: use another backup`);
+      throw describeDamage(error, shown);
     } finally {
       await reader.close();
     }

@@ -86,7 +86,7 @@ export function neededTablesFilter(needed: NeededTables): ApplierFilter {
       return [
         ...preparations.map((text) => ({ text: Buffer.from(text) })),
         ...changes.map(({ text, objects }) => ({
-          text: typeof text === 'string' ? Buffer.from(text) : text,
+          text: Buffer.from(text),
           mayFail: !objects.some((name) => needed.has(name)),
         })),
       ];

@@ -20,10 +20,10 @@ export async function restoreObjects(
   request: ObjectRestoreOptions,
   scratch: ScratchOptions,
 ): Promise<void> {
-  const { target, manifest, log } = restore;
+  const { target, manifest, log, checkInterrupted, warn } = restore;
   const task = new Task(scratch.env, { priority: 'low' });
   const pace = (): Promise<void> | undefined => {
-    restore.checkInterrupted();
+    checkInterrupted();
     return task.yieldIfDue();
   };
   const options: SourceOptions = { ...restore, pace };
@@ -50,12 +50,8 @@ export async function restoreObjects(
     await sql.catalog.changeSchema((edit) => schema.putInto(edit));
     await sql.reload();
     restore.report('replaying the binary log');
-    await applyBackedUpLog(sql, log, {
-      filter: neededTablesFilter(needed),
-      dividesTransactions: true,
-      checkInterrupted: () => restore.checkInterrupted(),
-      warn: restore.warn,
-    });
+    const filter = neededTablesFilter(needed);
+    await applyBackedUpLog(sql, log, { filter, dividesTransactions: true, checkInterrupted, warn });
     restore.report('copying the tables');
     await create(storageSource(storage, options), 'the backup at the requested restore point');
   });

@@ -1,6 +1,14 @@
 /** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
 
-import { appendTo, defined, type Key, type KeyRange, type KvPair, type TableId } from '../../base/index.ts';
+import {
+  appendTo,
+  bytesOfPairs,
+  defined,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type TableId,
+} from '../../base/index.ts';
 import {
   isRecordKey,
   keyRangeTableIds,
@@ -44,7 +52,7 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
       await workers.run(files, options.concurrency, async (file) => {
         for await (const page of pairsInKeyRanges(target, manifest, file, ranges)) {
           await take(page);
-          for (const { key, value } of page) bytes += key.length + value.length;
+          bytes += bytesOfPairs(page);
           options.progress(bytes, done / files.length);
           workers.throwIfFailed();
           await options.pace();

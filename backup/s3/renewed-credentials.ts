@@ -13,7 +13,7 @@ export class RenewedCredentials {
   readonly #env: Pick<Env, 'clock' | 'disk' | 'network'>;
   readonly #location: S3Location;
   #cachedCredentials: FoundCredentials | undefined;
-  #renewAtMs: number;
+  #renewAtMs = Number.POSITIVE_INFINITY;
   #renewal: Promise<S3Credentials> | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'disk' | 'network'>, location: S3Location) {
@@ -21,7 +21,6 @@ export class RenewedCredentials {
     this.#env = env;
     this.#location = location;
     this.#cachedCredentials = credentials && { credentials };
-    this.#renewAtMs = Number.POSITIVE_INFINITY;
   }
 
   /** Returns valid credentials. Rejects with BackupError if there are none. */
@@ -47,10 +46,8 @@ export class RenewedCredentials {
     const given = this.#location.credentials;
     if (given !== undefined && given.sessionToken === undefined) return false;
     if (rejected === given && (await this.#find()) === undefined) return false;
-    const next =
-      this.#cachedCredentials !== undefined && this.#cachedCredentials.credentials !== rejected
-        ? this.#cachedCredentials.credentials
-        : await this.#renew();
+    const cached = this.#cachedCredentials?.credentials;
+    const next = cached !== undefined && cached !== rejected ? cached : await this.#renew();
     return JSON.stringify(next) !== JSON.stringify(rejected);
   }
 

@@ -84,15 +84,8 @@ const HINTS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
 };
 
 function encodedPath(key: string): string {
-  return key
-    .split('/')
-    .map(encodeURIComponent)
-    .join('/')
-    .replace(/[!'()*]/g, hexOf);
-}
-
-function hexOf(character: string): string {
-  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+  const path = key.split('/').map(encodeURIComponent).join('/');
+  return path.replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
 function digestsOf(body: Uint8Array = new Uint8Array(0)): BodyDigests {

@@ -134,11 +134,8 @@ export function amazonUrl(service: 's3' | 'sts', region: string): string {
 export function withoutTemporaryCredentials(url: string): string {
   const [plain = '', query = ''] = url.split(/\?(.*)/s);
   const parameters = [...new URLSearchParams(query)];
-  if (
-    !isS3(url) ||
-    !parameters.some(([name, value]) => normalizeParameterName(name) === 'session-token' && value !== '')
-  )
-    return url;
+  const hasToken = parameters.some(([name, value]) => normalizeParameterName(name) === 'session-token' && value !== '');
+  if (!isS3(url) || !hasToken) return url;
   const kept = new URLSearchParams(
     parameters.filter(([name]) => !CREDENTIAL_PARAMETERS.includes(normalizeParameterName(name))),
   );
