@@ -15,7 +15,7 @@ import {
   type Timers,
   type Ts,
 } from '../base/index.ts';
-import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
+import { SqlError, sqlErrors } from '../engine/index.ts';
 import {
   BINLOG_HISTORY_LOST,
   type BinaryLog,
@@ -41,6 +41,7 @@ import { IncompleteLog } from './files/recover-log.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
+import { EMPTY_STATUS } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
 import { mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
@@ -378,8 +379,6 @@ export class BinlogNode implements BinaryLog {
     return ((await this.#sideLog(request.file)) ?? (await this.#servedLog())).dump(request, client);
   }
 }
-
-const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
 
 async function readBinlogStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
   const record = await storage.getLatest(binlogStartKey);

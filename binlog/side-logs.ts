@@ -38,12 +38,10 @@ class SecondaryLogWriter {
   }
 
   async waitForServedLog(): Promise<ServedLog> {
-    if (this.#servedLog === undefined)
-      await awaitWithTimeout(
-        this.#options.env.timers,
-        CATCH_UP_TIMEOUT_MS,
-        new Promise<void>((resolve) => this.#wakeCallbacks.push(resolve)),
-      );
+    if (this.#servedLog === undefined) {
+      const opened = new Promise<void>((resolve) => this.#wakeCallbacks.push(resolve));
+      await awaitWithTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, opened);
+    }
     if (this.#servedLog === undefined)
       throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);
     return this.#servedLog;
@@ -167,14 +165,9 @@ export class SecondaryBinlogs {
       await node.close();
       if (!this.#writersByName.has(name)) await env.disk.remove(this.#directoryOf(name));
     };
-    this.#pendingReconfiguration = this.#pendingReconfiguration
-      .then(dropped)
-      .catch((error: unknown) =>
-        logger.warn(
-          { err: error },
-          `failed to remove the files of the additional binlog ${name} after it was turned off`,
-        ),
-      );
+    const failed = (err: unknown): void =>
+      logger.warn({ err }, `failed to remove the files of the additional binlog ${name} after it was turned off`);
+    this.#pendingReconfiguration = this.#pendingReconfiguration.then(dropped).catch(failed);
   }
 }
 

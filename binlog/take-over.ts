@@ -4,7 +4,7 @@
  * timestamp, and generates the events after that itself.
  */
 
-import { composeTs, DiskError, physicalMsOf, type Ts, withResource } from '../base/index.ts';
+import { composeTs, DiskError, type Ts, withResource } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -14,7 +14,7 @@ import {
   type LogPosition,
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
-import { readCheckpoint, writeCheckpoint } from './files/checkpoint.ts';
+import { readCheckpoint, secondsOf, writeCheckpoint } from './files/checkpoint.ts';
 import type { LogFilesOptions } from './files/log-files.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
@@ -43,7 +43,7 @@ export interface LocalBinlog extends LogFilesOptions {
 export async function copyLogFromPeer(own: LocalBinlog, others: PeerBinlogNodes['log']): Promise<void> {
   const { disk, directory, storage, start, startTs, settings } = own;
   // Copy up to a second boundary, because later transactions then need no dependency state from these files.
-  const second = Math.floor(physicalMsOf(await storage.currentTs()) / 1000);
+  const second = secondsOf(await storage.currentTs());
   const ts = (composeTs(second * 1000, 0) - 1n) as Ts;
   const files = await others.files(own.name);
   if (files.some(({ name }) => logNumber(name, own.name) === undefined))

@@ -17,17 +17,15 @@ export interface DependencyState {
 const MAX_WRITE_SET_HISTORY = 25_000;
 
 export class Dependencies {
-  #currentCommitSecond = 0;
-  #minLastCommitted = 0;
-  #lastWriterByKey = new Map<string, number>();
+  #currentCommitSecond: number;
+  #minLastCommitted: number;
+  #lastWriterByKey: Map<string, number>;
 
   /** Resumes after transaction `sequence`, or from `state` if it is given. */
   constructor(sequence: number, state: DependencyState | undefined) {
-    this.#minLastCommitted = sequence;
-    if (state === undefined) return;
-    this.#currentCommitSecond = state.second;
-    this.#minLastCommitted = state.barrier;
-    this.#lastWriterByKey = new Map(state.writers);
+    this.#currentCommitSecond = state?.second ?? 0;
+    this.#minLastCommitted = state?.barrier ?? sequence;
+    this.#lastWriterByKey = new Map(state?.writers);
   }
 
   /** Returns the state to store in a checkpoint, or undefined if none is needed. */

@@ -37,7 +37,7 @@ const ROTATE_TAIL_BYTES = 16;
 /** The file offset of the flags of the first event. */
 export const FILE_FLAGS_OFFSET = MAGIC.length + HEADER_BYTES - 2;
 
-export async function fileNumbers(disk: Disk, directory: string): Promise<readonly number[]> {
+export async function fileNumbers({ disk, directory }: LogDirectory): Promise<readonly number[]> {
   const numbers = (await disk.list(directory)).map((name) => logNumber(name)).filter((number) => number !== undefined);
   return numbers.sort((left, right) => left - right);
 }
@@ -53,10 +53,11 @@ export interface FileDamage {
  * missing, shortened or without a header. An older file that `binlog.index` does not name may have been purged.
  */
 export async function listFiles(
-  { disk, directory, logger }: LogDirectory,
+  log: LogDirectory,
   checkpoint: Checkpoint,
 ): Promise<{ readonly files: ListedFile[]; readonly damage: FileDamage | undefined }> {
-  const present = new Set(await fileNumbers(disk, directory));
+  const { disk, directory, logger } = log;
+  const present = new Set(await fileNumbers(log));
   const indexed = await readIndex(disk, directory);
   const files: ListedFile[] = [];
   let damage: FileDamage | undefined;
@@ -65,7 +66,7 @@ export async function listFiles(
     if (!isRequired && !present.has(number)) break;
     try {
       if (!present.has(number)) throw new DamagedLog(`${directory}/${logName(number)} is missing`);
-      files.push(await verifyFileComplete(disk, directory, number, checkpoint));
+      files.push(await verifyFileComplete(log, number, checkpoint));
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
       if (!isRequired) {
@@ -79,19 +80,14 @@ export async function listFiles(
 }
 
 /** Throws DamagedLog unless the file reaches the checkpoint or, if it is an older one, ends with its last event. */
-async function verifyFileComplete(
-  disk: Disk,
-  directory: string,
-  number: number,
-  last: Checkpoint,
-): Promise<ListedFile> {
-  const listed = await readHead(disk, directory, number);
-  const path = `${directory}/${logName(number)}`;
+async function verifyFileComplete(log: LogDirectory, number: number, last: Checkpoint): Promise<ListedFile> {
+  const listed = await readHead(log, number);
+  const path = `${log.directory}/${logName(number)}`;
   if (number === last.file) {
     if (listed.end < last.position) throw new DamagedLog(`${path} has ${listed.end} bytes, but had ${last.position}`);
     return { ...listed, end: last.position };
   }
-  const file = await disk.open(path, { create: false });
+  const file = await log.disk.open(path, { create: false });
   // The rotate event ends with the name of the next file and a checksum.
   const tail = await withResource(file, () =>
     file.read(Math.max(0, listed.end - ROTATE_TAIL_BYTES), ROTATE_TAIL_BYTES),
@@ -102,11 +98,9 @@ async function verifyFileComplete(
 }
 
 /** Removes everything after the checkpoint. `listFiles` must have found no damage. */
-export async function truncateToCheckpoint(
-  { disk, directory }: LogDirectory,
-  { file, position }: Checkpoint,
-): Promise<void> {
-  for (const number of (await fileNumbers(disk, directory)).toReversed()) {
+export async function truncateToCheckpoint(log: LogDirectory, { file, position }: Checkpoint): Promise<void> {
+  const { disk, directory } = log;
+  for (const number of (await fileNumbers(log)).toReversed()) {
     if (number > file) await disk.remove(`${directory}/${logName(number)}`);
   }
   await withResource(await disk.open(`${directory}/${logName(file)}`, { create: false }), async (last) => {
@@ -115,7 +109,7 @@ export async function truncateToCheckpoint(
   });
 }
 
-export async function readHead(disk: Disk, directory: string, number: number): Promise<ListedFile> {
+export async function readHead({ disk, directory }: LogDirectory, number: number): Promise<ListedFile> {
   return withResource(await disk.open(`${directory}/${logName(number)}`, { create: false }), async (file) => {
     const end = await file.size();
     for (let length = HEAD_BYTES; ; length *= 8) {

@@ -35,7 +35,7 @@ import { Dependencies } from './dependencies.ts';
 import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
-import { beginsWithEvent, type LogContents, LogReader } from './log-reader.ts';
+import { isIntactEvent, type LogContents, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
 import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
 import { PositionIndex } from './position-index.ts';
@@ -364,11 +364,7 @@ export class LogFiles {
     this.#tail.beginFile(number);
     this.#tail.put(MAGIC);
     out.clear();
-    formatDescription(out, { seconds, serverId }, serverVersion, {
-      allowsTags,
-      isInUse: true,
-      isFirst: this.#files.length === 0,
-    });
+    formatDescription(out, { seconds, serverId }, serverVersion, { allowsTags, isFirst: this.#files.length === 0 });
     previousGtids(out, { seconds, serverId }, previous);
     this.#appendEvents(out.view);
     this.#sequenceNumber = 0;
@@ -440,14 +436,12 @@ export class LogFiles {
    */
   #firstFileSince(timeMs: number): number {
     const next = this.#files.findIndex((file, i) => i > 0 && file.seconds * 1000 >= timeMs);
-    return next < 0
-      ? this.#lastFile().number
-      : defined(this.#files[next - 1], 'an earlier binlog file must exist').number;
+    return (this.#files[next - 1] ?? this.#lastFile()).number;
   }
 
   async #removeFilesBefore(number: number): Promise<void> {
     const { disk, directory } = this.#options;
-    if (defined(this.#files[0], 'a binlog must have at least one file').number >= number) return;
+    if (this.#firstFile().number >= number) return;
     const wanted = await this.#replicationSlots.firstRetainedFile(number, this.#files, this.#settings);
     const first = Math.min(wanted, ...[...this.#readers].map((reader) => reader.file));
     const gone = this.#files.filter((file) => file.number < first);
@@ -484,21 +478,23 @@ export class LogFiles {
     return this.#gtids.all;
   }
 
+  /** The position after the last complete transaction. */
+  get endCoordinates(): BinlogCoordinates {
+    return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executedGtids };
+  }
+
   get purgedGtids(): GtidSet {
-    return defined(this.#files[0], 'a binlog must have at least one file').previous.union(
-      adoptedGtidsOf(this.#settings),
-    );
+    return this.#firstFile().previous.union(adoptedGtidsOf(this.#settings));
   }
 
   /** Returns the position after all transactions committed up to `ts` and before all later ones. */
   async coordinatesAt(ts: Ts): Promise<BinlogCoordinates> {
-    if (ts >= this.#lastCommitTs)
-      return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executedGtids };
+    if (ts >= this.#lastCommitTs) return this.endCoordinates;
     for (const file of this.#files.toReversed()) {
       const place = await this.#coordinatesInFile(file, ts);
       if (place !== undefined) return place;
     }
-    const [{ number, previous }] = this.#files as [ListedFile];
+    const { number, previous } = this.#firstFile();
     return { file: number, position: MAGIC.length, executed: previous };
   }
 
@@ -536,7 +532,7 @@ export class LogFiles {
     const reader = this.read(file, position);
     try {
       const events = await reader.next();
-      return events === undefined || beginsWithEvent(events, position);
+      return events === undefined || isIntactEvent(events, 0, position);
     } catch (error) {
       if (error instanceof DamagedLog) return false;
       throw error;
@@ -558,6 +554,10 @@ export class LogFiles {
     const reader = new LogReader(contents, file, position);
     this.#readers.add(reader);
     return reader;
+  }
+
+  #firstFile(): ListedFile {
+    return defined(this.#files[0], 'a binlog must have at least one file');
   }
 
   #lastFile(): ListedFile {

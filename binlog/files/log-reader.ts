@@ -107,26 +107,16 @@ export class LogReader {
 /** Returns the length of the complete, intact events at the start of `bytes`. Throws DamagedLog if there are none. */
 function completeEventsLength(bytes: Buffer, position: number, name: string): number {
   let at = 0;
-  while (at + HEADER_BYTES <= bytes.length && at + bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET) <= bytes.length) {
-    if (!isIntact(bytes, at, position + at)) break;
-    at += bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET);
-  }
+  while (isIntactEvent(bytes, at, position + at)) at += bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET);
   if (at === 0) throw new DamagedLog(`${name} is damaged at ${position}`);
   return at;
 }
 
-/** Returns whether `bytes`, which were read at `position`, start with a complete, intact event. */
-export function beginsWithEvent(bytes: Buffer, position: number): boolean {
-  return (
-    bytes.length >= HEADER_BYTES &&
-    bytes.readUInt32LE(EVENT_LENGTH_OFFSET) <= bytes.length &&
-    isIntact(bytes, 0, position)
-  );
-}
-
-function isIntact(bytes: Buffer, at: number, position: number): boolean {
+/** Returns whether a complete, intact event starts at offset `at`, which was read from `position` of its file. */
+export function isIntactEvent(bytes: Buffer, at: number, position: number): boolean {
+  if (at + HEADER_BYTES > bytes.length) return false;
   const length = bytes.readUInt32LE(at + EVENT_LENGTH_OFFSET);
-  if (length < HEADER_BYTES + CHECKSUM_BYTES) return false;
+  if (length < HEADER_BYTES + CHECKSUM_BYTES || at + length > bytes.length) return false;
   if (bytes.readUInt32LE(at + EVENT_POSITION_OFFSET) !== (position + length) % POSITION_WRAP) return false;
   const end = at + length;
   return bytes.readUInt32LE(end - CHECKSUM_BYTES) === checksumOf(bytes, at, end);

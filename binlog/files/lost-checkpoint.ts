@@ -28,11 +28,10 @@ export async function findCheckpoint(
   log: LogWithoutCheckpoint,
   lastFile = Number.POSITIVE_INFINITY,
 ): Promise<Checkpoint | undefined> {
-  const { disk, directory } = log;
   let found: Checkpoint | undefined;
-  for (const number of (await fileNumbers(disk, directory)).toReversed()) {
+  for (const number of (await fileNumbers(log)).toReversed()) {
     if (number > lastFile) continue;
-    const file = await readHead(disk, directory, number).catch(ignoreDamage);
+    const file = await readHead(log, number).catch(ignoreDamage);
     const last = file === undefined ? undefined : await findLastPosition(log, file);
     if (last === undefined) continue;
     // One commit may have many transactions in the binlog, and those may begin in an earlier file.
@@ -54,12 +53,12 @@ interface LastPosition {
  * without transactions.
  */
 async function findLastPosition(log: LogWithoutCheckpoint, file: ListedFile): Promise<LastPosition | undefined> {
-  const { disk, directory, start, startTs, settings } = log;
+  const { start, startTs, settings } = log;
   const executed = new GtidSetBuilder(file.previous);
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];
   let place: Pick<Checkpoint, 'ts' | 'position' | 'sequence'> | undefined;
   let gtidsBefore = file.previous;
-  const reader = new LogReader({ disk, directory, endOf: () => file.end }, file.number, file.head);
+  const reader = new LogReader({ ...log, endOf: () => file.end }, file.number, file.head);
   const visited = visitTransactions(reader, (transaction) => {
     const { commitTs, end } = transaction;
     if (secondsOf(commitTs) > secondsOf(lastTs)) {
@@ -84,14 +83,14 @@ function gtidStateOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNum
 
 /** Returns the state with which to continue at a position, which must be a transaction boundary. */
 export async function stateAtPosition(
-  { disk, directory }: LogDirectory,
+  log: LogDirectory,
   { file: number, position }: Pick<Checkpoint, 'file' | 'position'>,
   uuid: string,
 ): Promise<Pick<Checkpoint, 'file' | 'position' | 'sequence' | 'nextNumber' | 'foreign'>> {
-  const { head, previous } = await readHead(disk, directory, number);
+  const { head, previous } = await readHead(log, number);
   const executed = new GtidSetBuilder(previous);
   let sequence = 0;
-  const reader = new LogReader({ disk, directory, endOf: () => position }, number, head);
+  const reader = new LogReader({ ...log, endOf: () => position }, number, head);
   await visitTransactions(reader, (transaction) => {
     executed.add(transaction);
     sequence++;

@@ -65,10 +65,8 @@ export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog 
   if (checkpoint.startTs !== startTs) return undefined;
   const { files, damage } = await listFiles(options, checkpoint);
   if (damage !== undefined) return regenerateDamagedLog(options, damage);
-  return resumeAt(
-    options,
-    await checkpointBeforeCorruption(options, files, await newestCheckpoint(options, checkpoint)),
-  );
+  const newest = await newestCheckpoint(options, checkpoint);
+  return resumeAt(options, await checkpointBeforeCorruption(options, files, newest));
 }
 
 async function resumeAt(options: RecoverOptions, checkpoint: Checkpoint): Promise<RecoveredLog> {

@@ -8,7 +8,7 @@ import { EventBuffer } from './event-buffer.ts';
 import { EVENT, EVENT_FLAG } from './event-types.ts';
 import { taggedGtidBody } from './tagged-gtid.ts';
 
-const VERSION_BYTES = 50;
+export const VERSION_BYTES = 50;
 const CRC32 = 1;
 /**
  * The post-header length of each event type, starting at type 1, as in MySQL 8.0. The 15th is that of
@@ -24,7 +24,7 @@ const TAGGED_GTID_POST_HEADER_LENGTHS = [...POST_HEADER_LENGTHS.with(EVENT.forma
 const POST_HEADERS_AT = 57;
 /** The type code that marks `last_committed` and `sequence_number` as logical timestamps. */
 const LOGICAL_CLOCK = 2;
-const COMMIT_TIME_BYTES = 7;
+export const COMMIT_TIME_BYTES = 7;
 
 /** The timestamp and the server id in an event's header. */
 export interface EventOrigin {
@@ -41,13 +41,9 @@ export function formatDescription(
   out: EventBuffer,
   { seconds, serverId }: EventOrigin,
   serverVersion: string,
-  {
-    isInUse,
-    isFirst,
-    allowsTags = false,
-  }: { readonly isInUse: boolean; readonly isFirst: boolean; readonly allowsTags?: boolean },
+  { isFirst, allowsTags }: { readonly isFirst: boolean; readonly allowsTags: boolean },
 ): void {
-  out.begin(EVENT.formatDescription, seconds, serverId, isInUse ? EVENT_FLAG.inUse : 0).u16(4);
+  out.begin(EVENT.formatDescription, seconds, serverId, EVENT_FLAG.inUse).u16(4);
   const version = Buffer.alloc(VERSION_BYTES);
   version.write(serverVersion, 0, VERSION_BYTES - 1, 'latin1');
   out

@@ -1,6 +1,6 @@
 /** Decodes rows events, using the table that the preceding TABLE_MAP event described. */
 
-import { ByteReader } from '../../base/index.ts';
+import { ByteReader, memoized } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
 import type { JsonPatch, ReplayedRow } from '../../sql/index.ts';
 import { DamagedLog } from './event-reader.ts';
@@ -52,11 +52,7 @@ export function readRows(type: number, body: Buffer, table: MappedTable): Parsed
   if (count !== table.columns.length) {
     throw new DamagedLog(`rows of ${count} columns for ${table.name}, which has ${table.columns.length}`);
   }
-  let readers = valueReaders.get(table);
-  if (readers === undefined) {
-    readers = table.columns.map((column, i) => valueReader(column.type, table.metadata[i] ?? []));
-    valueReaders.set(table, readers);
-  }
+  const readers = memoized(valueReaders, table, valueReadersOf);
   const rows: ParsedRowsEvent['rows'][number][] = [];
   // An insert of only defaults has a minimal image without any bytes. Like a MySQL replica, take it for one row.
   if (WRITE_EVENT_TYPES.has(type) && images.after.length === 0)
@@ -70,6 +66,10 @@ export function readRows(type: number, body: Buffer, table: MappedTable): Parsed
     if (reader.remaining === remaining) throw new DamagedLog(`a row of ${table.name} has no columns`);
   }
   return { flags, images, rows };
+}
+
+function valueReadersOf({ columns, metadata }: MappedTable): readonly ValueReader[] {
+  return columns.map((column, i) => valueReader(column.type, metadata[i] ?? []));
 }
 
 function isSet(bits: Buffer, i: number): boolean {

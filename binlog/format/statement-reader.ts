@@ -3,14 +3,20 @@
 import { ByteReader } from '../../base/index.ts';
 import { taggedSource, uuidFromBytes } from '../../engine/index.ts';
 import { EVENT } from './event-types.ts';
-import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS_VARIABLE_CODE, type XaBranch } from './events.ts';
+import {
+  ALL_DATABASES,
+  COMMIT_TIME_BYTES,
+  type GtidEvent,
+  type QueryEvent,
+  STATUS_VARIABLE_CODE,
+  type XaBranch,
+} from './events.ts';
 import { readPackedInteger } from './table-reader.ts';
 import { readTaggedGtid } from './tagged-gtid.ts';
 
 /** A decoded GTID event, which has the length of the whole transaction instead of `followingBytes`. */
 export type ParsedGtidEvent = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
 
-const COMMIT_TIME_BYTES = 7;
 /** A status variable that Shoal does not write. */
 const COLLATION_DATABASE = 8;
 /** This bit in the commit time or the version means that the original server's value follows. */

@@ -70,12 +70,7 @@ export function tableFormat(database: string, table: TableInfo, isForMariaDb = f
 }
 
 function canServeAsPrimaryKey({ columns: all }: TableInfo, { unique, columns }: IndexInfo): boolean {
-  return (
-    unique &&
-    columns.every(({ columnOffset, prefixLength }) => {
-      return prefixLength < 0 && all[columnOffset]?.type.nullable === false;
-    })
-  );
+  return unique && columns.every((part) => part.prefixLength < 0 && all[part.columnOffset]?.type.nullable === false);
 }
 
 export function isReplicated(column: ColumnInfo): boolean {

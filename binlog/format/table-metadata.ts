@@ -55,15 +55,11 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
   writeMetadataField(out, METADATA_FIELD_TYPE.columnName, (value) => {
     for (const { name } of columns) writeLengthPrefixed(value, Buffer.from(name));
   });
-  const [sets, enums] = (['set', 'enum'] as const).map((name) => columns.filter(({ type }) => type.name === name));
-  writeCharsetField(
-    out,
-    columns.filter(({ format }) => isEnumOrSet(format)),
-    METADATA_FIELD_TYPE.enumAndSetDefaultCharset,
-    METADATA_FIELD_TYPE.enumAndSetColumnCharset,
-  );
-  writeEnumSetValues(out, METADATA_FIELD_TYPE.setValues, sets ?? []);
-  writeEnumSetValues(out, METADATA_FIELD_TYPE.enumValues, enums ?? []);
+  const lists = columns.filter(({ format }) => isEnumOrSet(format));
+  const { enumAndSetDefaultCharset, enumAndSetColumnCharset } = METADATA_FIELD_TYPE;
+  writeCharsetField(out, lists, enumAndSetDefaultCharset, enumAndSetColumnCharset);
+  writeEnumSetValues(out, 'set', columns);
+  writeEnumSetValues(out, 'enum', columns);
   const hasPrefix = primaryKey.some(({ prefix }) => prefix > 0);
   const keyParts = primaryKey.flatMap(({ column, prefix }) => (hasPrefix ? [column, prefix] : [column]));
   writeIntegersField(out, METADATA_FIELD_TYPE[hasPrefix ? 'primaryKeyWithPrefix' : 'simplePrimaryKey'], keyParts);
@@ -113,14 +109,19 @@ function writeCharsetField(
   else writeIntegersField(out, defaultCode, withDefault);
 }
 
-function writeEnumSetValues(out: EventBuffer, code: number, columns: readonly EventColumn[]): void {
+function writeEnumSetValues(out: EventBuffer, typeName: 'set' | 'enum', all: readonly EventColumn[]): void {
+  const columns = all.filter(({ type }) => type.name === typeName);
   if (columns.length === 0) return;
-  writeMetadataField(out, code, (value) => {
-    for (const { type } of columns) {
-      value.packedInteger(type.elements.length);
-      for (const element of type.elements) writeLengthPrefixed(value, type.charset.encode(element));
-    }
-  });
+  writeMetadataField(
+    out,
+    typeName === 'set' ? METADATA_FIELD_TYPE.setValues : METADATA_FIELD_TYPE.enumValues,
+    (value) => {
+      for (const { type } of columns) {
+        value.packedInteger(type.elements.length);
+        for (const element of type.elements) writeLengthPrefixed(value, type.charset.encode(element));
+      }
+    },
+  );
 }
 
 function writeLengthPrefixed(out: EventBuffer, bytes: Uint8Array): void {

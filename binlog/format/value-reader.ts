@@ -80,10 +80,7 @@ export function valueReader(type: FieldType, metadata: readonly number[]): Value
       return size === 8 ? (reader) => canonicalInt(reader.u64le()) : (reader) => readLittleEndian(reader, size);
     }
     case 'json':
-      return (reader) => {
-        const bytes = reader.bytes(reader.u32le());
-        return decodeMysqlJson(bytes);
-      };
+      return (reader) => decodeMysqlJson(reader.bytes(reader.u32le()));
     case 'null':
       throw new TypeError('a column cannot have type NULL');
     case 'char':

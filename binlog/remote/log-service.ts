@@ -128,7 +128,7 @@ class FlowControl<Message> {
 
 /** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
 class RemoteDumpClient extends FlowControl<binlogpb.Events> implements DumpClient {
-  #events: Uint8Array[] = [];
+  readonly #events: Uint8Array[] = [];
   #bytes = 0;
 
   send(event: Uint8Array): Promise<void> | undefined {
@@ -141,9 +141,7 @@ class RemoteDumpClient extends FlowControl<binlogpb.Events> implements DumpClien
 
   flush(): Promise<void> | undefined {
     if (this.#events.length === 0) return undefined;
-    const events = this.#events;
-    this.#events = [];
     this.#bytes = 0;
-    return this.sendMessage({ events });
+    return this.sendMessage({ events: this.#events.splice(0) });
   }
 }

@@ -36,6 +36,7 @@ import {
 import { LOST_NOTICE_MS, noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
 import { startMetadataCleanup } from '../note-cleanup.ts';
 import { wrapDumpClient } from '../serve/mariadb-client.ts';
+import { EMPTY_STATUS } from '../serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../serve-pipeline.ts';
 import { DumpPosition } from './dump-position.ts';
 import { binlogAddresses } from './node-addresses.ts';
@@ -76,7 +77,6 @@ const RETRY_MS = 100;
 /** The MySQL errors that mean that a node is unreachable or shutting down. */
 const LOGGING_IMPOSSIBLE = 1598;
 const SERVER_SHUTDOWN = 1053;
-const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
 
 export class RemoteLog implements BinaryLog {
   readonly serverUuid: string;

@@ -109,11 +109,8 @@ export class EventRows implements ReplayedRows {
   }
 
   inDatabase(database: string): EventRows {
-    return new EventRows(this, this.source, {
-      startsStatement: this.startsStatement,
-      timeZone: this.timeZone,
-      database,
-    });
+    const { source, startsStatement, timeZone } = this;
+    return new EventRows(this, source, { startsStatement, timeZone, database });
   }
 
   matchColumns(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {

@@ -15,19 +15,14 @@ export class SessionDecoder implements EventDecoder {
   readonly #tables = new LruCache<number, SourceTable>(MAX_TABLE_MAPS);
 
   decode(events: Buffer): readonly ReplayedRows[] {
-    const found: ReplayedRows[] = [];
     try {
-      for (const event of this.#read(events)) {
-        const rows = this.#decodeEvent(event);
-        if (rows !== undefined) found.push(rows);
-      }
+      return Array.from(this.#read(events), (event) => this.#decodeEvent(event)).filter((rows) => rows !== undefined);
     } catch (error) {
       // Readers assert that their input is not truncated, but here the input comes from the client.
       const isDamaged = [DamagedLog, RangeError, AssertionError].some((kind) => error instanceof kind);
       if (isDamaged) throw sqlErrors.syntaxError();
       throw error;
     }
-    return found;
   }
 
   *#read(events: Buffer): Generator<ParsedEvent, void> {

@@ -60,7 +60,8 @@ interface OpenTransaction {
   readonly isVoid: boolean;
 }
 
-function serverOf(versionText: string, known: SourceDefaults): SourceServer {
+function serverOf(formatDescription: Buffer, known: SourceDefaults): SourceServer {
+  const versionText = formatDescription.toString('latin1', SERVER_VERSION_OFFSETS.at, SERVER_VERSION_OFFSETS.end);
   const product = versionText.includes('MariaDB') ? 'mariadb' : versionText.includes('Shoal') ? 'shoal' : 'mysql';
   return { product: known.product ?? product, version: versionIdOf(versionText) };
 }
@@ -159,10 +160,7 @@ export class SourceDecoder implements StreamDecoder {
         return this.#endTransaction(branch.isOnePhase ? 'commit' : 'prepare');
       }
       case EVENT.formatDescription:
-        this.server = serverOf(
-          body.toString('latin1', SERVER_VERSION_OFFSETS.at, SERVER_VERSION_OFFSETS.end),
-          this.defaults,
-        );
+        this.server = serverOf(body, this.defaults);
         return this.#positionUpdate();
       case EVENT.rotate:
       case EVENT.heartbeat:

@@ -171,9 +171,8 @@ export class Dump {
     this.#stopHeartbeatTimer();
     // A position that does not fit in 32 bits would appear to go backward.
     if (position >= POSITION_WRAP) return;
-    await this.#sendArtificialEvent(
-      heartbeatAt(this.#serverId, logName(this.#reader.file, this.#options.files.name), position),
-    );
+    const name = logName(this.#reader.file, this.#options.files.name);
+    await this.#sendArtificialEvent(heartbeatAt(this.#serverId, name, position));
   }
 
   async #sendArtificialEvent(event: Buffer): Promise<void> {

@@ -4,7 +4,7 @@ import { GtidSet } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import type { ParsedEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG } from '../format/event-types.ts';
-import { xaXidText } from '../format/events.ts';
+import { VERSION_BYTES, xaXidText } from '../format/events.ts';
 import { tableNumberOf } from '../format/rows-reader.ts';
 import { gtidText, readGtid, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { readTableMap } from '../format/table-reader.ts';
@@ -18,7 +18,6 @@ const ROWS_FLAGS = [
   'USE_SQL_FOREIGN_KEY_F',
 ];
 const ROWS_FLAGS_OFFSET = 6;
-const VERSION_BYTES = 50;
 
 export function eventInfo({ type, flags, body }: ParsedEvent): string {
   switch (type) {

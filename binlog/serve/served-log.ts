@@ -1,7 +1,7 @@
 /** Implements the `BinaryLog` interface over local binlog files: status, SHOW BINLOG EVENTS, purging and dumps. */
 
 import type { Timers, Ts } from '../../base/index.ts';
-import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { GtidSet, SqlError, sqlErrors } from '../../engine/index.ts';
 import type {
   BinaryLog,
   DumpClient,
@@ -11,7 +11,7 @@ import type {
   LogStatus,
   ShowBinlogEventsRow,
 } from '../../sql/index.ts';
-import type { LogFiles } from '../files/log-files.ts';
+import type { BinlogCoordinates, LogFiles } from '../files/log-files.ts';
 import { logName, logNumber } from '../files/log-names.ts';
 import { eventName } from '../format/event-names.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
@@ -29,6 +29,8 @@ export interface ServedLogOptions {
   catchUp(): Promise<void>;
 }
 
+export const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
+
 const SHOW_EVENTS_STATEMENT = 'SHOW BINLOG EVENTS';
 
 export class ServedLog implements BinaryLog {
@@ -43,21 +45,17 @@ export class ServedLog implements BinaryLog {
   }
 
   get written(): LogStatus {
-    const { files } = this.#options;
-    const { number, end } = files.files.at(-1) as (typeof files.files)[number];
-    return {
-      file: logName(number, files.name),
-      position: end,
-      executed: files.executedGtids,
-      purged: files.purgedGtids,
-    };
+    return this.#statusAt(this.#options.files.endCoordinates);
   }
 
   async status(at?: Ts): Promise<LogStatus> {
     const { files, catchUp } = this.#options;
     await catchUp();
-    if (at === undefined) return this.written;
-    const { file, position, executed } = await files.coordinatesAt(at);
+    return at === undefined ? this.written : this.#statusAt(await files.coordinatesAt(at));
+  }
+
+  #statusAt({ file, position, executed }: BinlogCoordinates): LogStatus {
+    const { files } = this.#options;
     return { file: logName(file, files.name), position, executed, purged: files.purgedGtids };
   }
 
@@ -76,14 +74,11 @@ export class ServedLog implements BinaryLog {
     const wanted = Math.max(position ?? 0, MAGIC.length);
     if (wanted >= found.end) return;
     const start = (await files.hasEventAt(found.number, wanted)) ? wanted : MAGIC.length;
+    const name = logName(found.number, files.name);
     const reader = files.read(found.number, start);
     try {
       for (let events = await reader.next(); events !== undefined; events = await reader.next()) {
-        for (const line of showBinlogEventsRows(
-          logName(found.number, files.name),
-          events,
-          reader.position - events.length,
-        ))
+        for (const line of showBinlogEventsRows(name, events, reader.position - events.length))
           if (line.position >= wanted) yield line;
       }
     } catch (error) {

@@ -48,6 +48,8 @@ export function statementRecordOf(note: QueryMetadataRecord): StatementRecord {
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
 
+export type MetadataRecord<Kind> = Extract<BinlogMetadataRecord, { readonly kind: Kind }>;
+
 export interface DdlEvent {
   /** Undefined if the statement is not logged because it has no effect in MySQL. */
   readonly event: QueryEvent | undefined;
@@ -114,9 +116,7 @@ export function ddlEvent(context: DdlContext, commitTs: Ts): DdlEvent {
       ? {}
       : statementSpecificFields(statement, context)),
     ...(context.invoker === undefined ? {} : { invoker: accountOf(context.invoker) }),
-    ...(context.usesClock === true
-      ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
-      : {}),
+    ...(context.usesClock === true && { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }),
   };
   const formed = isExact ? matchMysqlExactly(event, statement, context) : event;
   return {
@@ -189,21 +189,14 @@ function renamingOf({ table, actions }: AlterTable, database: string): DdlEvent[
 }
 
 /** Returns the equivalent of a 'transaction' note (sql_log_bin and gtid_next) from the session of a DDL job. */
-export function transactionMetadataOf({
-  session,
-  replicated,
-}: DdlJob): Extract<BinlogMetadataRecord, { readonly kind: 'transaction' }> | undefined {
+export function transactionMetadataOf({ session, replicated }: DdlJob): MetadataRecord<'transaction'> | undefined {
   const gtid = String(session['gtid_next'] ?? '');
+  const hasGtid = gtid.includes(':');
   const isHidden = session['sql_log_bin'] === 0;
   if (replicated !== undefined) {
-    return {
-      kind: 'transaction',
-      isHidden,
-      gtid: gtid.includes(':') ? gtid : undefined,
-      serverId: replicated.serverId,
-    };
+    return { kind: 'transaction', isHidden, gtid: hasGtid ? gtid : undefined, serverId: replicated.serverId };
   }
-  return isHidden || gtid.includes(':') ? { kind: 'transaction', isHidden, gtid } : undefined;
+  return isHidden || hasGtid ? { kind: 'transaction', isHidden, gtid } : undefined;
 }
 
 /** Returns the character set to declare. The text is always UTF-8, regardless of how the client sent it. */
@@ -291,10 +284,7 @@ function statementSpecificFields(statement: Statement, context: DdlContext): Par
   }
 }
 
-function changedDatabasesOf(
-  { database }: DdlTextContext,
-  tables: readonly TableName[],
-): Pick<QueryEvent, 'changedDatabases'> {
+function changedDatabasesOf({ database }: DdlTextContext, tables: readonly TableName[]): Partial<QueryEvent> {
   const names = new Set(tables.map(({ schema }) => schema?.name ?? database));
   return { changedDatabases: [...names].sort().reverse() };
 }

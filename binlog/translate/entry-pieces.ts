@@ -28,9 +28,7 @@ export class SpillableEventChunks {
     if (this.#memoryBytes + events.length <= MAX_MEMORY_BYTES) {
       this.#memoryBytes += events.length;
       this.#chunks.push(events);
-      return;
-    }
-    this.#chunks.push(this.#file.append(events));
+    } else this.#chunks.push(this.#file.append(events));
   }
 
   /** Appends a chunk of events that stays in memory, and returns the index with which `replace` can change it later. */

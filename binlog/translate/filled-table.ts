@@ -12,7 +12,7 @@ import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import { ChangesCollectedError, type Storage } from '../../tikv-lite/index.ts';
 import type { SchemaRecordChange, TrackedSchema, TrackedTable } from './followed-schema.ts';
-import type { TransactionEvents } from './transaction-events.ts';
+import type { StoredChange, TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
 /** The rows are logged as if they belonged to the transaction's first statement. */
@@ -70,13 +70,11 @@ export async function* readSnapshotRows(
 
 export async function writeRows(events: TransactionEvents, table: TrackedTable, source: RowSource): Promise<void> {
   for await (const page of readSnapshotRows(table, source)) {
-    for (const { key, value } of page)
-      events.addRowChange(BULK_LOAD_WRITE_ORDER, table, {
-        beforeKey: key,
-        before: undefined,
-        afterKey: key,
-        after: value,
-      });
+    for (const row of page) events.addRowChange(BULK_LOAD_WRITE_ORDER, table, insertionOf(row));
     await (events.whenWritten() ?? source.task.yieldIfDue());
   }
+}
+
+export function insertionOf({ key, value }: KvPair): StoredChange {
+  return { beforeKey: key, before: undefined, afterKey: key, after: value };
 }

@@ -106,16 +106,14 @@ export class TrackedTable {
     const { primaryKey, uniqueKey = [] } = this.format;
     const isReplaced = knowsUniqueKeys && primaryKey.length === 0 && uniqueKey.length > 0;
     const maps = isReplaced ? this.#tableMapsWithUniqueKey : this.#tableMapEvents;
-    let map = maps[metadata];
-    if (map === undefined) {
+    if (maps[metadata] === undefined) {
       const out = new EventBuffer(256);
       const key = isReplaced ? uniqueKey.map((column) => ({ column, prefix: 0 })) : primaryKey;
       const hasGeneratedKey = this.#schema.flagsGeneratedKeys && generatedKeyOf(this.info) !== undefined;
       tableMap(out, EMPTY_ORIGIN, this.number, { ...this.format, primaryKey: key, hasGeneratedKey }, metadata);
-      map = Buffer.from(out.view);
-      maps[metadata] = map;
+      maps[metadata] = out.copy();
     }
-    return map;
+    return maps[metadata];
   }
 }
 

@@ -7,7 +7,7 @@
  */
 
 import type { DdlMetadataRecord, RecoveredRowsRecord } from '../../sql/index.ts';
-import { BULK_LOAD_WRITE_ORDER, type RowSource, readSnapshotRows } from './filled-table.ts';
+import { BULK_LOAD_WRITE_ORDER, insertionOf, type RowSource, readSnapshotRows } from './filled-table.ts';
 import type { TrackedTable } from './followed-schema.ts';
 import type { LogEntry } from './log-entry.ts';
 import type { TransactionEvents } from './transaction-events.ts';
@@ -59,18 +59,13 @@ async function* rowEntries(tableId: number, builder: EntryBuilder, source: RowSo
   let events: TransactionEvents | undefined;
   let bytes = 0;
   for await (const page of readSnapshotRows(table, source)) {
-    for (const { key, value } of page) {
+    for (const row of page) {
       if (events === undefined) {
         events = builder.begin();
         events.setStatementSettings(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
       }
-      events.addRowChange(BULK_LOAD_WRITE_ORDER, table, {
-        beforeKey: key,
-        before: undefined,
-        afterKey: key,
-        after: value,
-      });
-      bytes += key.length + value.length;
+      events.addRowChange(BULK_LOAD_WRITE_ORDER, table, insertionOf(row));
+      bytes += row.key.length + row.value.length;
       if (bytes < TRANSACTION_BYTES) continue;
       yield builder.end(events);
       [events, bytes] = [undefined, 0];

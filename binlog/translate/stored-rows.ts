@@ -140,12 +140,8 @@ export class StoredRowTranscoder {
 
   /** Decodes and writes one value. Returns false if it is NULL. */
   #writeValue(out: EventBuffer, i: number, key: Key, row: Uint8Array): boolean {
-    let decoder = this.#decoders[i];
-    if (decoder === undefined) {
-      decoder = new RowDecoder(this.#table, [this.#columns[i] as ColumnInfo]);
-      this.#decoders[i] = decoder;
-    }
-    const [value = null] = decoder.decode(handleOfRecordKey(key), row, utc);
+    this.#decoders[i] ??= new RowDecoder(this.#table, [this.#columns[i] as ColumnInfo]);
+    const [value = null] = this.#decoders[i].decode(handleOfRecordKey(key), row, utc);
     if (value === null) return false;
     this.#format.columns[i]?.format.write(out, value);
     return true;

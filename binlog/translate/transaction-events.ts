@@ -192,11 +192,8 @@ export class TransactionEvents {
   #needsNewEvent({ hashScanRisks, rows }: TrackedTable, { beforeKey, before, afterKey, after }: StoredChange): boolean {
     if (hashScanRisks === undefined || before === undefined || !this.#metadata.keepsRowsApart) return false;
     this.#eventSplitter ??= new RowsEventSplitter();
-    return this.#eventSplitter.needsNewEvent(
-      hashScanRisks,
-      rows.read(beforeKey, before),
-      after && rows.read(afterKey, after),
-    );
+    const old = rows.read(beforeKey, before);
+    return this.#eventSplitter.needsNewEvent(hashScanRisks, old, after && rows.read(afterKey, after));
   }
 
   #logTimeZone(order: number, timeZone: string): void {
@@ -297,10 +294,7 @@ export class TransactionEvents {
     const statement = this.#statement as OpenStatement;
     if (statement.mapped === undefined) {
       statement.mapsAt = out.length;
-      out.appendEncodedEvent(
-        table.tableMapEvent(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
-        this.#metadata.origin,
-      );
+      this.#writeTableMap(out, table);
       statement.mapsEnd = out.length;
       statement.mapped = table;
     }
@@ -381,14 +375,16 @@ export class TransactionEvents {
     else this.#eventChunks.replace(statement.place, maps);
   }
 
+  #writeTableMap(out: EventBuffer, table: TrackedTable): void {
+    const { metadata, knowsUniqueKeys, origin } = this.#metadata;
+    out.appendEncodedEvent(table.tableMapEvent(metadata, knowsUniqueKeys), origin);
+  }
+
   #tableMapEventsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
-      out.appendEncodedEvent(
-        table.tableMapEvent(this.#metadata.metadata, this.#metadata.knowsUniqueKeys),
-        this.#metadata.origin,
-      );
+      this.#writeTableMap(out, table);
       if (isNearForeignKey) out.setFlagsAt(at + ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG.nearForeignKey);
     }
     return out.view;

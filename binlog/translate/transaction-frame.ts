@@ -44,14 +44,15 @@ export interface TransactionFrame {
   readonly branch?: XaMetadataRecord | undefined;
 }
 
-function frameOf(session: StatusVariables, branch?: XaMetadataRecord): TransactionFrame {
+/** Builds a frame. Use `TransactionFrameCache` unless the transaction is XA or carries its own session settings. */
+export function uncachedFrame(session: StatusVariables, branch?: XaMetadataRecord): TransactionFrame {
   const text = branch === undefined ? 'BEGIN' : `XA START ${xaXidText(xaBranchOf(branch))}`;
   const out = new EventBuffer(128);
   query(out, { seconds: 0, serverId: 0 }, { ...session, database: '', text, flags: EVENT_FLAG.suppressUse });
-  return { session, first: out.copy(), branch };
+  return { session, first: out.copy(), branch, end: branch && statusVariablesOf(branch.settings) };
 }
 
-export const LEGACY_FRAME = frameOf(LEGACY_VARIABLES);
+export const LEGACY_FRAME = uncachedFrame(LEGACY_VARIABLES);
 
 function xaBranchOf({ gtrid, bqual, formatId, isOnePhase }: XaMetadataRecord): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };
@@ -69,12 +70,9 @@ export function endTransaction(
   isPlain: boolean,
 ): void {
   if (branch !== undefined) {
-    query(
-      out,
-      origin,
-      transactionEndQuery(`XA END ${xaXidText(xaBranchOf(branch))}`, end as StatusVariables, commitTs),
-    );
-    xaPrepare(out, origin, xaBranchOf(branch));
+    const xaBranch = xaBranchOf(branch);
+    query(out, origin, transactionEndQuery(`XA END ${xaXidText(xaBranch)}`, end as StatusVariables, commitTs));
+    xaPrepare(out, origin, xaBranch);
   } else if (isPlain) {
     const { timeZone: _, ...rest } = session;
     query(out, origin, transactionEndQuery('COMMIT', rest, commitTs));
@@ -115,16 +113,9 @@ export class TransactionFrameCache {
   of(kind: number): TransactionFrame {
     let frame = this.#frames.get(kind);
     if (frame === undefined) {
-      frame = frameOf(this.statusVariablesFor(this.#sessionSettingsById.get(kind) ?? {}));
+      frame = uncachedFrame(this.statusVariablesFor(this.#sessionSettingsById.get(kind) ?? {}));
       this.#frames.set(kind, frame);
     }
     return frame;
   }
-}
-
-/** Returns the frame of an XA transaction, or of a session whose settings are in the transaction itself. */
-export function uncachedFrame(session: StatusVariables, branch?: XaMetadataRecord): TransactionFrame {
-  return branch === undefined
-    ? frameOf(session)
-    : { ...frameOf(session, branch), end: statusVariablesOf(branch.settings) };
 }

@@ -42,6 +42,7 @@ import {
   type DdlEvent,
   type DdlEventOptions,
   ddlEvent,
+  type MetadataRecord,
   type StatementRecord,
   statementRecordOf,
   transactionMetadataOf,
@@ -90,8 +91,6 @@ export interface SecondaryLogFormat extends Pick<SecondaryBinlog, 'part'> {
 
 /** The number of items between two checks for whether to yield. */
 const ITEMS_PER_YIELD_CHECK = 256;
-
-type MetadataRecord<Kind> = Extract<BinlogMetadataRecord, { readonly kind: Kind }>;
 
 export class Translator {
   readonly #context: TranslationContext;
@@ -372,11 +371,7 @@ class TranslationState {
       return;
     }
     if (before === undefined && after === undefined) return;
-    if (half === undefined) {
-      this.#pendingDeleteOrInsert = change;
-      return;
-    }
-    if (half.order !== order || (half.before === undefined) === (before === undefined)) {
+    if (half === undefined || half.order !== order || (half.before === undefined) === (before === undefined)) {
       this.#flushUnpairedChange();
       this.#pendingDeleteOrInsert = change;
       return;
@@ -504,12 +499,9 @@ class TranslationState {
   }
 
   #ddlEvent(record: StatementRecord, options?: Partial<DdlEventOptions>): DdlEvent {
-    const eventOptions = { eventFormat: this.#eventFormat, hasChanged: true, ...options };
+    const context = { schema: this.#context.schema, eventFormat: this.#eventFormat, hasChanged: true, ...options };
     const database = String(record.session['database'] ?? '');
-    return ddlEvent(
-      { ...eventOptions, job: record, database, schema: this.#context.schema },
-      this.transaction.commitTs,
-    );
+    return ddlEvent({ ...context, job: record, database }, this.transaction.commitTs);
   }
 
   /** Returns the event of a schema change. If the change renames its table, later rows get the new name. */
@@ -529,11 +521,8 @@ class TranslationState {
   #xaCompletionEntry(): LogEntry | undefined {
     const branch = this.#xaBranch;
     if (!this.#matchesMysqlExactly() || branch === undefined || branch.isOnePhase) return undefined;
-    const event = xaCompletionEvent(
-      branch,
-      this.#context.sessions.statusVariablesFor(branch.settings),
-      this.transaction.commitTs,
-    );
+    const session = this.#context.sessions.statusVariablesFor(branch.settings);
+    const event = xaCompletionEvent(branch, session, this.transaction.commitTs);
     return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
   }
 
@@ -545,15 +534,12 @@ class TranslationState {
     if (this.isUnlogged) return false;
     if (this.#hasLoggedDdlJob) return true;
     const logged = this.#rewrittenDdlOf(job);
+    const logsTimeZones = this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES;
     const table = this.#context.schema.tableNamed(job.database, job.table);
     // A replica computes the generated columns of the rows, and sql_mode affects their values.
-    if (
-      this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES &&
-      logged?.hasRows === true &&
-      table?.columns.some(({ generated }) => generated !== undefined)
-    )
+    if (logsTimeZones && logged?.hasRows === true && table?.columns.some(({ generated }) => generated !== undefined))
       this.#session = this.#context.sessions.statusVariablesFor({ sql_mode: String(job.session['sql_mode']) });
-    if (this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && table !== undefined && hasTimeZoneDependentRules(table)) {
+    if (logsTimeZones && table !== undefined && hasTimeZoneDependentRules(table)) {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;
     }
