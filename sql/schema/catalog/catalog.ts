@@ -593,8 +593,8 @@ export class Catalog {
 }
 
 /**
- * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if the
- * schema history does not go back that far.
+ * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if neither
+ * the schema history nor the old row versions go back that far.
  */
 export async function databasesAt(
   storage: Storage,
@@ -606,5 +606,11 @@ export async function databasesAt(
   const version = Number(parseCounter(await reader.get(schemaVersionKey)));
   const history = new SchemaHistory(storage, timers);
   await history.recoverCommitTimes(version);
-  return history.databasesAt(ts, new CatalogSnapshot(version, now, await readDatabases(reader), new Map()));
+  const newest = new CatalogSnapshot(version, now, await readDatabases(reader), new Map());
+  const undone = await history.databasesAt(ts, newest);
+  if (undone !== undefined) return undone;
+  return readDatabases(storage.snapshot(ts)).catch((error: unknown) => {
+    if (error instanceof TransactionError && error.kind === 'snapshot-too-old') return undefined;
+    throw error;
+  });
 }

@@ -201,13 +201,6 @@ export function schemaTimeKey(version: number): Key {
 /** The oldest schema version that the history retains. */
 export const oldestVersionKey: Key = stringKey('OldestSchemaVersion');
 
-/** For each consumer, the timestamp from which it needs the schema history. */
-export const schemaHistoryPins: KeyRange = prefixRange(hashPrefix('HistoryNeeds'));
-
-export function schemaHistoryPinKey(name: string): Key {
-  return hashKey('HistoryNeeds', name);
-}
-
 function sortableIdText(id: number): string {
   return String(id).padStart(16, '0');
 }

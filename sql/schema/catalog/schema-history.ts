@@ -3,8 +3,7 @@
  * the objects that it changed. Undoing these diffs, starting from the latest schema, gives the schema as of an earlier
  * commit timestamp.
  *
- * The last `KEPT_VERSIONS` versions are retained, plus any that a reader of the history has pinned by calling `pin`.
- * The binlog writer pins the versions that it has not read yet.
+ * The last `KEPT_VERSIONS` versions are retained. An older schema can be read only until garbage collection removes it.
  */
 
 import { defined, type Key, NO_TS, reportIfBug, type TimerHandle, type Timers, type Ts } from '../../../base/index.ts';
@@ -14,17 +13,8 @@ import { allTables, type CatalogDatabase, type CatalogSnapshot } from './catalog
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
-import {
-  endedJobKey,
-  oldestVersionKey,
-  schemaDiffKey,
-  schemaDiffPartKey,
-  schemaHistoryPinKey,
-  schemaHistoryPins,
-  schemaTimeKey,
-} from './meta-keys.ts';
+import { endedJobKey, oldestVersionKey, schemaDiffKey, schemaDiffPartKey, schemaTimeKey } from './meta-keys.ts';
 import { changeKeys } from './metadata-transaction.ts';
-import { scanAll } from './range-scans.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
@@ -123,12 +113,7 @@ export async function pruneOldVersions(transaction: Transaction, newest: number)
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
-  const pins = (await scanAll(transaction, schemaHistoryPins)).map(({ value }) => parseCounter(value));
   for (let i = 0; i < PURGE_BATCH_VERSIONS && oldest <= last; i++, oldest++) {
-    // The schema at a time is found by undoing all later versions, so the first version after that time must be
-    // retained.
-    const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
-    if (pins.some((since) => time > since)) break;
     const { jobId, parts = 0 } = (await readRecord<SchemaDiff>(transaction, schemaDiffKey(oldest))) ?? {};
     for (let part = 0; part < parts; part++) transaction.delete(schemaDiffPartKey(oldest, part));
     if (jobId !== undefined) transaction.delete(endedJobKey(jobId));
@@ -188,15 +173,6 @@ export class SchemaHistory {
   async flush(): Promise<void> {
     await this.#pendingWrite;
     await this.#writeVersionTimes();
-  }
-
-  /**
-   * Pins the history after `since` for the consumer `name`. Call it again to advance the pin, or with undefined to
-   * remove it.
-   */
-  pin(name: string, since: Ts | undefined): Promise<void> {
-    const value = since === undefined ? undefined : encodeCounter(since);
-    return changeKeys(this.#storage, [{ key: schemaHistoryPinKey(name), value }]);
   }
 
   /** Recovers the commit timestamps that a crashed process did not persist. */
