@@ -6,6 +6,7 @@
 import { printExpression } from '../../../engine/index.ts';
 import { explainCost } from '../../planning/optimizer/physical-cost.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
+import { accessType } from './explain-table.ts';
 
 type JsonValue = string | number | boolean | readonly JsonValue[] | JsonObject;
 interface JsonObject {
@@ -31,10 +32,10 @@ function subqueryJson(plan: PhysicalPlan, id: number): JsonObject {
 function planNodeJson(plan: PhysicalPlan): JsonObject {
   switch (plan.kind) {
     case 'scan':
-      return { table: tableAccessJson(plan, accessTypeOf(plan), plan) };
+      return { table: tableAccessJson(plan, accessType(plan), plan) };
     case 'reader':
       return {
-        table: tableAccessJson(plan.scan, accessTypeOf(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }),
+        table: tableAccessJson(plan.scan, accessType(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }),
       };
     case 'point-get':
       return { table: tableAccessJson(plan, 'const', plan) };
@@ -92,14 +93,6 @@ function tableAccessJson(access: TableAccess, type: string, { estimatedRows, pas
     used_columns: names(offsets),
     ...(conditions.length > 0 && { attached_condition: conditions.map((each) => printExpression(each)).join(' and ') }),
   };
-}
-
-function accessTypeOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {
-  if (merged !== undefined) return 'index_merge';
-  if (skipping !== undefined || window !== undefined) return 'range';
-  if (ranges.low !== undefined || ranges.high !== undefined || ranges.condition !== undefined) return 'range';
-  if (ranges.points.length > 0) return ranges.points.length === 1 ? 'ref' : 'range';
-  return index === undefined ? 'ALL' : 'index';
 }
 
 function materializedTableJson(name: string, plan: PhysicalPlan | undefined): JsonObject {

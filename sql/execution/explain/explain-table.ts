@@ -217,7 +217,7 @@ function indexExtraNotes(plan: Access): readonly string[] {
   return [plan.skipping.loose === undefined ? 'Using index for skip scan' : 'Using index for group-by'];
 }
 
-function accessType(plan: Access): string {
+export function accessType(plan: Access): string {
   if (plan.kind === 'point-get') return 'const';
   if (plan.candidates !== undefined) return 'index';
   if (plan.merged !== undefined) return 'index_merge';

@@ -42,3 +42,11 @@ test('EXPLAIN FORMAT=JSON lists the tables of a join, and its uncorrelated subqu
   assert.deepEqual(plan.query_block.nested_loop.map(({ table }) => table.table_name).sort(), ['a', 'b', 'c']);
   assert.equal(plan.query_block.optimized_away_subqueries.length, 1);
 });
+
+test('EXPLAIN FORMAT=JSON shows ref for equalities on two key parts, and range for an IN list', async () => {
+  await sql.query('CREATE TABLE pair (a INT, b INT, KEY ab (a, b))');
+  const planText = async (where: string) =>
+    JSON.stringify(await planOf(`SELECT a FROM pair FORCE INDEX (ab) WHERE ${where}`));
+  assert.match(await planText('a = 1 AND b = 2'), /"access_type":"ref"/);
+  assert.match(await planText('a IN (1, 2)'), /"access_type":"range"/);
+});
