@@ -61,7 +61,7 @@ export type {
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
 export {
-  clearSoftMapsIfHeapLow,
+  relieveHeap,
   hasHeapHeadroom,
   isHeapTight,
   registerHeapCache,
@@ -77,7 +77,7 @@ export {
   type SourceFile,
   type WritableOutputFile,
 } from './env/outside-files.ts';
-export { awaitWithTimeout, pause } from './env/pauses.ts';
+export { withTimeout, pause } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
 export type { ChildProcess, ProcessExit, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';

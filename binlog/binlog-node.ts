@@ -5,7 +5,7 @@
 
 import {
   assert,
-  awaitWithTimeout,
+  withTimeout,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -114,7 +114,7 @@ export class BinlogNode implements BinaryLog {
       () => undefined,
       (error: unknown) => (error instanceof IncompleteLog ? error : reportIfBug(error)),
     );
-    const refusal = await awaitWithTimeout(options.env.timers, OPEN_TIMEOUT_MS, failure);
+    const refusal = await withTimeout(options.env.timers, OPEN_TIMEOUT_MS, failure);
     if (refusal === undefined) return node;
     await node.close();
     throw refusal;
@@ -296,7 +296,7 @@ export class BinlogNode implements BinaryLog {
 
   async #servedLog(): Promise<ServedLog> {
     try {
-      const running = await awaitWithTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, this.#opening);
+      const running = await withTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, this.#opening);
       if (running === undefined) throw new Error('the binlog is still being opened');
       return running.served;
     } catch (error) {

@@ -3,7 +3,7 @@
  * replication clients.
  */
 
-import { awaitWithTimeout } from '../base/index.ts';
+import { withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { BINLOG_STALLED_TEXT } from '../sql/index.ts';
 import { MAIN_LOG } from './files/log-names.ts';
@@ -18,7 +18,7 @@ export function servePipeline(pipeline: Pipeline, { env, storage }: PipelineOpti
   const { timers } = env;
   const catchUp = async (): Promise<void> => {
     const reached = pipeline.catchUpTo(await storage.currentTs()).then(() => true);
-    if ((await awaitWithTimeout(timers, CATCH_UP_TIMEOUT_MS, reached)) !== true)
+    if ((await withTimeout(timers, CATCH_UP_TIMEOUT_MS, reached)) !== true)
       throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
   };
   return new ServedLog({ files: pipeline.files, timers, serverUuid, catchUp });

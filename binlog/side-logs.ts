@@ -5,7 +5,7 @@
  * files.
  */
 
-import { awaitWithTimeout, pause, type Ts } from '../base/index.ts';
+import { withTimeout, pause, type Ts } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
@@ -40,7 +40,7 @@ class SecondaryLogWriter {
   async waitForServedLog(): Promise<ServedLog> {
     if (this.#servedLog === undefined) {
       const opened = new Promise<void>((resolve) => this.#wakeCallbacks.push(resolve));
-      await awaitWithTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, opened);
+      await withTimeout(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, opened);
     }
     if (this.#servedLog === undefined)
       throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);

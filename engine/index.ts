@@ -69,7 +69,7 @@ export {
 export {
   indexRanges,
   keyRangeTableIds,
-  physicalTableIds,
+  physicalIds,
   recordRanges,
   tableRanges,
   withTablePrefix,

@@ -76,7 +76,7 @@ export { locksOfPage } from './mvcc/range-lock.ts';
 export {
   MAX_SESSION_SETTINGS_ID,
   type StatementOrder,
-  sessionSettingsIdOf,
+  settingsIdOf,
   statementNumberOf,
 } from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';

@@ -37,7 +37,7 @@ function reachesMargin({ share, mostBytes }: FreeHeapMargin, host: Host, moreByt
 /** A cache that is dropped only if a garbage collection frees too little and a statement would otherwise fail. */
 export interface HeapCache {
   /** Drops the cached data. Returns whether there was any. */
-  excludeVoters(): boolean;
+  releaseMemory(): boolean;
 }
 
 const heapCaches = new Set<WeakRef<HeapCache>>();
@@ -60,7 +60,7 @@ export function hasHeapHeadroom(host: Host, bytes: number): boolean {
   host.collectGarbage?.();
   if (!reachesMargin(HEAP_FULL_MARGIN, host, bytes)) return true;
   let wasAnyKept = false;
-  for (const keeper of heapCaches) if (keeper.deref()?.excludeVoters() === true) wasAnyKept = true;
+  for (const keeper of heapCaches) if (keeper.deref()?.releaseMemory() === true) wasAnyKept = true;
   if (wasAnyKept) host.collectGarbage?.();
   return !reachesMargin(HEAP_FULL_MARGIN, host, bytes);
 }
@@ -71,6 +71,6 @@ export function isHeapTight(host: Host): boolean {
 }
 
 /** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */
-export function clearSoftMapsIfHeapLow(host: Host): void {
+export function relieveHeap(host: Host): void {
   if (reachesMargin(LOW_HEAP_MARGIN, host, 0)) clearSoftMaps();
 }

@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { groupBy } from '../../base/index.ts';
-import { type ForeignKeyInfo, physicalTableIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
+import { type ForeignKeyInfo, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
   decodeDatabase,
@@ -99,7 +99,7 @@ export class TrackedTable {
   }
 
   /**
-   * Returns the cached TABLE_MAP event, for `EventBuffer.repeat`. With `knowsUniqueKeys`, a unique key substitutes for
+   * Returns the cached TABLE_MAP event, for `EventBuffer.appendEncodedEvent`. With `knowsUniqueKeys`, a unique key substitutes for
    * a missing primary key.
    */
   tableMapEvent(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
@@ -234,7 +234,7 @@ export class TrackedSchema {
       this.#tableIdByPartition = new Map();
       for (const { info } of this.#tables.values()) {
         if (info.partitioning === undefined) continue;
-        for (const stored of physicalTableIds(info)) this.#tableIdByPartition.set(stored, info.id);
+        for (const stored of physicalIds(info)) this.#tableIdByPartition.set(stored, info.id);
       }
     }
     return this.#tableIdByPartition.get(id);

@@ -37,7 +37,7 @@ const LEGACY_VARIABLES: StatusVariables = {
 
 export interface TransactionFrame {
   readonly session: StatusVariables;
-  /** The first event, for `EventBuffer.repeat`. */
+  /** The first event, for `EventBuffer.appendEncodedEvent`. */
   readonly first: Buffer;
   /** The session variables at the end of an XA transaction. */
   readonly end?: StatusVariables | undefined;

@@ -33,7 +33,7 @@ import {
   settingsIdOfKey,
   type XaMetadataRecord,
 } from '../../sql/index.ts';
-import { type Storage, sessionSettingsIdOf, statementNumberOf } from '../../tikv-lite/index.ts';
+import { type Storage, settingsIdOf, statementNumberOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { type EventOrigin, type QueryEvent, query } from '../format/events.ts';
 import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
@@ -261,7 +261,7 @@ class TranslationState {
 
   #frameOf(order: number, branch: XaMetadataRecord | undefined): TransactionFrame {
     if (!this.#matchesMysqlExactly()) return LEGACY_FRAME;
-    const frame = this.#context.sessions.of(sessionSettingsIdOf(order));
+    const frame = this.#context.sessions.of(settingsIdOf(order));
     if (this.#session === undefined && branch === undefined) return frame;
     return uncachedFrame(this.#session ?? frame.session, branch);
   }

@@ -1,6 +1,6 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
-import { awaitWithTimeout, ConfigError, realEnv, withResource } from '../../base/index.ts';
+import { withTimeout, ConfigError, realEnv, withResource } from '../../base/index.ts';
 import { rpcErrorOf } from '../../base/rpc/index.ts';
 import { type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient, membersAt } from '../../pd/rpc/index.ts';
@@ -71,7 +71,7 @@ function executeCtlRequest(
 }
 
 async function withPd<T>(options: PdConnectOptions, use: (pd: GrpcPdClient) => Promise<T>): Promise<T> {
-  const client = await awaitWithTimeout(options.timers, CONNECT_LIMIT_MS, GrpcPdClient.connect(options));
+  const client = await withTimeout(options.timers, CONNECT_LIMIT_MS, GrpcPdClient.connect(options));
   if (client !== undefined) return withResource(client, use);
   // The client retries without reporting errors, so one direct request finds the cause.
   await members(options, DIAGNOSIS_LIMIT_MS);

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { awaitWithTimeout, ConfigError, type Env, type Logger, ResourceStack, recoverWith } from '../../base/index.ts';
+import { withTimeout, ConfigError, type Env, type Logger, ResourceStack, recoverWith } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   installReplacementStore,
@@ -59,7 +59,7 @@ class ClusterClients extends ResourceStack {
       () => true,
       recoverWith(() => false),
     );
-    if ((await awaitWithTimeout(this.#process.env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
+    if ((await withTimeout(this.#process.env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
       this.#process.log.warn('the cluster does not respond; stopping without deregistering this node');
   }
 }

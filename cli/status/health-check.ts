@@ -1,6 +1,6 @@
 /** Runs the health check of a process with a time limit. */
 
-import { awaitWithTimeout, messageOf, realEnv } from '../../base/index.ts';
+import { withTimeout, messageOf, realEnv } from '../../base/index.ts';
 import type { StatusSource } from './status-server.ts';
 
 /** Returns the reason why the check fails, if it does. After `limitMs`, it returns the result of `whenLate`. */
@@ -11,7 +11,7 @@ export async function healthFailure(
 ): Promise<string | undefined> {
   try {
     const passed = source.health().then(() => true);
-    return (await awaitWithTimeout(realEnv.timers, limitMs, passed)) ? undefined : whenLate();
+    return (await withTimeout(realEnv.timers, limitMs, passed)) ? undefined : whenLate();
   } catch (error) {
     return messageOf(error);
   }

@@ -3,7 +3,7 @@
  * is overdue no other one starts, so that requests neither wait nor pile up.
  */
 
-import { awaitWithTimeout, reportIfBug, type Timers } from '../../base/index.ts';
+import { withTimeout, reportIfBug, type Timers } from '../../base/index.ts';
 
 export interface RefreshResult<T> {
   readonly value: T;
@@ -27,7 +27,7 @@ export class LastKnownValue<T> {
   async refresh(load: () => Promise<T>): Promise<RefreshResult<T>> {
     if (this.#overdueLoads === 0) {
       const loading = this.#load(load);
-      const loaded = await awaitWithTimeout(this.#timers, this.#waitMs, loading);
+      const loaded = await withTimeout(this.#timers, this.#waitMs, loading);
       if (loaded !== undefined) return loaded;
       this.#overdueLoads++;
       void loading.then(() => this.#overdueLoads--);

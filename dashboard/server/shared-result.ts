@@ -1,6 +1,6 @@
 /** Shares the result of an expensive request between visitors, so that the cluster's load does not grow with their number. */
 
-import { awaitWithTimeout, type Env } from '../../base/index.ts';
+import { withTimeout, type Env } from '../../base/index.ts';
 
 /** Longer than the time after which a request gives up on one unresponsive member. */
 const TIMEOUT_MS = 8000;
@@ -28,7 +28,7 @@ export class TtlCachedResult<T> {
         this.#expiresMs = clock.monotonicMs() + this.#ttlMs;
       });
     }
-    const result = await awaitWithTimeout(timers, TIMEOUT_MS, this.#result);
+    const result = await withTimeout(timers, TIMEOUT_MS, this.#result);
     if (result === undefined) throw new Error(`the cluster did not respond within ${TIMEOUT_MS / 1000} seconds`);
     return result;
   }

@@ -12,17 +12,17 @@ type TableWithPartitions = Pick<TableInfo, 'id' | 'partitioning'>;
 type TableWithIndexes = TableWithPartitions & Pick<TableInfo, 'indexes'>;
 
 /** Returns the physical table ids, in partition order. */
-export function physicalTableIds({ id, partitioning }: TableWithPartitions): readonly TableId[] {
+export function physicalIds({ id, partitioning }: TableWithPartitions): readonly TableId[] {
   return partitioning === undefined ? [id] : partitionLeaves(partitioning).map((leaf) => leaf.id);
 }
 
 export function recordRanges(table: TableWithPartitions): readonly KeyRange[] {
-  return physicalTableIds(table).map(recordRange);
+  return physicalIds(table).map(recordRange);
 }
 
 /** Returns the ids of all key ranges that hold rows or index entries. */
 export function keyRangeTableIds(table: TableWithIndexes): readonly TableId[] {
-  return table.indexes.some(isGlobalIndex) ? [table.id, ...physicalTableIds(table)] : physicalTableIds(table);
+  return table.indexes.some(isGlobalIndex) ? [table.id, ...physicalIds(table)] : physicalIds(table);
 }
 
 /** Returns the ranges of all rows and index entries. */
@@ -31,7 +31,7 @@ export function tableRanges(table: TableWithIndexes): readonly KeyRange[] {
 }
 
 export function indexRanges(table: TableWithPartitions, index: IndexInfo): readonly KeyRange[] {
-  return (isGlobalIndex(index) ? [table.id] : physicalTableIds(table)).map((id) => indexRange(id, index.id));
+  return (isGlobalIndex(index) ? [table.id] : physicalIds(table)).map((id) => indexRange(id, index.id));
 }
 
 const PREFIX_LENGTH = tablePrefix(0 as TableId).length;

@@ -1,6 +1,6 @@
 /** MySQL's errors about foreign keys. They are part of `sqlErrors`. */
 
-import { error, generalError, truncateForMessage } from './sql-error.ts';
+import { error, generalError, clip } from './sql-error.ts';
 
 export const foreignKeyErrors = {
   cannotAddForeign: () => generalError(1215, 'Cannot add foreign key constraint'),
@@ -12,13 +12,13 @@ export const foreignKeyErrors = {
     error(
       1451,
       '23000',
-      `Cannot delete or update a parent row: a foreign key constraint fails${truncateForMessage(detail, 192)}`,
+      `Cannot delete or update a parent row: a foreign key constraint fails${clip(detail, 192)}`,
     ),
   noReferencedRow2: (detail: string) =>
     error(
       1452,
       '23000',
-      `Cannot add or update a child row: a foreign key constraint fails${truncateForMessage(detail, 192)}`,
+      `Cannot add or update a child row: a foreign key constraint fails${clip(detail, 192)}`,
     ),
   dropIndexFk: (index: string) =>
     generalError(1553, `Cannot drop index '${index}': needed in a foreign key constraint`),
@@ -26,7 +26,7 @@ export const foreignKeyErrors = {
     error(
       1701,
       '42000',
-      `Cannot truncate a table referenced in a foreign key constraint (${truncateForMessage(detail, 192)})`,
+      `Cannot truncate a table referenced in a foreign key constraint (${clip(detail, 192)})`,
     ),
   fkNoIndexParent: (constraint: string, table: string) =>
     generalError(

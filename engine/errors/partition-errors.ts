@@ -1,6 +1,6 @@
 /** MySQL's errors about partitioning. They are part of `sqlErrors`. */
 
-import { error, generalError, truncateForMessage } from './sql-error.ts';
+import { error, generalError, clip } from './sql-error.ts';
 
 export const partitionErrors = {
   noNativePartitioning: () =>
@@ -66,7 +66,7 @@ export const partitionErrors = {
       'Reorganize of range partitions cannot change total ranges except for last partition where it can extend the range',
     ),
   noPartitionForGivenValue: (value: string) =>
-    generalError(1526, `Table has no partition for value ${truncateForMessage(value, 64)}`),
+    generalError(1526, `Table has no partition for value ${clip(value, 64)}`),
   partitionNoTemporary: () => generalError(1562, 'Cannot create temporary table with partitions'),
   partitionConstDomain: () => generalError(1563, 'Partition constant is out of partition function domain'),
   partitionFunctionIsNotAllowed: () => generalError(1564, 'This partition function is not allowed'),
@@ -94,7 +94,7 @@ export const partitionErrors = {
   unknownPartition: (partition: string, table: string) =>
     generalError(
       1735,
-      `Unknown partition '${truncateForMessage(partition, 64)}' in table '${truncateForMessage(table, 64)}'`,
+      `Unknown partition '${clip(partition, 64)}' in table '${clip(table, 64)}'`,
     ),
   tablesDifferentMetadata: () => generalError(1736, 'Tables have different definitions'),
   rowDoesNotMatchPartition: () => generalError(1737, 'Found a row that does not match the partition'),
@@ -106,5 +106,5 @@ export const partitionErrors = {
     generalError(3855, `Column '${column}' has a partitioning function dependency and cannot be dropped or renamed.`),
   wrongPartitionName: () => generalError(1567, 'Incorrect partition name'),
   tooLongTablePartitionComment: (name: string, max: number) =>
-    generalError(1793, `Comment for table partition '${truncateForMessage(name, 64)}' is too long (max = ${max})`),
+    generalError(1793, `Comment for table partition '${clip(name, 64)}' is too long (max = ${max})`),
 } as const;

@@ -1,6 +1,6 @@
 /** MySQL's errors about stored procedures, functions, triggers and events. They are part of `sqlErrors`. */
 
-import { error, generalError, truncateForMessage } from './sql-error.ts';
+import { error, generalError, clip } from './sql-error.ts';
 
 export const programErrors = {
   spNoRecursiveCreate: (kind: string) =>
@@ -96,7 +96,7 @@ export const programErrors = {
   referencedTrgDoesNotExist: (name: string) =>
     generalError(3011, `Referenced trigger '${name}' for the given action time and event type does not exist.`),
   spAlreadyExists: (kind: string, name: string) => error(1304, '42000', `${kind} ${name} already exists`),
-  spUndeclaredVar: (name: string) => error(1327, '42000', `Undeclared variable: ${truncateForMessage(name, 64)}`),
+  spUndeclaredVar: (name: string) => error(1327, '42000', `Undeclared variable: ${clip(name, 64)}`),
   spDoesNotExist: (kind: string, name: string) => error(1305, '42000', `${kind} ${name} does not exist`),
   spBadStatement: (what: string) => error(1314, '0A000', `${what} is not allowed in stored procedures`),
   spWrongNoOfArgs: (kind: string, name: string, expected: number, got: number) =>

@@ -1,6 +1,6 @@
 /** MySQL's errors about the binary log and replication. They are part of `sqlErrors`. */
 
-import { generalError, type SqlError, truncateForMessage } from './sql-error.ts';
+import { generalError, type SqlError, clip } from './sql-error.ts';
 
 export const replicationErrors = {
   /** A warning that carries the number of the error which a MySQL replica would raise. */
@@ -14,7 +14,7 @@ export const replicationErrors = {
       'The server is not configured as replica; fix in config file or with CHANGE REPLICATION SOURCE TO',
     ),
   /** The error that ends a binlog dump. Clients recognize the cause by its text. */
-  sourceFatalErrorReadingBinlog: (reason: string) => generalError(1236, truncateForMessage(reason, 511)),
+  sourceFatalErrorReadingBinlog: (reason: string) => generalError(1236, clip(reason, 511)),
   unknownTargetBinlog: () => generalError(1373, 'Target log not found in binlog index'),
   noBinaryLogging: () => generalError(1381, 'You are not using binary logging'),
   binlogLoggingImpossible: (reason: string) => generalError(1598, `Binary logging not possible. Message: ${reason}`),
@@ -30,7 +30,7 @@ export const replicationErrors = {
       `Only Format_description_log_event and row events are allowed in BINLOG statements (but ${event} was provided)`,
     ),
   malformedGtidSet: (text: string) =>
-    generalError(1772, `Malformed GTID set specification '${truncateForMessage(text, 200)}'.`),
+    generalError(1772, `Malformed GTID set specification '${clip(text, 200)}'.`),
   malformedGtidSetEncoding: () => generalError(1773, 'Malformed GTID set encoding.'),
   gtidTagDenied: () =>
     generalError(
@@ -38,7 +38,7 @@ export const replicationErrors = {
       'Access denied; you need the TRANSACTION_GTID_TAG and at least one of the: SYSTEM_VARIABLES_ADMIN, SESSION_VARIABLES_ADMIN or REPLICATION_APPLIER privilege(s) for this operation',
     ),
   malformedGtid: (text: string) =>
-    generalError(1774, `Malformed GTID specification '${truncateForMessage(text, 200)}'.`),
+    generalError(1774, `Malformed GTID specification '${clip(text, 200)}'.`),
   cannotSetGtidNextToAnonymous: () =>
     generalError(1782, '@@SESSION.GTID_NEXT cannot be set to ANONYMOUS when @@GLOBAL.GTID_MODE = ON.'),
   cannotSetGtidNextWhileOwning: (gtid: string) =>
@@ -90,14 +90,14 @@ export const replicationErrors = {
       "Supplied filter list contains a value which is not in the required format 'db_pattern.table_pattern'",
     ),
   /** An error that the source has sent, or one of MySQL's client errors about the connection to it. */
-  sourceConnection: (errno: number, message: string) => generalError(errno, truncateForMessage(message, 512)),
+  sourceConnection: (errno: number, message: string) => generalError(errno, clip(message, 512)),
   sourceRefusedDump: (reason: string) =>
     generalError(13114, `Got fatal error 1236 from source when reading data from binary log: '${reason}'`),
   replicaFatal: (reason: string) => generalError(13117, `Fatal error: ${reason}`),
   sourceIncident: (message: string) =>
     generalError(
       13119,
-      `The incident LOST_EVENTS occurred on the source. Message: ${truncateForMessage(message, 255)}`,
+      `The incident LOST_EVENTS occurred on the source. Message: ${clip(message, 255)}`,
     ),
   sourceCommandFailed: (command: string, { errno, message }: SqlError) =>
     generalError(13120, `Source command ${command} failed: ${message} (Errno: ${errno})`),

@@ -54,6 +54,6 @@ export function generalError(errno: number, message: string): SqlError {
 }
 
 /** Truncates a value inside a message, as MySQL does. */
-export function truncateForMessage(text: string, length: number): string {
+export function clip(text: string, length: number): string {
   return text.length > length ? text.slice(0, length) : text;
 }

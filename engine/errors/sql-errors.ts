@@ -15,7 +15,7 @@ import { programErrors } from './program-errors.ts';
 import { recoveryErrors } from './recovery-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
-import { error, generalError, type SqlError, type SqlWarning, truncateForMessage } from './sql-error.ts';
+import { error, generalError, type SqlError, type SqlWarning, clip } from './sql-error.ts';
 import { ttlErrors } from './ttl-errors.ts';
 import { vectorErrors } from './vector-errors.ts';
 import { windowErrors } from './window-errors.ts';
@@ -86,7 +86,7 @@ export const sqlErrors = {
     ),
   wrongGroupField: (expression: string) => error(1056, '42000', `Can't group on '${expression}'`),
   tooLongIdent: (name: string) =>
-    error(1059, '42000', `Identifier name '${truncateForMessage(name, 100)}' is too long`),
+    error(1059, '42000', `Identifier name '${clip(name, 100)}' is too long`),
   dupFieldName: (name: string) => error(1060, '42S21', `Duplicate column name '${name}'`),
   dupKeyName: (name: string) => error(1061, '42000', `Duplicate key name '${name}'`),
   /** `key` is `table.index`. Composite values are joined with '-'. */
@@ -94,7 +94,7 @@ export const sqlErrors = {
     error(
       1062,
       '23000',
-      `Duplicate entry '${truncateForMessage(value, 64)}' for key '${truncateForMessage(key, 385)}'`,
+      `Duplicate entry '${clip(value, 64)}' for key '${clip(key, 385)}'`,
     ),
   wrongFieldSpec: (column: string) => error(1063, '42000', `Incorrect column specifier for column '${column}'`),
   /** `near` is the rest of the statement from the offending token on; MySQL shows 80 characters of it. */
@@ -102,7 +102,7 @@ export const sqlErrors = {
     error(
       1064,
       '42000',
-      `You have an error in your SQL syntax; check the manual that corresponds to your MySQL server version for the right syntax to use near '${truncateForMessage(near, 80)}' at line ${line}`,
+      `You have an error in your SQL syntax; check the manual that corresponds to your MySQL server version for the right syntax to use near '${clip(near, 80)}' at line ${line}`,
     ),
   emptyQuery: () => error(1065, '42000', 'Query was empty'),
   nonUniqTable: (alias: string) => error(1066, '42000', `Not unique table/alias: '${alias}'`),
@@ -144,15 +144,15 @@ export const sqlErrors = {
   tooBigSet: (column: string) => generalError(1097, `Too many strings for column ${column} and SET`),
   blobCantHaveDefault: (column: string) =>
     error(1101, '42000', `BLOB, TEXT, GEOMETRY or JSON column '${column}' can't have a default value`),
-  wrongDbName: (name: string) => error(1102, '42000', `Incorrect database name '${truncateForMessage(name, 100)}'`),
-  wrongTableName: (name: string) => error(1103, '42000', `Incorrect table name '${truncateForMessage(name, 100)}'`),
-  xpathSyntax: (rest: string) => generalError(1105, `XPATH syntax error: '${truncateForMessage(rest, 32)}'`),
+  wrongDbName: (name: string) => error(1102, '42000', `Incorrect database name '${clip(name, 100)}'`),
+  wrongTableName: (name: string) => error(1103, '42000', `Incorrect table name '${clip(name, 100)}'`),
+  xpathSyntax: (rest: string) => generalError(1105, `XPATH syntax error: '${clip(rest, 32)}'`),
   xpathError: (reason: string) => generalError(1105, `XPATH error: ${reason}`),
   unknownError: (message = 'Unknown error') => generalError(1105, message),
   bindingMismatch: (original: string, hinted: string) =>
     generalError(
       1105,
-      `The statements of a binding must differ only in hints, but they are '${truncateForMessage(original, 200)}' and '${truncateForMessage(hinted, 200)}'`,
+      `The statements of a binding must differ only in hints, but they are '${clip(original, 200)}' and '${clip(hinted, 200)}'`,
     ),
   statementNotBindable: () =>
     generalError(1105, 'A binding must be for SELECT, UPDATE, DELETE, INSERT ... SELECT or REPLACE ... SELECT'),
@@ -166,7 +166,7 @@ export const sqlErrors = {
   tableMustHaveColumns: () => error(1113, '42000', 'A table must have at least 1 column'),
   recordFileFull: (table: string) => generalError(1114, `The table '${table}' is full`),
   unknownCharacterSet: (name: string) =>
-    error(1115, '42000', `Unknown character set: '${truncateForMessage(name, 64)}'`),
+    error(1115, '42000', `Unknown character set: '${clip(name, 64)}'`),
   tooManyFields: () => generalError(1117, 'Too many columns'),
   tooBigRowSize: (maxBytes: number) =>
     error(
@@ -201,7 +201,7 @@ export const sqlErrors = {
     error(
       1142,
       '42000',
-      `${command} command denied to user '${user}'@'${host}' for table '${truncateForMessage(table, 64)}'`,
+      `${command} command denied to user '${user}'@'${host}' for table '${clip(table, 64)}'`,
     ),
   columnAccessDenied: (command: string, user: string, host: string, column: string, table: string) =>
     error(
@@ -235,7 +235,7 @@ export const sqlErrors = {
   netPacketsOutOfOrder: () => error(1156, '08S01', 'Got packets out of order'),
   netReadInterrupted: () => error(1159, '08S01', 'Got timeout reading communication packets'),
   netErrorOnWrite: () => error(1160, '08S01', 'Got an error writing communication packets'),
-  wrongColumnName: (name: string) => error(1166, '42000', `Incorrect column name '${truncateForMessage(name, 100)}'`),
+  wrongColumnName: (name: string) => error(1166, '42000', `Incorrect column name '${clip(name, 100)}'`),
   wrongKeyColumn: (column: string) => error(1167, '42000', `The used storage engine can't index column '${column}'`),
   blobKeyWithoutLength: (column: string) =>
     error(1170, '42000', `BLOB/TEXT column '${column}' used in key specification without a key length`),
@@ -261,7 +261,7 @@ export const sqlErrors = {
       "Can't execute the given command because you have active locked tables or an active transaction",
     ),
   unknownSystemVariable: (name: string) =>
-    generalError(1193, `Unknown system variable '${truncateForMessage(name, 64)}'`),
+    generalError(1193, `Unknown system variable '${clip(name, 64)}'`),
   tooManyUserConnections: (user: string) =>
     error(1203, '42000', `User ${user} already has more than 'max_user_connections' active connections`),
   lockWaitTimeout: () => generalError(1205, 'Lock wait timeout exceeded; try restarting transaction'),
@@ -269,7 +269,7 @@ export const sqlErrors = {
   lockDeadlock: () => error(1213, '40001', 'Deadlock found when trying to get lock; try restarting transaction'),
   tableCantHandleFulltext: () => generalError(1214, "The used table type doesn't support FULLTEXT indexes"),
   errorWhenExecutingCommand: (command: string, reason: string) =>
-    generalError(1220, `Error when executing command ${command}: ${truncateForMessage(reason, 128)}`),
+    generalError(1220, `Error when executing command ${command}: ${clip(reason, 128)}`),
   wrongUsage: (first: string, second: string) => generalError(1221, `Incorrect usage of ${first} and ${second}`),
   wrongNumberOfColumnsInSelect: () =>
     error(1222, '21000', 'The used SELECT statements have a different number of columns'),
@@ -287,21 +287,21 @@ export const sqlErrors = {
   localVariable: (name: string) =>
     generalError(
       1228,
-      `Variable '${truncateForMessage(name, 64)}' is a SESSION variable and can't be used with SET GLOBAL`,
+      `Variable '${clip(name, 64)}' is a SESSION variable and can't be used with SET GLOBAL`,
     ),
   globalVariable: (name: string) =>
     generalError(
       1229,
-      `Variable '${truncateForMessage(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`,
+      `Variable '${clip(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`,
     ),
   wrongValueForVariable: (name: string, value: string) =>
     error(
       1231,
       '42000',
-      `Variable '${truncateForMessage(name, 64)}' can't be set to the value of '${truncateForMessage(value, 200)}'`,
+      `Variable '${clip(name, 64)}' can't be set to the value of '${clip(value, 200)}'`,
     ),
   wrongTypeForVariable: (name: string) =>
-    error(1232, '42000', `Incorrect argument type to variable '${truncateForMessage(name, 64)}'`),
+    error(1232, '42000', `Incorrect argument type to variable '${clip(name, 64)}'`),
   cantUseOptionHere: (what: string) => error(1234, '42000', `Incorrect usage/placement of '${what}'`),
   notSupportedYet: (what: string) => error(1235, '42000', `This version of MySQL doesn't yet support '${what}'`),
   /** `kind` is 'read only' or 'SESSION' or 'GLOBAL'. */
@@ -312,7 +312,7 @@ export const sqlErrors = {
   unknownStatementHandler: (name: string, command: string) =>
     generalError(1243, `Unknown prepared statement handler (${name}) given to ${command}`),
   illegalReference: (name: string, reason: string) =>
-    error(1247, '42S22', `Reference '${truncateForMessage(name, 64)}' not supported (${reason})`),
+    error(1247, '42S22', `Reference '${clip(name, 64)}' not supported (${reason})`),
   derivedMustHaveAlias: () => error(1248, '42000', 'Every derived table must have its own alias'),
   tablenameNotAllowedHere: (table: string, clause: string) =>
     error(1250, '42000', `Table '${table}' from one of the SELECTs cannot be used in ${clause}`),
@@ -344,10 +344,10 @@ export const sqlErrors = {
   ) => generalError(1270, `Illegal mix of collations (${first}), (${second}), (${third}) for operation '${operation}'`),
   cantAggregateNCollations: (operation: string) =>
     generalError(1271, `Illegal mix of collations for operation '${operation}'`),
-  unknownCollation: (name: string) => generalError(1273, `Unknown collation: '${truncateForMessage(name, 64)}'`),
-  wrongNameForIndex: (name: string) => error(1280, '42000', `Incorrect index name '${truncateForMessage(name, 100)}'`),
+  unknownCollation: (name: string) => generalError(1273, `Unknown collation: '${clip(name, 64)}'`),
+  wrongNameForIndex: (name: string) => error(1280, '42000', `Incorrect index name '${clip(name, 100)}'`),
   spatialCantHaveNull: () => error(1252, '42000', 'All parts of a SPATIAL index must be NOT NULL'),
-  unknownKeyCache: (name: string) => generalError(1284, `Unknown key cache '${truncateForMessage(name, 100)}'`),
+  unknownKeyCache: (name: string) => generalError(1284, `Unknown key cache '${clip(name, 100)}'`),
   conflictingDeclarations: (first: string, second: string) =>
     generalError(1302, `Conflicting declarations: '${first}' and '${second}'`),
   badFtColumn: (column: string) => generalError(1283, `Column '${column}' cannot be part of FULLTEXT index`),
@@ -358,26 +358,26 @@ export const sqlErrors = {
       `'${what}' is deprecated and will be removed in a future release. Please use ${instead} instead`,
     ),
   nonUpdatableTable: (table: string, statement: string) =>
-    generalError(1288, `The target table ${truncateForMessage(table, 100)} of the ${statement} is not updatable`),
+    generalError(1288, `The target table ${clip(table, 100)} of the ${statement} is not updatable`),
   optionPreventsStatement: (option: string) =>
     generalError(1290, `The MySQL server is running with the ${option} option so it cannot execute this statement`),
   duplicatedValueInType: (column: string, value: string, type: string) =>
     generalError(
       1291,
-      `Column '${truncateForMessage(column, 100)}' has duplicated value '${truncateForMessage(value, 64)}' in ${type}`,
+      `Column '${clip(column, 100)}' has duplicated value '${clip(value, 64)}' in ${type}`,
     ),
   truncatedWrongValue: (kind: string, value: string) =>
-    error(1292, '22007', `Truncated incorrect ${kind} value: '${truncateForMessage(withoutNuls(value), 128)}'`),
+    error(1292, '22007', `Truncated incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
   /** 1292 as a column reports it: Incorrect datetime value: 'x' for column 'c' at row 1. */
   incorrectTemporalForColumn: (kind: string, value: string, column: string, row: number) =>
     error(
       1292,
       '22007',
-      `Incorrect ${kind} value: '${truncateForMessage(value, 128)}' for column '${column}' at row ${row}`,
+      `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`,
     ),
   /** 1292 as an expression reports it. */
   incorrectTemporal: (kind: string, value: string) =>
-    error(1292, '22007', `Incorrect ${kind} value: '${truncateForMessage(withoutNuls(value), 128)}'`),
+    error(1292, '22007', `Incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
   invalidOnUpdate: (column: string) => generalError(1294, `Invalid ON UPDATE clause for '${column}' column`),
   unsupportedPs: () => generalError(1295, 'This command is not supported in the prepared statement protocol yet'),
   tooBigForUncompress: (limit: number) =>
@@ -387,11 +387,11 @@ export const sqlErrors = {
     ),
   zlibDataError: () => generalError(1259, 'ZLIB: Input data corrupted'),
   unknownTimeZone: (name: string) =>
-    generalError(1298, `Unknown or incorrect time zone: '${truncateForMessage(name, 64)}'`),
+    generalError(1298, `Unknown or incorrect time zone: '${clip(name, 64)}'`),
   warnInvalidTimestamp: (column: string, row: number) =>
     generalError(1299, `Invalid TIMESTAMP value in column '${column}' at row ${row}`),
   invalidCharacterString: (charset: string, value: string) =>
-    generalError(1300, `Invalid ${charset} character string: '${truncateForMessage(value, 64)}'`),
+    generalError(1300, `Invalid ${charset} character string: '${clip(value, 64)}'`),
   warnAllowedPacketOverflowed: (functionName: string, maxBytes: number) =>
     generalError(1301, `Result of ${functionName}() was larger than max_allowed_packet (${maxBytes}) - truncated`),
   queryInterrupted: () => error(1317, '70100', 'Query execution was interrupted'),
@@ -417,10 +417,10 @@ export const sqlErrors = {
   truncatedWrongValueForField: (kind: string, value: string, column: string, row: number) =>
     generalError(
       1366,
-      `Incorrect ${kind} value: '${truncateForMessage(value, 128)}' for column '${column}' at row ${row}`,
+      `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`,
     ),
   illegalValueForType: (type: string, value: string) =>
-    error(1367, '22007', `Illegal ${type} '${truncateForMessage(value, 192)}' value found during parsing`),
+    error(1367, '22007', `Illegal ${type} '${clip(value, 192)}' value found during parsing`),
   viewNonupdCheck: (database: string, view: string) =>
     generalError(1368, `CHECK OPTION on non-updatable view '${database}.${view}'`),
   viewCheckFailed: (database: string, view: string) => generalError(1369, `CHECK OPTION failed '${database}.${view}'`),
@@ -440,7 +440,7 @@ export const sqlErrors = {
   viewDeleteMergeView: (database: string, view: string) =>
     generalError(1395, `Can not delete from join view '${database}.${view}'`),
   cannotUser: (operation: string, users: string) =>
-    generalError(1396, `Operation ${operation} failed for ${truncateForMessage(users, 256)}`),
+    generalError(1396, `Operation ${operation} failed for ${clip(users, 256)}`),
   xaerNota: () => error(1397, 'XAE04', 'XAER_NOTA: Unknown XID'),
   xaerInval: () => error(1398, 'XAE05', 'XAER_INVAL: Invalid arguments (or unsupported command)'),
   xaerOutside: () => error(1400, 'XAE09', 'XAER_OUTSIDE: Some work is done outside global transaction'),
@@ -457,7 +457,7 @@ export const sqlErrors = {
     error(1406, '22001', `Data too long for column '${column}' at row ${row}`),
   cantCreateUserWithGrant: () => error(1410, '42000', 'You are not allowed to create a user with GRANT'),
   wrongValueForFunction: (kind: string, value: string, functionName: string) =>
-    generalError(1411, `Incorrect ${kind} value: '${truncateForMessage(value, 128)}' for function ${functionName}`),
+    generalError(1411, `Incorrect ${kind} value: '${clip(value, 128)}' for function ${functionName}`),
   tableDefChanged: () => generalError(1412, 'Table definition has changed, please retry transaction'),
   statementHasNoOpenCursor: (id: number) => generalError(1421, `The statement (${id}) has no open cursor.`),
   tooBigScale: (scale: number, name: string, max: number) =>
@@ -477,11 +477,11 @@ export const sqlErrors = {
   maxPreparedStmtCountReached: (current: number) =>
     error(1461, '42000', `Can't create more than max_prepared_stmt_count statements (current value: ${current})`),
   nonInsertableTable: (table: string, statement: string) =>
-    generalError(1471, `The target table ${truncateForMessage(table, 100)} of the ${statement} is not insertable-into`),
+    generalError(1471, `The target table ${clip(table, 100)} of the ${statement} is not insertable-into`),
   illegalHaCreateOption: (engine: string, option: string) =>
     generalError(1478, `Table storage engine '${engine}' does not support the create option '${option}'`),
   wrongValue: (kind: string, value: string) =>
-    generalError(1525, `Incorrect ${kind} value: '${truncateForMessage(value, 128)}'`),
+    generalError(1525, `Incorrect ${kind} value: '${clip(value, 128)}'`),
   pluginIsNotLoaded: (name: string) => generalError(1524, `Plugin '${name}' is not loaded`),
   eventDoesNotExist: (name: string) => generalError(1539, `Unknown event '${name}'`),
   cantChangeTxCharacteristics: () =>
@@ -505,7 +505,7 @@ export const sqlErrors = {
   warnOptionIgnored: (option: string) => generalError(1618, `<${option}> option ignored`),
   variableIsReadonly: (scope: string, name: string, where: string) =>
     generalError(1621, `${scope} variable '${name}' is read-only. Use SET ${where} to assign the value`),
-  unknownLocale: (name: string) => generalError(1649, `Unknown locale: '${truncateForMessage(name, 64)}'`),
+  unknownLocale: (name: string) => generalError(1649, `Unknown locale: '${clip(name, 64)}'`),
   fullAsIdentifier: () =>
     generalError(4119, 'Using FULL as unquoted identifier is deprecated, please use quotes or rename the identifier.'),
   spatialMustHaveGeometry: () => error(1687, '42000', 'A SPATIAL index may only contain a geometrical type column'),
@@ -710,7 +710,7 @@ export const sqlErrors = {
       "Unable to create or change a table without a primary key, when the system variable 'sql_require_primary_key' is set. Add a primary key to the table or unset this variable to avoid this message. Note that tables without a primary key can cause performance problems in row-based replication, so please consult your DBA before changing this setting.",
     ),
   cannotConvertString: (value: string, from: string, to: string) =>
-    generalError(3854, `Cannot convert string '${truncateForMessage(value, 64)}' from ${from} to ${to}`),
+    generalError(3854, `Cannot convert string '${clip(value, 64)}' from ${from} to ${to}`),
   impossibleStringConversion: (from: string, to: string) =>
     generalError(3988, `Conversion from collation ${from} into ${to} impossible for parameter`),
   clientInteractionTimeout: () =>

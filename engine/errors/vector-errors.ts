@@ -1,9 +1,9 @@
 /** The errors about vectors. As in TiDB, most have the number 1105. They are part of `sqlErrors`. */
 
-import { generalError, truncateForMessage } from './sql-error.ts';
+import { generalError, clip } from './sql-error.ts';
 
 export const vectorErrors = {
-  invalidVectorText: (text: string) => generalError(1105, `Invalid vector text: ${truncateForMessage(text, 128)}`),
+  invalidVectorText: (text: string) => generalError(1105, `Invalid vector text: ${clip(text, 128)}`),
   invalidPackedVector: (bytes: number) =>
     generalError(1105, `Invalid vector: ${bytes} bytes are neither text such as '[1,2]' nor floats of 4 bytes each`),
   notAVector: (type: string) => generalError(1105, `Cannot convert a value of type ${type} to a vector`),
@@ -18,7 +18,7 @@ export const vectorErrors = {
   unknownMetric: (name: string) =>
     generalError(
       1210,
-      `Unknown distance metric '${truncateForMessage(name, 64)}'; use COSINE, DOT, EUCLIDEAN or MANHATTAN`,
+      `Unknown distance metric '${clip(name, 64)}'; use COSINE, DOT, EUCLIDEAN or MANHATTAN`,
     ),
   noVectorIndexForDistance: () =>
     generalError(

@@ -112,13 +112,13 @@ function defineVariadic(spec: VariadicSpec<ArgumentKind, never>, nullRule: 'prop
     compile: (call, args) => {
       const plain = spec.evaluate as VariadicBody;
       const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i) === 'text');
-      const body = textual ? adaptVariadicForBinaryStrings(plain, (i) => kindOf(i) === 'text', call) : plain;
+      const body = textual ? bytesAwareVariadic(plain, (i) => kindOf(i) === 'text', call) : plain;
       return vectorizeVariadic({ type: call.type, pure }, args, nullRule, body);
     },
   };
 }
 
-function adaptVariadicForBinaryStrings(
+function bytesAwareVariadic(
   body: VariadicBody,
   isText: (index: number) => boolean,
   call: CallExpression,
@@ -207,7 +207,7 @@ function vectorizeBody(
 }
 
 function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, call: CallExpression): AnyBody {
-  const adapted = adaptVariadicForBinaryStrings(
+  const adapted = bytesAwareVariadic(
     (context, values) => body(context, ...(values as never[])),
     isText,
     call,

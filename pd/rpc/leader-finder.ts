@@ -4,7 +4,7 @@
  * single PD, a failed call is not retried here. A client in use refreshes its list of members, because PD may grow.
  */
 
-import { awaitWithTimeout, pause, reportIfBug } from '../../base/index.ts';
+import { withTimeout, pause, reportIfBug } from '../../base/index.ts';
 import {
   type CallOptions,
   GrpcChannel,
@@ -109,7 +109,7 @@ export class LeaderFinder {
         }
       });
       try {
-        await awaitWithTimeout(timers, RETRY_MS, Promise.race(answers));
+        await withTimeout(timers, RETRY_MS, Promise.race(answers));
       } catch (error) {
         finder.close();
         throw error;
@@ -194,7 +194,7 @@ export class LeaderFinder {
         if (isAway && !this.hasMultipleMembers) await this.reportFailure(link);
         const leftMs = endMs - clock.monotonicMs() - PROBE_INTERVAL_MS;
         if (!isAway || !this.hasMultipleMembers || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
-        await awaitWithTimeout(timers, leftMs, this.reportFailure(link));
+        await withTimeout(timers, leftMs, this.reportFailure(link));
         if (link === this.#leaderConnection) await pause(timers, PROBE_INTERVAL_MS / 2);
         if (clock.monotonicMs() >= endMs) throw pdErrorOf(error);
       }
@@ -238,7 +238,7 @@ export class LeaderFinder {
       for (const address of this.#addresses)
         this.#probe(this.#connectionTo(address), PROBE_TIMEOUT_MS).catch(reportIfBug);
       const isLong = this.#options.clock.monotonicMs() - this.#searchingSinceMs > BACK_OFF_AFTER_MS;
-      await awaitWithTimeout(this.#options.timers, isLong ? BACKOFF_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS, found);
+      await withTimeout(this.#options.timers, isLong ? BACKOFF_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS, found);
     }
   }
 

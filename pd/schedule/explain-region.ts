@@ -127,14 +127,14 @@ export function explainReplicas(view: ClusterView, info: RegionInfo): readonly S
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
   if (misfits > 0)
-    return [{ about: 'replicas', verdict: 'waiting', text: describeLeaderRuleViolation(view, info, rules) }];
+    return [{ about: 'replicas', verdict: 'waiting', text: leaderViolation(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
   const kept = isSingleUnconstrainedRule(rules) ? '' : `; the rules are ${rules.map(describeRule).join('; ')}`;
   return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
 /** Describes a region whose replicas are placed correctly but whose leader violates the rules and cannot be moved. */
-function describeLeaderRuleViolation(
+function leaderViolation(
   view: ClusterView,
   { leader, region }: RegionInfo,
   rules: readonly PlacementRule[],

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import {
-  awaitWithTimeout,
+  withTimeout,
   type Env,
   PeriodicTask,
   type Processes,
@@ -414,7 +414,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;
     for (;;) {
-      const hasReached = await awaitWithTimeout(timers, KILL_CHECK_INTERVAL_MS, reached);
+      const hasReached = await withTimeout(timers, KILL_CHECK_INTERVAL_MS, reached);
       if (hasReached === true) return host;
       checkInterrupted();
       const isLate = hasReached === undefined && clock.monotonicMs() > endMs;

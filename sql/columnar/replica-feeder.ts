@@ -16,7 +16,7 @@ import {
   withResource,
   yieldNow,
 } from '../../base/index.ts';
-import { physicalTableIds, recordRange, type TableInfo } from '../../engine/index.ts';
+import { physicalIds, recordRange, type TableInfo } from '../../engine/index.ts';
 import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
 import { encodedPairCount, encodePairs, encodeRows } from '../offload/pairs.ts';
 import { INITIAL_LOAD_PAGE_ROWS, MIN_COLUMNAR_ROWS } from './limits.ts';
@@ -92,7 +92,7 @@ export class ReplicaFeeder {
 
   /** Never rejects. */
   async start(): Promise<void> {
-    await this.#addReplicas(physicalTableIds(this.#table), this.#options.mayResume);
+    await this.#addReplicas(physicalIds(this.#table), this.#options.mayResume);
     if (this.#isEnded) return;
     this.#readySinceMs = this.#options.env.clock.monotonicMs();
     this.#options.changed?.();
@@ -202,7 +202,7 @@ export class ReplicaFeeder {
   updateSchema(table: TableInfo, keepsFiles: KeepFilesPredicate = () => false): void {
     if (table === this.#table || this.#isEnded) return;
     this.#table = table;
-    const ids = new Set(physicalTableIds(table));
+    const ids = new Set(physicalIds(table));
     for (const [id, replica] of this.#replicas) {
       if (ids.delete(id)) replica.updateSchema(table);
       else this.#remove(replica, keepsFiles(id));

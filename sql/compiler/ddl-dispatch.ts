@@ -7,7 +7,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
-import { type DdlContext, qualify, requireWritableDatabase } from '../execution/ddl/ddl-context.ts';
+import { type DdlContext, qualify, writableDatabase } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
 import { executeDdl, outcomeWithRowCount } from '../execution/ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
@@ -181,7 +181,7 @@ async function executeTemporaryTableDdl(
   });
   if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {
     const { database } = qualify(context(), statement.table);
-    await tables.addDatabase(requireWritableDatabase({ snapshot: stored }, context(), database).info);
+    await tables.addDatabase(writableDatabase({ snapshot: stored }, context(), database).info);
   }
   const copied = copiedTemporaryRowCount(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {

@@ -29,7 +29,7 @@ export class PagePool {
     return this.#free.pop()!;
   }
 
-  returnUnusedId(page: Page): void {
+  recycle(page: Page): void {
     page.remove(0, page.count);
     page.previous = undefined;
     page.next = undefined;

@@ -172,7 +172,7 @@ export class PageTree {
     above.remove(above.page, above.slot, above.slot + 1);
     this.#watcher?.onPageRemoved(page);
     this.#pageLookupCache?.forget();
-    this.#pool.returnUnusedId(page);
+    this.#pool.recycle(page);
   }
 }
 

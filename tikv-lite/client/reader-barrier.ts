@@ -6,7 +6,7 @@
  * begins between two renewals of the barrier is therefore already protected.
  */
 
-import { awaitWithTimeout, PeriodicTask, reportIfBug, type Timers, type Ts } from '../../base/index.ts';
+import { withTimeout, PeriodicTask, reportIfBug, type Timers, type Ts } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 /** A process that died, or cannot reach PD, holds garbage collection back for this many renewals. */
@@ -52,6 +52,6 @@ export class ReaderGcBarrier {
     this.#renewals.close();
     if (this.#barrierTs === undefined) return;
     const released = pd.setGcBarrier(name, this.#barrierTs, 1).catch(reportIfBug);
-    await awaitWithTimeout(timers, RELEASE_TIMEOUT_MS, released);
+    await withTimeout(timers, RELEASE_TIMEOUT_MS, released);
   }
 }

@@ -460,7 +460,7 @@ export interface Transaction extends Reader {
   /**
    * Starts a new statement and returns its first order number, which is reserved for metadata about the statement
    * itself. A statement that is rolled back and retried gets the same number. `sessionKind` is encoded in the numbers
-   * (`sessionSettingsIdOf`).
+   * (`settingsIdOf`).
    */
   beginStatement(sessionKind?: number): StatementOrder;
   /** Returns the next order number within the statement. Changes that are rolled back leave gaps. */

@@ -18,7 +18,7 @@ import {
   MAX_STATEMENT_ORDER,
   nextStatement,
   type StatementOrder,
-  sessionSettingsIdOf,
+  settingsIdOf,
 } from '../mvcc/statement-order.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
 import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
@@ -120,7 +120,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     if (
       this.#firstOrder > 0 &&
       this.#lastWriteSequence === this.#firstOrder &&
-      sessionSettingsIdOf(this.#firstOrder) === sessionKind
+      settingsIdOf(this.#firstOrder) === sessionKind
     )
       return this.#firstOrder;
     this.#lastWriteSequence = nextStatement(this.#lastWriteSequence, sessionKind);

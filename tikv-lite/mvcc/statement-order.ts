@@ -23,7 +23,7 @@ export function statementNumberOf(order: StatementOrder): number {
 }
 
 /** Returns the session kind encoded in a statement's first change, or 0 if none was given. */
-export function sessionSettingsIdOf(order: StatementOrder): number {
+export function settingsIdOf(order: StatementOrder): number {
   return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / SESSION_SETTINGS_ID_STRIDE), MAX_SESSION_SETTINGS_ID);
 }
 

@@ -4,7 +4,7 @@
  * remaining capacity for small commands.
  */
 
-import { awaitWithTimeout, type Timers, yieldNow } from '../../base/index.ts';
+import { withTimeout, type Timers, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { MAX_BULK_PENDING_BYTES, WRITE_STALL_THRESHOLD_MS } from './limits.ts';
 
@@ -37,7 +37,7 @@ export class WriteBackpressure {
     const freed = new Promise<void>((resolve) => {
       this.#onCapacityFreed = resolve;
     });
-    await awaitWithTimeout(this.#timers, WRITE_STALL_THRESHOLD_MS, freed);
+    await withTimeout(this.#timers, WRITE_STALL_THRESHOLD_MS, freed);
     this.#capacityWait = undefined;
     this.#onCapacityFreed = undefined;
   }

@@ -4,7 +4,7 @@
  * The service also starts consistency checks and manual compactions.
  */
 
-import { awaitWithTimeout, recoverWith, type Timers } from '../../base/index.ts';
+import { withTimeout, recoverWith, type Timers } from '../../base/index.ts';
 import { debugpb, type GrpcServer, kvrpcpb } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { serveRegionCheck } from './check-region.ts';
@@ -41,7 +41,7 @@ export function addDebugService(server: GrpcServer, { node, pd, address, timers 
         maxId: BigInt(ids.reduce((most, id) => Math.max(most, id), store.storeId as number)),
         gcSafePoint: node.gcSafePoint,
         address,
-        hasDriver: (await awaitWithTimeout(timers, TIMEOUT_MS, answered)) === true,
+        hasDriver: (await withTimeout(timers, TIMEOUT_MS, answered)) === true,
       };
     },
   });

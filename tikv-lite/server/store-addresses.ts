@@ -1,6 +1,6 @@
 /** Resolves store ids to network addresses through PD. */
 
-import { awaitWithTimeout, recoverWith, type StoreId, type Tracer } from '../../base/index.ts';
+import { withTimeout, recoverWith, type StoreId, type Tracer } from '../../base/index.ts';
 import { GrpcChannel, type GrpcChannelOptions, type RpcContext } from '../../base/rpc/index.ts';
 import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
@@ -44,7 +44,7 @@ export class StoreAddress {
       if (error instanceof PdError && error.kind === 'unavailable') return undefined;
       throw error;
     });
-    const address = await awaitWithTimeout(this.#options.timers, ADDRESS_LOOKUP_TIMEOUT_MS, answered);
+    const address = await withTimeout(this.#options.timers, ADDRESS_LOOKUP_TIMEOUT_MS, answered);
     if (address !== undefined) return address;
     answered.then(
       (found) => {

@@ -73,8 +73,8 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   if (name === '/' && meeting === 'int') meeting = 'decimal';
   let type = arithmeticType(
     name,
-    arithmeticOperandType(left),
-    arithmeticOperandType(right),
+    operandType(left),
+    operandType(right),
     meeting,
     options.divPrecisionIncrement,
   );
@@ -83,7 +83,7 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   return callOf(name, [castNumeric(left, meeting), castNumeric(right, meeting)], withNullable(type, nullable));
 }
 
-function arithmeticOperandType(expression: Expression) {
+function operandType(expression: Expression) {
   // Only YEAR columns are unsigned. A difference between years that functions return may be negative.
   if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
@@ -168,7 +168,7 @@ const integerDivide = immutableBinary('div', {
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
     const to: NumericClass = bothInts ? 'int' : 'decimal';
     const type = bigintType(
-      arithmeticOperandType(left).unsigned || arithmeticOperandType(right).unsigned,
+      operandType(left).unsigned || operandType(right).unsigned,
       quotientLength(left.type),
     );
     return callOf('div', [castNumeric(left, to), castNumeric(right, to)], type);

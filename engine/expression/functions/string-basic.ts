@@ -47,7 +47,7 @@ const LENGTH_RESULT_TYPE = bigintType(false, 10);
 const LIST_POSITION_TYPE = bigintType(false, 3);
 
 /** Returns the value of an integer constant, for computing result lengths. */
-function constantLengthOrDefault(expression: Expression | undefined, otherwise: number): number {
+function constantOr(expression: Expression | undefined, otherwise: number): number {
   const value = expression === undefined ? undefined : constantNumber(expression);
   return value === undefined ? otherwise : Math.max(0, value);
 }
@@ -165,7 +165,7 @@ function substringFunction(name: string): FunctionDefinition {
     args: ['text', 'int', 'int'],
     optional: 1,
     result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[2], UNKNOWN_LENGTH)),
+      Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH)),
     ),
     evaluate: (_context, text: string, position: Int, count?: Int) =>
       substring(text, clampCount(position), count === undefined ? Number.MAX_SAFE_INTEGER : clampCount(count)),
@@ -213,7 +213,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     traits: IMMUTABLE,
     args: ['text', 'int', 'text'],
     followsFirst: true,
-    result: textResult(({ originals }) => constantLengthOrDefault(originals[1], UNKNOWN_LENGTH)),
+    result: textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH)),
     bind: (call) => (context, text, length, pad) => {
       const wanted = clampCount(length);
       if (wanted < 0) return null;
@@ -511,7 +511,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[1], UNKNOWN_LENGTH)),
+      Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH)),
     ),
     evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, clampCount(count))),
   }),
@@ -520,7 +520,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantLengthOrDefault(originals[1], UNKNOWN_LENGTH)),
+      Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH)),
     ),
     evaluate: (_context, text, count) => right(text, clampCount(count)),
   }),
@@ -547,14 +547,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'repeat',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) => lengthOf(originals[0]) * constantLengthOrDefault(originals[1], 65_535)),
+    result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
     evaluate: (context, text, count) => repeatText(context, 'repeat', text, clampCount(count)),
   }),
   scalar({
     name: 'space',
     traits: IMMUTABLE,
     args: ['int'],
-    result: textResult(({ originals }) => constantLengthOrDefault(originals[0], 65_535)),
+    result: textResult(({ originals }) => constantOr(originals[0], 65_535)),
     evaluate: (context, count) => repeatText(context, 'space', ' ', clampCount(count)),
   }),
   replace,

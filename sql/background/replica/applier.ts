@@ -247,7 +247,7 @@ export class Applier {
   }
 
   async #applySteps(
-    run: TransactionApplyState,
+    run: ApplyState,
     steps: readonly SourceStep[],
     end: TransactionEnd | undefined,
   ): Promise<void> {
@@ -287,7 +287,7 @@ export class Applier {
 
   /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
   async #applyStatement(
-    run: TransactionApplyState,
+    run: ApplyState,
     source: SourceStatement,
     end: TransactionEnd | undefined,
   ): Promise<void> {
@@ -325,7 +325,7 @@ export class Applier {
   }
 }
 
-interface TransactionApplyState {
+interface ApplyState {
   readonly session: ApplierSession;
   readonly transaction: SourceTransaction;
   /** The number of DDL statements seen so far. */

@@ -3,7 +3,7 @@
  * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
  */
 
-import { awaitWithTimeout, type Logger, recoverWith } from '../../../base/index.ts';
+import { withTimeout, type Logger, recoverWith } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';
@@ -124,7 +124,7 @@ export class RunningChannel {
     const woken = new Promise<void>((resolve) => {
       this.#wakeFromSleep = resolve;
     });
-    await awaitWithTimeout(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
+    await withTimeout(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
   }
 
   async #run(): Promise<void> {

@@ -166,14 +166,14 @@ export class TermWriter implements TermContext {
   constantValue(expression: Expression): Datum {
     if (expression.kind === 'constant') return expression.value;
     return (
-      this.constantValueIfWarningFree(expression) ??
+      this.tryFoldConstant(expression) ??
       this.sharedState(expression, 'fixed', () =>
         cachedCompiledExpression(expression).evaluateRow(NO_ROW, this.evaluation),
       )
     );
   }
 
-  constantValueIfWarningFree(expression: Expression): Datum | undefined {
+  tryFoldConstant(expression: Expression): Datum | undefined {
     if (expression.kind === 'constant') return expression.value;
     if (!isExecutionConstant(expression)) return undefined;
     return this.sharedState(expression, 'quiet', () => evaluateIfWarningFree(expression, this.evaluation));
@@ -220,7 +220,7 @@ export class TermWriter implements TermContext {
   tryTerm(expression: Expression): CompiledTerm | undefined {
     if (expression.kind === 'column') return this.columns[expression.index]!();
     return this.#compileOnce(this.#terms, expression, () => {
-      if (this.constantValueIfWarningFree(expression) !== undefined) return this.#constantTerm(expression);
+      if (this.tryFoldConstant(expression) !== undefined) return this.#constantTerm(expression);
       return expression.kind === 'call' ? this.#compileCall(expression) : undefined;
     });
   }
@@ -244,7 +244,7 @@ export class TermWriter implements TermContext {
     return this.#compileOnce(this.#compiledWideNumbers, expression, () => {
       const term = this.operand(expression);
       if (term !== undefined) return termToWideNumber(this.writer, term);
-      if (this.constantValueIfWarningFree(expression) !== undefined) return this.#compileWideConstant(expression);
+      if (this.tryFoldConstant(expression) !== undefined) return this.#compileWideConstant(expression);
       if (expression.kind !== 'call') return undefined;
       const isParsed = expression.name === 'cast as' && ['string', 'json'].includes(expression.args[0]!.type.class);
       return isParsed && expression.type.class !== 'datetime'

@@ -5,7 +5,7 @@
  */
 
 import { defined, memoized, type Steps, type TableId } from '../../../base/index.ts';
-import { type EvaluationContext, physicalTableIds, recordPrefix } from '../../../engine/index.ts';
+import { type EvaluationContext, physicalIds, recordPrefix } from '../../../engine/index.ts';
 import { compilePartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
@@ -102,7 +102,7 @@ function* searchSteps(
     candidates,
   };
   const evaluation = (): EvaluationContext => defined(context.evaluation, 'a search with conditions has a session');
-  const ids = physicalTableIds(table);
+  const ids = physicalIds(table);
   const chosen =
     partitions === undefined ? ids : compilePartitionPruner(table, partitions)(evaluation()).map((at) => ids[at]!);
   const blocks: BlockSearch[] = [];

@@ -1,7 +1,7 @@
 /** The views that one query reads. The view of a partitioned table has the blocks of the partitions left by pruning. */
 
 import { memoized, type TableId, type Ts } from '../../../base/index.ts';
-import { type EvaluationContext, physicalTableIds } from '../../../engine/index.ts';
+import { type EvaluationContext, physicalIds } from '../../../engine/index.ts';
 import { compilePartitionPruner, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnarUnavailableError } from '../../offload/failure.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
@@ -36,7 +36,7 @@ export function scanViewLookupAt(viewAt: (id: TableId) => TableView | undefined,
       return view;
     };
     if (table.partitioning === undefined) return physical(table.id);
-    const ids = physicalTableIds(table);
+    const ids = physicalIds(table);
     let chosen = partitions?.named;
     if (partitions !== undefined && evaluation !== undefined) {
       chosen = memoized(choices, scan, () => compilePartitionPruner(table, partitions))(evaluation);

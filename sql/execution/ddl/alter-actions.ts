@@ -25,7 +25,7 @@ import {
   defaultValue,
   forbidsLiteralDefault,
 } from './column-definition.ts';
-import { checkNoDependents, referencedColumnNamesInSql } from './column-dependents.ts';
+import { checkNoDependents, columnNamesIn } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, collationOf, columnCollation } from './ddl-context.ts';
 import { DeclaredKeys } from './declared-keys.ts';
@@ -228,7 +228,7 @@ function checkColumnDependents(draft: TableDraft): void {
     checkNoDependents(remaining, column, now === undefined);
     if (now === undefined) {
       draft.checks = draft.checks.filter(
-        ({ text }) => !referencedColumnNamesInSql(text).has(column.name.toLowerCase()),
+        ({ text }) => !columnNamesIn(text).has(column.name.toLowerCase()),
       );
     }
   }

@@ -9,7 +9,7 @@ export function referencedColumnNames(expression: Expression): ReadonlySet<strin
 }
 
 /** Like `referencedColumnNames`, for an expression stored as SQL text. */
-export function referencedColumnNamesInSql(text: string): ReadonlySet<string> {
+export function columnNamesIn(text: string): ReadonlySet<string> {
   return referencedColumnNames(parseExpression(text));
 }
 
@@ -20,18 +20,18 @@ export function referencedColumnNamesInSql(text: string): ReadonlySet<string> {
 export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDropped: boolean): void {
   const name = column.name.toLowerCase();
   for (const check of table.checks) {
-    const needed = referencedColumnNamesInSql(check.text);
+    const needed = columnNamesIn(check.text);
     if (!needed.has(name) || (isDropped && needed.size === 1)) continue;
     throw sqlErrors.dependentByCheckConstraint(check.name, column.name);
   }
   for (const other of table.columns) {
     if (other.id === column.id) continue;
-    if (other.generated !== undefined && referencedColumnNamesInSql(other.generated.text).has(name)) {
+    if (other.generated !== undefined && columnNamesIn(other.generated.text).has(name)) {
       throw other.isIndexExpression === true
         ? sqlErrors.dependentByFunctionalIndex(column.name)
         : sqlErrors.dependentByGeneratedColumn(column.name);
     }
-    if (other.default.kind === 'expression' && referencedColumnNamesInSql(other.default.text).has(name)) {
+    if (other.default.kind === 'expression' && columnNamesIn(other.default.text).has(name)) {
       throw sqlErrors.dependentByDefaultGeneratedValue(column.name, table.name);
     }
   }
@@ -43,6 +43,6 @@ export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo
     columns.find((column) => column.name.toLowerCase() === name)?.id;
   const isVerified = ({ name, text }: TableInfo['checks'][number]): boolean =>
     before.checks.some((old) => old.enforced && old.name === name && old.text === text) &&
-    [...referencedColumnNamesInSql(text)].every((column) => idOf(before, column) === idOf(after, column));
+    [...columnNamesIn(text)].every((column) => idOf(before, column) === idOf(after, column));
   return after.checks.filter((check) => check.enforced && !isVerified(check));
 }

@@ -12,7 +12,7 @@ import {
   charsetCollation,
   collationOf,
   type DdlContext,
-  requireWritableDatabase,
+  writableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
@@ -60,7 +60,7 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   const { placementPolicy } = node.options;
   const chosen = placementPolicy && resolvePlacementPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {
-    const { info } = requireWritableDatabase(schema, context, name);
+    const { info } = writableDatabase(schema, context, name);
     const collation = databaseCollation(context, node.options, collationOf(info));
     const policy = chosen === undefined ? info.placement : chosen.policy;
     const placement = policy && { id: policy.id, name: policy.name };
@@ -73,7 +73,7 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
 async function setColumnarReplicas(context: DdlContext, name: string, count: number): Promise<number> {
   checkReplicaCount(count);
   await changeSchema(context, async (schema) => {
-    const { info, tables } = requireWritableDatabase(schema, context, name);
+    const { info, tables } = writableDatabase(schema, context, name);
     const differing = [...tables.values()].filter(
       (table) => table.view === undefined && columnarReplicasOf(table) !== count,
     );
@@ -95,7 +95,7 @@ export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase):
       throwOrAddNote(node.ifExists, context, sqlErrors.dbDropExists(name));
       return 0;
     }
-    const { info, tables } = requireWritableDatabase(schema, context, name);
+    const { info, tables } = writableDatabase(schema, context, name);
     await schema.dropDatabase(info);
     await recycleDatabase(context.catalog, schema, info, tables.values());
     return tables.size;

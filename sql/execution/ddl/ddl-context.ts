@@ -96,7 +96,7 @@ export function qualify(context: DdlContext, table: ast.TableName): QualifiedNam
 }
 
 /** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
-export function requireWritableDatabase(
+export function writableDatabase(
   schema: Pick<SchemaEdit, 'snapshot'>,
   context: DdlContext,
   name: string,

@@ -41,7 +41,7 @@ import {
   nullRow,
   type Operator,
   type PackedRows,
-  physicalTableIds,
+  physicalIds,
   Sort,
   spatialKeyOf,
   type TableInfo,
@@ -83,7 +83,7 @@ export async function loadIndexes(
 ): Promise<number> {
   let rows = 0;
   const reached: IndexLoad['reached'] = (inRange, position) => load.reached?.(rows + inRange, position);
-  for (const [at, range] of recordRangesFrom(physicalTableIds(table), from).entries()) {
+  for (const [at, range] of recordRangesFrom(physicalIds(table), from).entries()) {
     load.evaluation.checkInterrupted();
     if (at > 0) await reached(0, range.start);
     rows += await loadRange({ ...load, reached }, table, indexes, range);

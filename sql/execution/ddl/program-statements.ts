@@ -29,7 +29,7 @@ import {
   nowSeconds,
   qualify,
   requirePrivilege,
-  requireWritableDatabase,
+  writableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
@@ -78,7 +78,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   const { statement } = context;
   const definer = definerOf(node.definer, statement.evaluation.session.currentUser());
   const { catalog } = context.environment;
-  const { info } = requireWritableDatabase({ snapshot: catalog }, context, database);
+  const { info } = writableDatabase({ snapshot: catalog }, context, database);
   const variable = (each: string): string => String(statement.variable(each).value ?? '');
   const common = { kind, name, databaseId: info.id, database, databaseCollation: info.collation };
   const table = definition.kind === 'trigger' ? resolveTriggerTable(context, definition, database) : undefined;
@@ -112,7 +112,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
     event,
   };
   await changeSchema(context, (schema) => {
-    const { info: current } = requireWritableDatabase(schema, context, database);
+    const { info: current } = writableDatabase(schema, context, database);
     const twin = findProgram(schema, database, kind, name);
     if (twin !== undefined) {
       if (node.ifNotExists && twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
@@ -227,7 +227,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   const { changes, type: kind } = node;
   checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
-    const { info } = requireWritableDatabase(schema, context, database);
+    const { info } = writableDatabase(schema, context, database);
     const program = findProgram(schema, database, kind, name);
     if (program === undefined) throw notFoundError(kind, database, name);
     if ('kind' in changes) {
@@ -275,7 +275,7 @@ function alterEvent(
     return;
   }
   const to = qualify(context, changes.renameTo);
-  const target = requireWritableDatabase(schema, context, to.database).info;
+  const target = writableDatabase(schema, context, to.database).info;
   if (to.database === program.database && programKey('event', to.name) === programKey('event', program.name)) {
     throw sqlErrors.eventSameName();
   }
@@ -294,14 +294,14 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined)
-        requireWritableDatabase(schema, context, database);
+        writableDatabase(schema, context, database);
       throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }
     // The table is known only after the trigger has been looked up.
     const table = triggerTable(schema.snapshot, program);
     if (table !== undefined) requirePrivilege(context, 'TRIGGER', program.database, table.name);
-    schema.dropProgram(requireWritableDatabase(schema, context, database).info, program);
+    schema.dropProgram(writableDatabase(schema, context, database).info, program);
   });
 }
 

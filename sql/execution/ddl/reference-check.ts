@@ -17,9 +17,9 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
-import { referencedColumnNamesInSql } from './column-dependents.ts';
+import { columnNamesIn } from './column-dependents.ts';
 import { sortedByName } from './constraint-names.ts';
-import { type DdlContext, findNamed, requireWritableDatabase, type TableChange } from './ddl-context.ts';
+import { type DdlContext, findNamed, writableDatabase, type TableChange } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**
@@ -96,7 +96,7 @@ function checkChildColumns(table: TableInfo, key: ForeignKeyInfo): void {
 
 /** Referential actions do not re-evaluate checks or stored generated columns, so none may depend on the column. */
 function checkCascadeMayChangeColumn(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
-  const uses = (text: string): boolean => referencedColumnNamesInSql(text).has(name.toLowerCase());
+  const uses = (text: string): boolean => columnNamesIn(text).has(name.toLowerCase());
   const check = table.checks.find(({ text }) => uses(text));
   if (check) throw sqlErrors.checkConstraintClauseUsingFkReferActionColumn(name, check.name, constraint);
   if (table.columns.some(({ generated }) => generated?.stored === true && uses(generated.text))) {
@@ -226,7 +226,7 @@ export function checkDanglingReferences(schema: SchemaEdit, database: string, ta
 /** Replaces the table definition, and updates the tables that reference it. Fails if it was dropped or replaced. */
 export function replaceTable(context: DdlContext, schema: SchemaEdit, change: TableChange): void {
   const { database, before, after } = change;
-  const { info } = requireWritableDatabase(schema, context, database);
+  const { info } = writableDatabase(schema, context, database);
   if (schema.table(database, before.name)?.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
   updateChildForeignKeys(schema, change);
   schema.putTable(info, checkReferences(context, schema, database, after, before));

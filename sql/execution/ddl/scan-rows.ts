@@ -1,7 +1,7 @@
 /** Reads the rows that a table has now, for DDL that depends on them. */
 
 import type { TableId, ValueOrPromise } from '../../../base/index.ts';
-import { type ColumnInfo, type Datum, physicalTableIds, recordRange, type TableInfo } from '../../../engine/index.ts';
+import { type ColumnInfo, type Datum, physicalIds, recordRange, type TableInfo } from '../../../engine/index.ts';
 import { RangesScanner, type Reader, type ScanOptions } from '../../../tikv-lite/index.ts';
 import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
@@ -30,7 +30,7 @@ export async function hasFewerRowsThan(
   { catalog: { storage } }: DdlContext,
   table: TableInfo,
   limit: number,
-  ids: readonly TableId[] = physicalTableIds(table),
+  ids: readonly TableId[] = physicalIds(table),
 ): Promise<boolean> {
   const scanner = new RangesScanner(storage.snapshot(await storage.currentTs()), ids.map(recordRange), { limit });
   let rows = 0;

@@ -10,7 +10,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
 import { columnLayout, largestCounter, type ShardLayout } from '../../schema/catalog/sharded-ids.ts';
 import { reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
-import { referencedColumnNamesInSql } from './column-dependents.ts';
+import { columnNamesIn } from './column-dependents.ts';
 import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
 const MAX_SHARD_BITS = 15;
@@ -109,7 +109,7 @@ function isUsedByExpression({ columns, checks }: TableInfo, { name }: ColumnInfo
     ...columns.flatMap(({ generated }) => generated?.text ?? []),
     ...columns.flatMap((column) => (column.default.kind === 'expression' ? [column.default.text] : [])),
   ];
-  return texts.some((text) => referencedColumnNamesInSql(text).has(name.toLowerCase()));
+  return texts.some((text) => columnNamesIn(text).has(name.toLowerCase()));
 }
 
 /** Returns why the new layout could generate an id that exists, or undefined. `next` is the counter's next value. */

@@ -31,7 +31,7 @@ import {
   type Handle,
   handleOfRecordKey,
   isGlobalIndex,
-  physicalTableIds,
+  physicalIds,
   recordKey,
   recordRange,
   recordRanges,
@@ -111,9 +111,9 @@ export class TableCopier {
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
     this.#globalIndexEntries = new GlobalIndexEntries(to);
-    this.#targetPhysicalTableIds = new Set(physicalTableIds(to));
+    this.#targetPhysicalTableIds = new Set(physicalIds(to));
     const skipped = new Set([...dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds)]);
-    this.#sourcePhysicalTableIds = new Set(physicalTableIds(from).filter((id) => !skipped.has(id)));
+    this.#sourcePhysicalTableIds = new Set(physicalIds(from).filter((id) => !skipped.has(id)));
   }
 
   /** Continues the work of an earlier copier from the last position that it reported, if any. */

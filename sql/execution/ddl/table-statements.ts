@@ -24,7 +24,7 @@ import {
   type QualifiedName,
   qualify,
   reportAsWarning,
-  requireWritableDatabase,
+  writableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
@@ -69,7 +69,7 @@ function newTable(
   complete: TableFinalizer,
 ): TableInfo | undefined {
   const { database, name } = qualify(context, node.table);
-  const { info } = requireWritableDatabase(schema, context, database);
+  const { info } = writableDatabase(schema, context, database);
   if (isNameTaken(context, schema, node)) return undefined;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation: collationOf(info) };
   const scoped = withIndexScopes(context, complete(buildTable(context, node, place)), node.partitioning);
@@ -140,7 +140,7 @@ export async function createAndPopulateTable(
   return catalog.hiddenTables.fill(table, async (publish) => {
     const { result: filled, formats } = await collectVectorFormats(statement, () => fill(table));
     const isPublic = await changeSchema(context, async (schema) => {
-      const { info } = requireWritableDatabase(schema, context, database);
+      const { info } = writableDatabase(schema, context, database);
       // The database was dropped and recreated, or the name taken, while the table was being filled.
       if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
       if (isNameTaken(context, schema, node)) return false;
@@ -166,7 +166,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
   const { database, name } = qualify(context, node.table);
   const source = qualify(context, node.like);
   await changeSchema(context, (schema) => {
-    const { info, tables } = requireWritableDatabase(schema, context, database);
+    const { info, tables } = writableDatabase(schema, context, database);
     if (tables.has(name)) return throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
     checkTableName(name);
     const like = context.environment.catalog.table(source.database, source.name);
@@ -218,7 +218,7 @@ export async function dropTables(
         if (!schema.snapshot.hasDatabase(database) && !node.ifExists) throw sqlErrors.badDb(database);
         // A built-in view cannot be dropped, so this throws an access error.
         if (table === undefined && schema.snapshot.table(database, name) !== undefined) {
-          requireWritableDatabase(schema, context, database);
+          writableDatabase(schema, context, database);
         }
         missing.push(`${database}.${name}`);
       } else {
@@ -267,7 +267,7 @@ export function clearIdCaches(context: DdlContext, table: TableInfo): void {
 export function checkNewName(context: DdlContext, table: TableInfo, to: QualifiedName): void {
   const snapshot = context.catalog.snapshot();
   if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
-  const { info } = requireWritableDatabase({ snapshot }, context, to.database);
+  const { info } = writableDatabase({ snapshot }, context, to.database);
   checkTableName(to.name);
   if (info.id !== table.databaseId && snapshot.triggersOf(table).length > 0) throw sqlErrors.trgInWrongSchema();
 }
@@ -281,9 +281,9 @@ export async function renameTables(
       if (schema.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
       const table = schema.table(from.database, from.name);
       if (table === undefined) throw sqlErrors.noSuchTable(from.database, from.name);
-      const target = requireWritableDatabase(schema, context, to.database);
+      const target = writableDatabase(schema, context, to.database);
       checkTableName(to.name);
-      const source = requireWritableDatabase(schema, context, from.database);
+      const source = writableDatabase(schema, context, from.database);
       if (table.view !== undefined && source.info.id !== target.info.id) {
         throw sqlErrors.forbidSchemaChange(from.database, to.database);
       }
@@ -336,7 +336,7 @@ async function moveIdAllocators(
 export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
   const [old, emptied] = await changeSchema(context, async (schema) => {
-    const { info } = requireWritableDatabase(schema, context, database);
+    const { info } = writableDatabase(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
     rejectMergeTable(table);

@@ -16,7 +16,7 @@ import {
   type DdlContext,
   nowSeconds,
   qualify,
-  requireWritableDatabase,
+  writableDatabase,
   throwOrAddNote,
 } from './ddl-context.ts';
 import { checkColumnNames } from './table-definition.ts';
@@ -61,7 +61,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
   const columns = viewColumns(catalog, output, names);
   checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
-    const { info, tables } = requireWritableDatabase(schema, context, database);
+    const { info, tables } = writableDatabase(schema, context, database);
     const existing = tables.get(name);
     if (existing !== undefined && node.mode === 'create') {
       throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));

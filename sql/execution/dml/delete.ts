@@ -21,9 +21,9 @@ import {
   type OperatorFactory,
 } from '../executor/execution-context.ts';
 import {
-  compileInitialSubqueries,
+  compileInitPlans,
   type WriteContextFactory,
-  writeContextFactory,
+  writeOpener,
 } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
@@ -58,12 +58,12 @@ export class DeletePlan {
     this.#boundDelete = bound;
     this.#catalogOf = catalogOf;
     this.#createSourceOperator = compilePlan(plan);
-    const initial = compileInitialSubqueries(bound.plan.initial);
+    const initial = compileInitPlans(bound.plan.initial);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
     // See `openExecution`.
     const readsByKeyLocks =
       locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.accessesOnlyOwnRow());
-    this.#openExecution = writeContextFactory(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(plan, NO_COLUMNS);
   }
 

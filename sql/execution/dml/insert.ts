@@ -10,14 +10,14 @@ import type { StatementContext, StatementOutcome } from '../../statement/stateme
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
 import {
-  compileInitialSubqueries,
+  compileInitPlans,
   type WriteContextFactory,
-  writeContextFactory,
+  writeOpener,
 } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertExecution, type InsertRowSource, RowInserter } from './row-inserter.ts';
+import { type InsertRun, type InsertRowSource, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -49,7 +49,7 @@ export class InsertPlan {
     this.#inserter = new RowInserter(bound, catalog);
     this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#selectedValueAssignments = this.#compileAssignedValues(bound.sourceItems);
-    const initial = compileInitialSubqueries(bound.initial.initial);
+    const initial = compileInitPlans(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#callsStoredPrograms = bound.source !== undefined && callsStoredPrograms(bound.source.plan);
@@ -60,7 +60,7 @@ export class InsertPlan {
     const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
     // See `openExecution`.
     const readsByKeyLocks = isPlain && !hasTriggers && initial.length + bound.table.foreignKeys.length === 0;
-    this.#openExecution = writeContextFactory(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
+    this.#openExecution = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
@@ -92,7 +92,7 @@ export class InsertPlan {
     return items.map((item, i) => this.#inserter.compileValue(item, offsets[i] as number));
   }
 
-  #valuesRows({ session }: InsertExecution): InsertRowSource {
+  #valuesRows({ session }: InsertRun): InsertRowSource {
     const { rowCount, plainRows } = this.#boundInsert;
     const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
     const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
@@ -102,7 +102,7 @@ export class InsertPlan {
     return { count: rowCount, items, input: () => undefined };
   }
 
-  #insertFrom(source: Operator, run: InsertExecution): ValueOrPromise<void> {
+  #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
     const { evaluation } = run.session;
     const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#toRowFeed(rows));
     // A stored function may read the rows that the statement has inserted so far.
@@ -110,7 +110,7 @@ export class InsertPlan {
     return this.#insertCoalesced(source, run, new RowCoalescer(insert));
   }
 
-  async #insertCoalesced(source: Operator, { session }: InsertExecution, gathered: RowCoalescer): Promise<void> {
+  async #insertCoalesced(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
     try {
       await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
     } catch (error) {
@@ -126,7 +126,7 @@ export class InsertPlan {
   }
 
   #insert(
-    run: InsertExecution,
+    run: InsertRun,
     warnings: () => number,
     insertAll: () => ValueOrPromise<void>,
   ): ValueOrPromise<StatementOutcome> {
@@ -151,12 +151,12 @@ export class InsertPlan {
   }
 
   /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
-  #resetForRetry(run: InsertExecution): void {
+  #resetForRetry(run: InsertRun): void {
     run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, -run.added);
     if (run.claimsAtCommit) run.ids.undoForRetry();
   }
 
-  #buildOutcome(run: InsertExecution, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+  #buildOutcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
     const { copied, deleted } = run;
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#boundInsert;

@@ -12,13 +12,13 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, withEvaluation } from '../executor/execution-context.ts';
 import {
-  compileInitialSubqueries,
+  compileInitPlans,
   type WriteContextFactory,
-  writeContextFactory,
+  writeOpener,
 } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertExecution, type InsertRowSource, RowInserter } from './row-inserter.ts';
+import { type InsertRun, type InsertRowSource, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
 /** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */
@@ -64,9 +64,9 @@ export class LoadPlan {
     this.#fieldAssignments = bound.sourceItems.map((item, i) =>
       inserter.compileFileField(item, bound.offsets[i] as number),
     );
-    const initial = compileInitialSubqueries(bound.initial.initial);
+    const initial = compileInitPlans(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
-    this.#openExecution = writeContextFactory(bound.initial.slotCount, initial, 1);
+    this.#openExecution = writeOpener(bound.initial.slotCount, initial, 1);
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
@@ -91,7 +91,7 @@ export class LoadPlan {
     };
   }
 
-  #finishBatch(run: InsertExecution, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
+  #finishBatch(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
     run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, run.added);
     totals.records += count;
     totals.deleted += run.deleted;

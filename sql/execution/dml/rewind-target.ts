@@ -3,7 +3,7 @@
 import {
   type ColumnInfo,
   type PartitionRule,
-  physicalTableIds,
+  physicalIds,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -44,7 +44,7 @@ export function flashbackTargets(
     const changed = incompatibleSchemaChange(past, table);
     if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
     const layout = (each: TableInfo): string =>
-      String([physicalTableIds(each), declaredColumns(each).map(({ id }) => id)]);
+      String([physicalIds(each), declaredColumns(each).map(({ id }) => id)]);
     return { database, table, past, isStoredAlike: layout(past) === layout(table) };
   });
 }

@@ -77,7 +77,7 @@ export interface InsertRowSource {
 }
 
 /** Counters of one execution, as MySQL keeps them. */
-export class InsertExecution {
+export class InsertRun {
   readonly session: WriteSession;
   readonly ids: InsertIds;
   /** The number of rows so far, for messages. */
@@ -235,13 +235,13 @@ export class RowInserter {
   }
 
   /** Starts an execution. `before` is the number of the statement's rows in earlier executions. */
-  begin(session: WriteSession, before = 0): InsertExecution {
+  begin(session: WriteSession, before = 0): InsertRun {
     const { table, offsets, replace, namesColumns } = this.#boundInsert;
     const given = [...offsets, ...this.#setAssignments.map(({ offset }) => offset), ...this.#updatedOffsets];
     const isComplete = namesColumns && !this.#rowChanger.triggers.hasBefore('INSERT');
     session.recordAssignedColumns(table, isComplete ? new Set(given) : undefined, true);
     if (replace && !this.#rowChanger.isWithoutChildren(session)) session.recordReplace();
-    return new InsertExecution(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
+    return new InsertRun(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
   }
 
   #autoIncrementSource({ statement, transaction }: WriteSession): AutoIncrementSource | undefined {
@@ -262,7 +262,7 @@ export class RowInserter {
    * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
    * statement is retried with ordinary checks.
    */
-  deferUniquenessCheck(run: InsertExecution, rows: number): void {
+  deferUniquenessCheck(run: InsertRun, rows: number): void {
     const { session } = run;
     const { writer } = this.#rowChanger;
     if (run.evaluateSubquery !== undefined) return;
@@ -281,7 +281,7 @@ export class RowInserter {
   }
 
   /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
-  insert(run: InsertExecution, feed: InsertRowSource): ValueOrPromise<void> {
+  insert(run: InsertRun, feed: InsertRowSource): ValueOrPromise<void> {
     if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
     if (feed.count >= MIN_ROWS_AHEAD && this.#shouldPrelockKeys(run)) return this.#insertWithPrelocking(run, feed);
     for (let i = 0; i < feed.count; i++) {
@@ -291,7 +291,7 @@ export class RowInserter {
   }
 
   async #insertRestAsync(
-    run: InsertExecution,
+    run: InsertRun,
     feed: InsertRowSource,
     first: number,
     pending: Promise<void>,
@@ -305,21 +305,21 @@ export class RowInserter {
     }
   }
 
-  #insertOne(run: InsertExecution, feed: InsertRowSource, at: number): ValueOrPromise<void> {
+  #insertOne(run: InsertRun, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     const input = feed.input(at, run.session.evaluation);
     const draft = this.#makeRow(run, run.session, feed.items(at), input);
     if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
     return draft && this.#insertDraft(run, draft, input);
   }
 
-  #insertDraft(run: InsertExecution, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+  #insertDraft(run: InsertRun, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     const row = this.#assignIds(run, draft);
     if (isPromise(row)) return row.then((late) => late && this.#write(run, late, input));
     return row && this.#write(run, row, input);
   }
 
   /** Reading a row of a file may assign user variables, so it cannot be done twice. */
-  #shouldPrelockKeys({ session, claimsAtCommit, evaluateSubquery }: InsertExecution): boolean {
+  #shouldPrelockKeys({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
     const { source, rowCount, table } = this.#boundInsert;
     if (claimsAtCommit || evaluateSubquery !== undefined || (source === undefined && rowCount === 0)) return false;
     // A volatile function may wait, and must not do so with the keys of later rows locked.
@@ -331,7 +331,7 @@ export class RowInserter {
     );
   }
 
-  #insertWithPrelocking(run: InsertExecution, feed: InsertRowSource): Promise<void> {
+  #insertWithPrelocking(run: InsertRun, feed: InsertRowSource): Promise<void> {
     const { replace, ignore, table } = this.#boundInsert;
     const changesKeys = table.indexes.some(
       ({ unique, columns }) => unique && columns.some(({ columnOffset }) => this.#updatedOffsets.has(columnOffset)),
@@ -350,7 +350,7 @@ export class RowInserter {
 
   /** Builds the leading rows without any effect. It stops at a row that has a volatile value or an error. */
   #predictRows(
-    { session, ids, records }: InsertExecution,
+    { session, ids, records }: InsertRun,
     feed: InsertRowSource,
     from: number,
     end: number,
@@ -379,7 +379,7 @@ export class RowInserter {
     });
   }
 
-  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertExecution): boolean {
+  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
     if (evaluateSubquery !== undefined) return false;
     const { source, rowCount, replace } = this.#boundInsert;
     // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
@@ -388,7 +388,7 @@ export class RowInserter {
     return !claimsAtCommit && expectsFreeKeys && this.#rowChanger.needsOnlyKeys(session);
   }
 
-  async #insertInBatches(run: InsertExecution, feed: InsertRowSource): Promise<void> {
+  async #insertInBatches(run: InsertRun, feed: InsertRowSource): Promise<void> {
     for (let first = 0; first < feed.count; first += LOCK_BATCH_ROWS) {
       await yieldOrInterrupt(run.session.evaluation);
       const warnings: (() => void)[] = [];
@@ -410,7 +410,7 @@ export class RowInserter {
     }
   }
 
-  #addToBatch(run: InsertExecution, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
+  #addToBatch(run: InsertRun, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
       if (draft === undefined) return;
       return chain(this.#assignIds(run, draft), (row) => {
@@ -421,7 +421,7 @@ export class RowInserter {
     });
   }
 
-  async #writeBatch(run: InsertExecution, batch: readonly BatchedRow[]): Promise<void> {
+  async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
     const { writer } = this.#rowChanger;
     const rows = batch.map(({ row }) => row);
     // `advanceIfGreater` has to see every key, so the filter must not stop early.
@@ -453,7 +453,7 @@ export class RowInserter {
 
   /** Builds a row. Returns undefined if IGNORE skips it. */
   #makeRow(
-    run: InsertExecution,
+    run: InsertRun,
     session: HasEvaluationContext,
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
@@ -469,7 +469,7 @@ export class RowInserter {
   }
 
   #addDefaults(
-    run: InsertExecution,
+    run: InsertRun,
     session: HasEvaluationContext,
     draft: DraftRow,
   ): ValueOrPromise<DraftRow | undefined> {
@@ -486,7 +486,7 @@ export class RowInserter {
   }
 
   /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
-  #makeRowWithTriggers(run: InsertExecution, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+  #makeRowWithTriggers(run: InsertRun, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
     const { values, number } = draft;
     const { session } = run;
     const at = this.#idOffset;
@@ -507,7 +507,7 @@ export class RowInserter {
     });
   }
 
-  #finishRow(run: InsertExecution, session: HasEvaluationContext, draft: DraftRow): DraftRow | undefined {
+  #finishRow(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): DraftRow | undefined {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
       this.#applyRowRules(session, draft);
@@ -524,7 +524,7 @@ export class RowInserter {
     else computeAndCheckCopiedRow(this.#rowChanger.rules, values, this.#isColumnSupplied, session.evaluation, number);
   }
 
-  #assignIds(run: InsertExecution, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
+  #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
     const settled = this.#autoIncrementIdSource === undefined ? undefined : run.ids.assignId(values, givenId);
     return isPromise(settled) ? settled.then(() => this.#encodeRow(run, values)) : this.#encodeRow(run, values);
   }
@@ -543,7 +543,7 @@ export class RowInserter {
 
   /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
   async #assignValuesWithSubqueries(
-    { session, evaluateSubquery }: InsertExecution,
+    { session, evaluateSubquery }: InsertRun,
     draft: DraftRow,
     items: readonly AssignedValue[],
     input: readonly Datum[],
@@ -579,7 +579,7 @@ export class RowInserter {
     if (offset === this.#idOffset) draft.givenId = values[offset];
   }
 
-  #encodeRow(run: InsertExecution, values: Datum[]): ValueOrPromise<NewRow | undefined> {
+  #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
     const { table } = this.#boundInsert;
     const encode = (rowId: bigint): NewRow | undefined =>
       this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
@@ -589,7 +589,7 @@ export class RowInserter {
   }
 
   /** Encodes the row. Returns undefined if it fits no partition and IGNORE skips it. */
-  #encodeInPartition(run: InsertExecution, values: Datum[], rowId: bigint): NewRow | undefined {
+  #encodeInPartition(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
     const { session } = run;
     try {
       return this.#rowChanger.writer.encode(session, {
@@ -612,7 +612,7 @@ export class RowInserter {
     return replace || ignore || this.#onDuplicate.length > 0;
   }
 
-  #write(run: InsertExecution, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+  #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
       this.#rowChanger.writer.putWithDeferredCheck(run.session, row);
       return this.#countInserted(run);
@@ -625,7 +625,7 @@ export class RowInserter {
     return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
   }
 
-  #countInserted(run: InsertExecution): void {
+  #countInserted(run: InsertRun): void {
     run.copied++;
     run.added++;
     run.ids.rowInserted();
@@ -633,7 +633,7 @@ export class RowInserter {
 
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
   async #writeHandlingDuplicates(
-    run: InsertExecution,
+    run: InsertRun,
     row: NewRow,
     input: readonly Datum[] | undefined,
   ): Promise<void> {
@@ -663,7 +663,7 @@ export class RowInserter {
     }
   }
 
-  async #replaceExisting(run: InsertExecution, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
+  async #replaceExisting(run: InsertRun, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
     const { session } = run;
     const { writer } = this.#rowChanger;
     let deleted = 0;
@@ -696,7 +696,7 @@ export class RowInserter {
   }
 
   async #updateExisting(
-    run: InsertExecution,
+    run: InsertRun,
     conflict: UniqueKeyConflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,

@@ -25,9 +25,9 @@ import {
   withEvaluation,
 } from '../executor/execution-context.ts';
 import {
-  compileInitialSubqueries,
+  compileInitPlans,
   type WriteContextFactory,
-  writeContextFactory,
+  writeOpener,
 } from '../executor/initial-subqueries.ts';
 import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
@@ -74,7 +74,7 @@ export class UpdatePlan {
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#boundUpdate = bound;
     this.#createSourceOperator = compilePlan(plan);
-    const initial = compileInitialSubqueries(bound.plan.initial);
+    const initial = compileInitPlans(bound.plan.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#targets = bound.targets.map((target, i) => {
       const assignments = assignmentsOf(bound, target, i);
@@ -90,7 +90,7 @@ export class UpdatePlan {
     );
     // See `openExecution`.
     const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
-    this.#openExecution = writeContextFactory(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     const [target] = this.#targets;
     this.#updatesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(plan, changedColumns(target));

@@ -17,7 +17,7 @@ import {
 } from './execution-context.ts';
 import {
   type CompiledInitialSubquery,
-  compileInitialSubqueries,
+  compileInitPlans,
   evaluateInitialSubqueries,
 } from './initial-subqueries.ts';
 
@@ -34,7 +34,7 @@ export class CompiledQuery {
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#outputTypes = plan.columns.map((column) => column.type);
     this.#createOperator = compilePlan(plan);
-    this.#initialSubqueries = compileInitialSubqueries(initial);
+    this.#initialSubqueries = compileInitPlans(initial);
     this.#parameterSlotCount = slotCount;
     this.#rowAccessMode = access;
     this.#tableReadCount = access === 'read' && !readsTables ? 0 : countTableReads({ plan, initial });

@@ -14,7 +14,7 @@ export interface CompiledInitialSubquery extends Omit<PhysicalInitialSubquery, '
   readonly make: OperatorFactory;
 }
 
-export function compileInitialSubqueries(
+export function compileInitPlans(
   subqueries: readonly PhysicalInitialSubquery[],
 ): readonly CompiledInitialSubquery[] {
   return subqueries.map(({ plan, ...subquery }) => ({ ...subquery, make: compilePlan(plan) }));
@@ -54,7 +54,7 @@ export type WriteContextFactory = (statement: StatementContext) => ValueOrPromis
  * Returns a function that opens the execution of a write statement and evaluates its initial subqueries. `source` is
  * the plan that finds the rows to change.
  */
-export function writeContextFactory(
+export function writeOpener(
   slotCount: number,
   subqueries: readonly CompiledInitialSubquery[],
   tableReads: number,

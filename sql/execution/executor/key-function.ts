@@ -13,7 +13,7 @@ import {
   isClusteredKey,
   isGlobalIndex,
   NO_ROW,
-  physicalTableIds,
+  physicalIds,
   type TableInfo,
   tablePrefix,
   withTablePrefix,
@@ -33,7 +33,7 @@ export function compileKey({ table, index, key, partitions }: PhysicalPointGet):
   const place = partitionFunction(table);
   const { offsets } = place;
   const parts = keyParts(table, index);
-  const prefixes = physicalTableIds(table).map(tablePrefix);
+  const prefixes = physicalIds(table).map(tablePrefix);
   const { named } = partitions;
   const values: Datum[] = [];
   const found = compileTableKey(table, index, key, (position, value) => {

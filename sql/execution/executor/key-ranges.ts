@@ -17,7 +17,7 @@ import {
   type IndexInfo,
   isGlobalIndex,
   NO_ROW,
-  physicalTableIds,
+  physicalIds,
   type TableInfo,
   type TimeZone,
   tablePrefix,
@@ -71,7 +71,7 @@ export function compileRanges({ table, index, ranges, partitions }: PhysicalScan
   const own = compileTableRanges(table, index, ranges);
   if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitionPruner(table, partitions);
-  const prefixes = physicalTableIds(table).map(tablePrefix);
+  const prefixes = physicalIds(table).map(tablePrefix);
   return (context) => {
     const found = own(context);
     if (found.length === 0) return found;
@@ -124,7 +124,7 @@ export function keyPrefix(table: TableInfo, index: IndexInfo | undefined): Key {
 }
 
 /** Stands for the unknown leading parts of a key while the ranges of its other parts are computed. */
-const GROUP_PREFIX_PLACEHOLDER = 'g';
+const ANY_PREFIX = 'g';
 
 /** Compiles the ranges of a skip scan. The function that an execution gets returns those of one group by its key prefix. */
 export function compileSkipScanRanges(
@@ -136,7 +136,7 @@ export function compileSkipScanRanges(
   const rangesOf = compileKeyRanges(
     skipScanKeyParts(table, index).slice(parts),
     ranges,
-    GROUP_PREFIX_PLACEHOLDER,
+    ANY_PREFIX,
     encodeRest,
     false,
   );
@@ -144,10 +144,10 @@ export function compileSkipScanRanges(
     const found = rangesOf(context);
     return (group) =>
       found.map(({ start, end }) => ({
-        start: (group + start.slice(GROUP_PREFIX_PLACEHOLDER.length)) as Key,
+        start: (group + start.slice(ANY_PREFIX.length)) as Key,
         end: rangeEndKey(
           group,
-          end?.startsWith(GROUP_PREFIX_PLACEHOLDER) === true ? end.slice(GROUP_PREFIX_PLACEHOLDER.length) : undefined,
+          end?.startsWith(ANY_PREFIX) === true ? end.slice(ANY_PREFIX.length) : undefined,
         ),
       }));
   };

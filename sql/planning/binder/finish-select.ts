@@ -41,7 +41,7 @@ import { anyValueCalls, qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
 import { needsSequentialEvaluation } from './subquery-effects.ts';
 
-export interface FinalSelectStages {
+export interface SelectTail {
   readonly context: BindContext;
   readonly scope: FromScope;
   readonly stage: BlockExpressions;
@@ -54,7 +54,7 @@ export interface FinalSelectStages {
   readonly aggregates: readonly AggregateCall[];
 }
 
-export function finishSelect(end: FinalSelectStages, rows: PlanWithPendingApplies): BoundQuery {
+export function finishSelect(end: SelectTail, rows: PlanWithPendingApplies): BoundQuery {
   const child = applyPending(rows.plan, rows.applies);
   const own = uidsOf(child.columns);
   const visible = end.stage.items.map(({ expression, name }) =>
@@ -77,7 +77,7 @@ export function finishSelect(end: FinalSelectStages, rows: PlanWithPendingApplie
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
 function outputColumn(
-  end: FinalSelectStages,
+  end: SelectTail,
   own: ReadonlySet<number>,
   expression: Expression,
   name: string,
@@ -91,25 +91,25 @@ function outputColumn(
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
 function withMaterializedRounding(
-  { distinct, stage: { windows } }: FinalSelectStages,
+  { distinct, stage: { windows } }: SelectTail,
   expression: Expression,
 ): Expression {
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
-function selectListExpressions(end: FinalSelectStages): Expression[] {
+function selectListExpressions(end: SelectTail): Expression[] {
   return end.stage.items.map(({ expression }) =>
     withMaterializedRounding(end, end.isKept ? padToCommonScale(expression) : expression),
   );
 }
 
-function applyLimit(end: FinalSelectStages, plan: LogicalPlan): LogicalPlan {
+function applyLimit(end: SelectTail, plan: LogicalPlan): LogicalPlan {
   return bindLimit(end.context, plan, end.limit);
 }
 
 /** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
 function projectAfterSortAndLimit(
-  end: FinalSelectStages,
+  end: SelectTail,
   rows: PlanWithPendingApplies,
   visible: readonly PlanColumn[],
 ): LogicalPlan | undefined {
@@ -139,7 +139,7 @@ function projectAfterSortAndLimit(
 }
 
 function projectBeforeSortAndLimit(
-  end: FinalSelectStages,
+  end: SelectTail,
   child: LogicalPlan,
   visible: readonly PlanColumn[],
 ): LogicalPlan {
@@ -164,7 +164,7 @@ function projectBeforeSortAndLimit(
  * Builds DISTINCT with ORDER BY. Without ONLY_FULL_GROUP_BY, an unselected sort column takes its value from the first
  * of the duplicate rows.
  */
-function distinctRows(end: FinalSelectStages, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
+function distinctRows(end: SelectTail, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
   const selected = end.stage.items.map((item) => item.expression);
   const own = uidsOf(child.columns);
   const known = uidsOf(visible);
@@ -196,7 +196,7 @@ function distinctRows(end: FinalSelectStages, child: LogicalPlan, visible: reado
  * Returns whether `node` counts as selected. Under ONLY_FULL_GROUP_BY only columns and aliases do, not a repeated
  * expression.
  */
-function isSelected({ context, aggregates }: FinalSelectStages, selected: Expression, node: Expression): boolean {
+function isSelected({ context, aggregates }: SelectTail, selected: Expression, node: Expression): boolean {
   if (selected === node) return true;
   const isColumn = node.kind === 'column' && !aggregates.some(({ uid }) => uid === node.index);
   return (isColumn || !context.environment.sqlMode.onlyFullGroupBy) && sameExpression(selected, node);
@@ -204,7 +204,7 @@ function isSelected({ context, aggregates }: FinalSelectStages, selected: Expres
 
 /** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
 function checkDistinctOrderBy(
-  end: FinalSelectStages,
+  end: SelectTail,
   selected: ReadonlySet<number>,
   uid: number,
   position: number,

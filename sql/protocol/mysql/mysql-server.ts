@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
 import {
   type Address,
-  awaitWithTimeout,
+  withTimeout,
   chain,
   type Env,
   listenOnSocket,
@@ -150,7 +150,7 @@ export class MySqlServer {
       this.#onAllClosed = resolve;
     });
     for (const connection of this.#closingConnections) connection.beginShutdown();
-    if (this.#closingConnections.size > 0) await awaitWithTimeout(this.#host.env.timers, limitMs, isEmpty);
+    if (this.#closingConnections.size > 0) await withTimeout(this.#host.env.timers, limitMs, isEmpty);
   }
 
   #onConnectionClosed(connection: Connection): void {

@@ -8,7 +8,7 @@ import { appendTo, type Ts } from '../../../base/index.ts';
 import {
   type DatabaseInfo,
   type ForeignKeyInfo,
-  physicalTableIds,
+  physicalIds,
   sqlErrors,
   stableTableId,
   type TableInfo,
@@ -142,7 +142,7 @@ export class CatalogSnapshot {
       this.#tablesById = new Map();
       for (const table of allTables(this.databases)) {
         this.#tablesById.set(table.id, table);
-        for (const id of physicalTableIds(table)) this.#tablesById.set(id, table);
+        for (const id of physicalIds(table)) this.#tablesById.set(id, table);
       }
     }
     return this.#tablesById.get(id);

@@ -15,7 +15,7 @@ import {
 import {
   isGlobalIndex,
   isVector,
-  physicalTableIds,
+  physicalIds,
   sqlErrors,
   type TableInfo,
   tableIdOfKey,
@@ -82,7 +82,7 @@ export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | und
     const definition = parseSchemaKey(key);
     if (definition?.kind !== 'table') continue;
     const table = decodeTable(definition.databaseId as DatabaseId, value);
-    if (physicalTableIds(table).some((id) => id === storedId)) return table.name;
+    if (physicalIds(table).some((id) => id === storedId)) return table.name;
   }
   return undefined;
 }

@@ -11,7 +11,7 @@
  * Locking reads and writes use the latest data and the latest schema.
  */
 
-import { type IndexInfo, physicalTableIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { type IndexInfo, physicalIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
 
@@ -86,8 +86,8 @@ function hasSameRowStorage(old: TableInfo, now: TableInfo): boolean {
 
 function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {
   if (old.partitioning === now.partitioning) return true;
-  const kept = new Set(physicalTableIds(now));
-  return physicalTableIds(old).every((id) => kept.has(id));
+  const kept = new Set(physicalIds(now));
+  return physicalIds(old).every((id) => kept.has(id));
 }
 
 /** The table as it is now, without the indexes that `old` did not have. */

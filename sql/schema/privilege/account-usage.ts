@@ -91,7 +91,7 @@ export class AccountUsage {
   }
 
   /** FLUSH PRIVILEGES. */
-  dropAllCachedRanges(): void {
+  resetCounters(): void {
     this.resetHourlyUsage();
     this.#loginFailures.clear();
   }

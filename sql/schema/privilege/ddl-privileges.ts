@@ -17,7 +17,7 @@ import {
   qualifiedTable,
   readPrivileges,
   tablePrivileges,
-  tablePrivilegesUnlessTemporary,
+  storedTablePrivileges,
   tablesRead,
   waivedForTemporaryTable,
   wholeTablePrivileges,
@@ -64,14 +64,14 @@ function alterActionPrivileges(
 ): readonly PrivilegeRequirement[] {
   switch (action.kind) {
     case 'rename-table':
-      return renamePrivileges(tablePrivilegesUnlessTemporary([table], database, 'DROP', 'ALTER'), action.to, database);
+      return renamePrivileges(storedTablePrivileges([table], database, 'DROP', 'ALTER'), action.to, database);
     case 'drop-partition':
-      return tablePrivilegesUnlessTemporary([table], database, 'DROP', 'ALTER');
+      return storedTablePrivileges([table], database, 'DROP', 'ALTER');
     case 'truncate-partition':
-      return tablePrivilegesUnlessTemporary([table], database, 'DROP');
+      return storedTablePrivileges([table], database, 'DROP');
     case 'exchange-partition':
       return [
-        ...tablePrivilegesUnlessTemporary([table], database, ...EXCHANGE_PRIVILEGES),
+        ...storedTablePrivileges([table], database, ...EXCHANGE_PRIVILEGES),
         ...tablePrivileges([action.table], database, ...EXCHANGE_PRIVILEGES),
       ];
     default:
@@ -111,7 +111,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     const own = temporary
       ? databaseLevelPrivileges(qualifiedTable(table, database).database, 'CREATE TEMPORARY TABLES')
       : tablePrivileges([table], database, 'CREATE');
-    return [...own, ...tablePrivilegesUnlessTemporary([like], database, 'SELECT')];
+    return [...own, ...storedTablePrivileges([like], database, 'SELECT')];
   },
   'alter-table': (statement, database) => {
     const { table, actions } = statement;
@@ -123,15 +123,15 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     const includesAlter = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
     return isOnlyTruncation || includesAlter
       ? more
-      : [...tablePrivilegesUnlessTemporary([table], database, 'ALTER'), ...more];
+      : [...storedTablePrivileges([table], database, 'ALTER'), ...more];
   },
   'drop-table': ({ temporary, tables }, database) =>
-    temporary ? NO_REQUIREMENTS : tablePrivilegesUnlessTemporary(tables, database, 'DROP'),
+    temporary ? NO_REQUIREMENTS : storedTablePrivileges(tables, database, 'DROP'),
   'rename-table': ({ renames }, database) =>
     renames.flatMap(({ from, to }) =>
       renamePrivileges(tablePrivileges([from], database, 'DROP', 'ALTER'), to, database),
     ),
-  'truncate-table': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'DROP'),
+  'truncate-table': ({ table }, database) => storedTablePrivileges([table], database, 'DROP'),
   /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
   'flashback-table': (statement, database) => [
     ...wholeTablePrivileges([statement.table], database, 'SELECT', 'DROP'),
@@ -141,8 +141,8 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     ...databaseLevelPrivileges(name.name, 'SELECT', 'DROP'),
     ...databaseLevelPrivileges(to.name, 'INSERT', 'CREATE'),
   ],
-  'create-index': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'INDEX'),
-  'drop-index': ({ table }, database) => tablePrivilegesUnlessTemporary([table], database, 'INDEX'),
+  'create-index': ({ table }, database) => storedTablePrivileges([table], database, 'INDEX'),
+  'drop-index': ({ table }, database) => storedTablePrivileges([table], database, 'INDEX'),
   'create-view': ({ mode, view, definer, query }, database) => {
     const looks = { kind: 'table', privileges: ['SELECT', 'INSERT', 'UPDATE', 'DELETE'], anyOfFor: 'ANY' } as const;
     return [

@@ -13,7 +13,7 @@ import type {
 } from '../../../parser/index.ts';
 import type { PrivilegeRequirement, TableRequirement } from '../../statement/required-privileges.ts';
 import type { PrivilegeRule } from './privilege-rules.ts';
-import { readPrivileges, tablePrivilegesUnlessTemporary } from './read-tables.ts';
+import { readPrivileges, storedTablePrivileges } from './read-tables.ts';
 
 const FILE_PRIVILEGE: PrivilegeRequirement = { kind: 'global', anyOf: ['FILE'] };
 
@@ -42,7 +42,7 @@ export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => 
   if (statement.onDuplicateKeyUpdate.length > 0) privileges.push('UPDATE');
   if (statement.replace) privileges.push('DELETE');
   return [
-    ...tablePrivilegesUnlessTemporary([statement.table], database, ...privileges),
+    ...storedTablePrivileges([statement.table], database, ...privileges),
     ...readPrivileges([statement.source, statement.onDuplicateKeyUpdate], database),
   ];
 };
@@ -50,7 +50,7 @@ export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => 
 export const loadDataPrivileges: PrivilegeRule<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
   const needs = [
-    ...tablePrivilegesUnlessTemporary([table], database, ...privileges),
+    ...storedTablePrivileges([table], database, ...privileges),
     ...readPrivileges(assignments, database),
   ];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
@@ -65,8 +65,8 @@ export const updatePrivileges: PrivilegeRule<Update> = (
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
   const names = namesOf(named);
   const targets: readonly TableRequirement[] = isSingle
-    ? tablePrivilegesUnlessTemporary(names, database, 'UPDATE')
-    : tablePrivilegesUnlessTemporary(names, database, 'SELECT', 'UPDATE').map((need) => ({
+    ? storedTablePrivileges(names, database, 'UPDATE')
+    : storedTablePrivileges(names, database, 'SELECT', 'UPDATE').map((need) => ({
         ...need,
         anyOfFor: 'SELECT',
       }));
@@ -86,7 +86,7 @@ function withoutHandledTables(reference: TableReference, known: ReadonlySet<Base
 export const deletePrivileges: PrivilegeRule<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
   if (targets !== undefined) return readPrivileges({ with: ctes, from, where }, database);
   return [
-    ...tablePrivilegesUnlessTemporary(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
+    ...storedTablePrivileges(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
     ...readPrivileges({ with: ctes, where, orderBy }, database),
   ];
 };

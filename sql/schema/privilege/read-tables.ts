@@ -93,7 +93,7 @@ export function tablePrivileges(
 }
 
 /** Like `tablePrivileges`, for statements in which a temporary table hides the permanent table of its name. */
-export function tablePrivilegesUnlessTemporary(
+export function storedTablePrivileges(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]

@@ -8,7 +8,7 @@ import {
   type TableRequirement,
 } from '../../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { tablePrivileges, tablePrivilegesUnlessTemporary, waivedForTemporaryTable } from './read-tables.ts';
+import { tablePrivileges, storedTablePrivileges, waivedForTemporaryTable } from './read-tables.ts';
 
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
 export function describePrivilege(database: string, table: string): TableRequirement {
@@ -88,7 +88,7 @@ export function showStatementPrivileges(
         waivedForTemporaryTable(describePrivilege(place.database, place.table)),
       );
     case 'create table':
-      return tablePrivilegesUnlessTemporary([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
+      return storedTablePrivileges([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
         ...need,
         anyOfFor: 'SHOW',
         isOnWhole: true,

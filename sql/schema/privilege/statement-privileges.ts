@@ -22,7 +22,7 @@ import {
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
 import type { PrivilegeRule, PrivilegeRules } from './privilege-rules.ts';
-import { tablePrivileges, tablePrivilegesUnlessTemporary, wholeTablePrivileges } from './read-tables.ts';
+import { tablePrivileges, storedTablePrivileges, wholeTablePrivileges } from './read-tables.ts';
 import { GLOBAL_VARIABLE_PRIVILEGES, setStatementPrivileges } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
@@ -79,7 +79,7 @@ const flushPrivileges: PrivilegeRule<StatementOf<'flush'>> = ({ targets, tables,
 };
 
 function lockPrivileges(tables: readonly TableName[], database: string | null): readonly PrivilegeRequirement[] {
-  return tablePrivilegesUnlessTemporary(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
+  return storedTablePrivileges(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
     { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
     need,
   ]);
@@ -99,14 +99,14 @@ const PRIVILEGE_RULES: PrivilegeRules = {
     target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_REQUIREMENTS,
   batch: ({ statement }, database) => statementPrivileges(statement, database),
   handler: ({ table, action }, database) =>
-    action === 'open' ? tablePrivilegesUnlessTemporary([table], database, 'SELECT') : NO_REQUIREMENTS,
+    action === 'open' ? storedTablePrivileges([table], database, 'SELECT') : NO_REQUIREMENTS,
   // DDL
   ...ddlPrivileges,
   // Accounts
   ...accountStatementPrivileges,
   // Maintenance
   'table-maintenance': ({ tables, operation, isLocal }, database) => {
-    const needs = (...privileges: string[]) => tablePrivilegesUnlessTemporary(tables, database, ...privileges);
+    const needs = (...privileges: string[]) => storedTablePrivileges(tables, database, ...privileges);
     if (operation === 'checksum') return needs('SELECT');
     if (operation === 'assign_to_keycache' || operation === 'preload_keys') return needs('INDEX');
     if (operation === 'check') return needs('SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
@@ -114,7 +114,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
       return needs('SELECT', 'INSERT').map((need) => ({ ...need, orGlobally: 'OPTIMIZE_LOCAL_TABLE' }));
     return needs('SELECT', 'INSERT');
   },
-  'analyze-table': ({ tables }, database) => tablePrivilegesUnlessTemporary(tables, database, 'SELECT', 'INSERT'),
+  'analyze-table': ({ tables }, database) => storedTablePrivileges(tables, database, 'SELECT', 'INSERT'),
   flush: flushPrivileges,
   reset: ({ target }) =>
     target.startsWith('persist') ? [GLOBAL_VARIABLE_PRIVILEGES] : [{ kind: 'global', anyOf: ['RELOAD'] }],

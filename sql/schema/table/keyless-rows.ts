@@ -16,7 +16,7 @@ import {
   isOrderedIndex,
   Json,
   parseJsonText,
-  physicalTableIds,
+  physicalIds,
   RowEncoder,
   recordPrefix,
   tablePrefix,
@@ -155,7 +155,7 @@ export class KeylessRowFinder {
           zone,
         )
       : undefined;
-    const ids = physicalTableIds(table).filter((_, i) => leaf === undefined || i === leaf);
+    const ids = physicalIds(table).filter((_, i) => leaf === undefined || i === leaf);
     return ids.map((id) => (prefix === undefined ? recordPrefix(id) : withTablePrefix(tablePrefix(id), prefix)));
   }
 

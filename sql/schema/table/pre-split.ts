@@ -5,7 +5,7 @@ import {
   encodeIntHandle,
   type Handle,
   isClusteredKey,
-  physicalTableIds,
+  physicalIds,
   recordKey,
   recordPrefix,
   sqlErrors,
@@ -33,8 +33,8 @@ export async function preSplit(
   before?: TableInfo,
 ): Promise<void> {
   if (cluster === undefined || table.preSplitRegions === undefined) return;
-  const old = new Set(before === undefined ? [] : physicalTableIds(before));
-  const ids = physicalTableIds(table).filter((id) => !old.has(id));
+  const old = new Set(before === undefined ? [] : physicalIds(before));
+  const ids = physicalIds(table).filter((id) => !old.has(id));
   if (ids.length === 0) return;
   const bits = Math.min(table.preSplitRegions, Math.max(0, MAX_REGION_BITS - Math.ceil(Math.log2(ids.length))));
   const handles = splitBoundaries(table, bits, statement.evaluation.timeZone);

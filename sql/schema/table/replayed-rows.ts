@@ -12,7 +12,7 @@ import {
   type IndexCodec,
   type IndexInfo,
   isGlobalIndex,
-  physicalTableIds,
+  physicalIds,
   type TableInfo,
   type TimeZone,
 } from '../../../engine/index.ts';
@@ -63,7 +63,7 @@ export async function findRows(
 export function uniqueKeyOf(table: TableInfo, index: IndexCodec, values: readonly Datum[], zone: TimeZone): Key {
   if (table.partitioning === undefined || isGlobalIndex(index.index)) return index.encodeKey(values, '', zone);
   // The key has no handle in it, but the handle selects the partition.
-  const partition = physicalTableIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id;
+  const partition = physicalIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id;
   return index.encodeKey(values, encodePartitionId(partition), zone);
 }
 

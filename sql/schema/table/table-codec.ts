@@ -14,7 +14,7 @@ import {
   type IndexInfo,
   isGlobalIndex,
   isStoredInHandle,
-  physicalTableIds,
+  physicalIds,
   RowDecoder,
   RowEncoder,
   recordPrefix,
@@ -153,7 +153,7 @@ class PartitionedTableCodec extends TableCodec {
   constructor(table: TableInfo) {
     super(table);
     this.#partitionFunction = partitionFunction(table);
-    this.#encodedPartitionIds = physicalTableIds(table).map(encodePartitionId);
+    this.#encodedPartitionIds = physicalIds(table).map(encodePartitionId);
   }
 
   override recordKey(handle: Handle): Key {

@@ -3,7 +3,7 @@
 import type { Key, KeyRange, KvPair, TableId, ValueOrPromise } from '../../../base/index.ts';
 import {
   type EvaluationContext,
-  physicalTableIds,
+  physicalIds,
   recordRange,
   recordRanges,
   type TableInfo,
@@ -49,7 +49,7 @@ export function recordsInKeyOrder(
   reader: Reader,
   table: TableInfo,
 ): { readonly reader: Reader; readonly range: KeyRange } {
-  const ranges = recordRangesFrom(physicalTableIds(table));
+  const ranges = recordRangesFrom(physicalIds(table));
   const first = ranges[0] as KeyRange;
   if (ranges.length === 1) return { reader, range: first };
   const scan: Reader['scan'] = ({ start, end }, options) => {

@@ -4,7 +4,7 @@
  * a zero bit.
  */
 
-import { awaitWithTimeout, type Clock, reportIfBug, type Timers } from '../../../base/index.ts';
+import { withTimeout, type Clock, reportIfBug, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
@@ -193,7 +193,7 @@ export class GatewayGroup {
       // A value that was received or set in the meantime is newer.
       for (const [name, value] of values) if (!this.#globals.has(name)) this.#applyGlobal(name, value);
     }, reportIfBug);
-    await awaitWithTimeout(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
+    await withTimeout(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
   }
 
   #applyGlobal(name: string, value: string): void {

@@ -87,7 +87,7 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   }
   if (statement.targets.includes('privileges')) {
     await session.server.accounts.reload();
-    session.server.usage.dropAllCachedRanges();
+    session.server.usage.resetCounters();
   }
   if (statement.targets.includes('user_resources')) session.server.usage.resetHourlyUsage();
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();

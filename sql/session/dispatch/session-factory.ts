@@ -1,6 +1,6 @@
 /** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
 
-import { awaitWithTimeout } from '../../../base/index.ts';
+import { withTimeout } from '../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type {
@@ -67,7 +67,7 @@ export class SqlSessionFactory implements SessionFactory {
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
       const refreshed = accounts.refresh().then(() => true);
-      if (await awaitWithTimeout(env.timers, waitMs, refreshed)) return;
+      if (await withTimeout(env.timers, waitMs, refreshed)) return;
       cause = storage.outageCause?.() ?? cause;
     } catch (error) {
       if (!(error instanceof TransactionError)) throw error;

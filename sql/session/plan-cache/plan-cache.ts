@@ -64,7 +64,7 @@ export class PlanCache {
    * Empties the cache under memory pressure. Plans retain patterns and values from their last execution, which the size
    * estimates miss.
    */
-  excludeVoters(): boolean {
+  releaseMemory(): boolean {
     const hadAny = this.#youngGeneration.size + this.#oldGeneration.size > 0;
     this.#youngGeneration = new Map();
     this.#oldGeneration = new Map();

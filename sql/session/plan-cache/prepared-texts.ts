@@ -50,7 +50,7 @@ export class PreparedTextCache {
     registerHeapCache(this);
   }
 
-  excludeVoters(): boolean {
+  releaseMemory(): boolean {
     const hadAny = this.#accountedBytes.size > 0;
     for (const text of this.#accountedBytes.keys()) this.#evict(text);
     return hadAny;

@@ -2,7 +2,7 @@
 
 import {
   chain,
-  clearSoftMapsIfHeapLow,
+  relieveHeap,
   isPromise,
   runSteps,
   type Steps,
@@ -131,7 +131,7 @@ export class SessionPlans {
       const { host, tracer } = this.#session.server.env;
       // The plans of a program add up while it runs.
       if (this.#session.programs.running.length > 0) requireHeap(host, STORED_PROGRAM_PLAN_BYTES);
-      else clearSoftMapsIfHeapLow(host);
+      else relieveHeap(host);
       const made =
         tracer === undefined
           ? this.withBinlogCatchUp(plan)

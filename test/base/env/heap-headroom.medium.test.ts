@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clearSoftMapsIfHeapLow, hasHeapHeadroom, realEnv, SoftMap } from '../../../base/index.ts';
+import { relieveHeap, hasHeapHeadroom, realEnv, SoftMap } from '../../../base/index.ts';
 
 const MB = 1024 * 1024;
 
@@ -27,7 +27,7 @@ test('memory-sensitive caches (SoftMap) are cleared only when the heap is nearly
   const host = hostWithRoom(100);
   const [map, key] = [new SoftMap<object, unknown>(), {}];
   map.set(key, filled(80));
-  clearSoftMapsIfHeapLow(host);
+  relieveHeap(host);
   assert.notEqual(map.get(key), undefined);
   assert.equal(hasHeapHeadroom(host, 60 * MB), true);
   assert.equal(map.get(key), undefined);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { awaitWithTimeout, pause, type TimerHandle } from '../../../base/index.ts';
+import { withTimeout, pause, type TimerHandle } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LIMIT_MS = 100;
@@ -34,7 +34,7 @@ function newMachine() {
 test('a promise that resolves before the timeout returns its value and cancels the timer', async () => {
   const { world, clock, timers, watched, pending } = newMachine();
   const startMs = clock.monotonicMs();
-  const answer = awaitWithTimeout(
+  const answer = withTimeout(
     watched,
     LIMIT_MS,
     pause(timers, LIMIT_MS - 1).then(() => 7),
@@ -46,7 +46,7 @@ test('a promise that resolves before the timeout returns its value and cancels t
 
 test('a promise that rejects before the timeout passes its error on and cancels the timer', async () => {
   const { watched, pending } = newMachine();
-  await assert.rejects(awaitWithTimeout(watched, LIMIT_MS, Promise.reject(new Error('broken'))), /broken/);
+  await assert.rejects(withTimeout(watched, LIMIT_MS, Promise.reject(new Error('broken'))), /broken/);
   assert.equal(pending.size, 0);
 });
 
@@ -54,7 +54,7 @@ test('a timeout returns undefined, and a later rejection is ignored', async () =
   const { world, clock, timers, watched, pending } = newMachine();
   const startMs = clock.monotonicMs();
   const failing = pause(timers, LIMIT_MS + 1).then(() => Promise.reject(new Error('too late')));
-  const answer = awaitWithTimeout(watched, LIMIT_MS, failing).then((value) => [value, clock.monotonicMs() - startMs]);
+  const answer = withTimeout(watched, LIMIT_MS, failing).then((value) => [value, clock.monotonicMs() - startMs]);
   await world.run(1000);
   assert.deepEqual(await answer, [undefined, LIMIT_MS]);
   assert.equal(pending.size, 0);

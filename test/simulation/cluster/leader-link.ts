@@ -4,7 +4,7 @@
  * caller.
  */
 
-import { awaitWithTimeout, pause } from '../../../base/index.ts';
+import { withTimeout, pause } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
 import { CallLost, type Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
@@ -58,7 +58,7 @@ export class LeaderLink {
         const isAway = error instanceof CallLost || (error instanceof PdError && error.kind === 'unavailable');
         const leftMs = endMs - clock.monotonicMs() - ASK_EVERY_MS;
         if (!isAway || leftMs <= 0) throw error;
-        await awaitWithTimeout(timers, leftMs, this.suspect(machine));
+        await withTimeout(timers, leftMs, this.suspect(machine));
         if (machine === this.#current) await pause(timers, ASK_EVERY_MS / 2);
         if (clock.monotonicMs() >= endMs) throw error;
       }

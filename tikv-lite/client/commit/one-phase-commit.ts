@@ -55,7 +55,7 @@ export class OnePhaseCommit {
     if (!isPromise(located)) return this.#commitStartingAtRegion(located, few);
     return located.then(
       (first) => this.#commitStartingAtRegion(first, few),
-      (error: unknown) => this.#twoPhase.excludeVoters(error),
+      (error: unknown) => this.#twoPhase.abort(error),
     );
   }
 
@@ -71,7 +71,7 @@ export class OnePhaseCommit {
     if (!isPromise(minCommitTs)) return this.#prewrite(first, few, minCommitTs, reads);
     return minCommitTs.then(
       (late) => this.#prewrite(first, few, late, reads),
-      (error: unknown) => this.#twoPhase.excludeVoters(regionFailure(error)),
+      (error: unknown) => this.#twoPhase.abort(regionFailure(error)),
     );
   }
 
@@ -90,7 +90,7 @@ export class OnePhaseCommit {
         this.#validatedTs = commitTs;
       }
     } catch (error) {
-      return this.#twoPhase.excludeVoters(regionFailure(error));
+      return this.#twoPhase.abort(regionFailure(error));
     }
     return this.#validatedTs === undefined ? this.#twoPhase.run() : this.run();
   }
@@ -148,14 +148,14 @@ export class OnePhaseCommit {
     const isPassing = error?.kind === 'key-is-locked' || error?.kind === 'range-locked';
     if ((isPassing || this.#state.committing.ranges?.needsValidation === true) && this.#state.context.router.isRemote)
       this.#state.isOpen = true;
-    return this.#twoPhase.excludeVoters(this.#state.failureOf(error!));
+    return this.#twoPhase.abort(this.#state.failureOf(error!));
   }
 
   async #onPrewriteError(region: RegionService, error: unknown): Promise<CommitResult> {
     this.#state.noteFailure(error, true);
     // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
     if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
-    if (!isRetryable(error)) return this.#twoPhase.excludeVoters(regionFailure(error));
+    if (!isRetryable(error)) return this.#twoPhase.abort(regionFailure(error));
     this.#state.context.router.onRequestFailed(region, error);
     return this.#retryAfter(backOffAfterError(error, this.#state.backOff));
   }
@@ -164,7 +164,7 @@ export class OnePhaseCommit {
     try {
       await wait;
     } catch (error) {
-      return this.#twoPhase.excludeVoters(error);
+      return this.#twoPhase.abort(error);
     }
     return this.run();
   }
@@ -179,7 +179,7 @@ export class OnePhaseCommit {
       state.noteFailure(error, true);
       // Two-phase commit repeats its requests until the region serves, and needs less room in the Raft log.
       const mayGoOn = error instanceof RegionError && !requestMayHaveExecuted(error);
-      if (!mayGoOn) return this.#twoPhase.excludeVoters(regionFailure(error));
+      if (!mayGoOn) return this.#twoPhase.abort(regionFailure(error));
     }
     if (commitTs === undefined) return this.#twoPhase.run();
     state.committing.buffer.release();

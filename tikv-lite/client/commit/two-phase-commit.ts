@@ -9,7 +9,7 @@
  */
 
 import {
-  awaitWithTimeout,
+  withTimeout,
   chain,
   type Key,
   type KeyRange,
@@ -117,7 +117,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       await record({ startTs: committing.startTs, primary, keyCount: mutations.length, ranges });
       await this.#prewriteChunks({ isAsync: false, minCommitTs: NO_TS });
     } catch (error) {
-      await this.excludeVoters(regionFailure(error));
+      await this.abort(regionFailure(error));
     }
   }
 
@@ -133,7 +133,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       const lowest = isAsync ? await this.#state.context.oracle.getTs() : NO_TS;
       minCommitTs = await this.#prewriteChunks({ isAsync, minCommitTs: lowest, reads });
     } catch (error) {
-      return this.excludeVoters(regionFailure(error));
+      return this.abort(regionFailure(error));
     }
     if (!this.#hasLocks) {
       this.#state.committing.buffer.release();
@@ -145,7 +145,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     this.#state.committing.ranges?.deferReleaseToCommits(this.#prewrittenRegions, finished);
     await background.run(() => finished);
     if (this.#state.many !== undefined && !router.isRemote)
-      await awaitWithTimeout(timers, SECONDARIES_WAIT_MS, finished);
+      await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
   }
 
@@ -245,7 +245,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         try {
           await backOffOrThrow(this.#state.context.router, region, error, backOff);
         } catch (failure) {
-          return this.excludeVoters(failure);
+          return this.abort(failure);
         }
         continue;
       }
@@ -259,7 +259,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         continue;
       }
       this.#state.isOpen = mayHaveWritten(done.error);
-      return this.excludeVoters(keyFailure(done.error));
+      return this.abort(keyFailure(done.error));
     }
   }
 
@@ -332,7 +332,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   // Failure handling.
 
   /** Rolls back and throws, unless the transaction turns out to be committed. */
-  async excludeVoters(error: unknown): Promise<CommitResult> {
+  async abort(error: unknown): Promise<CommitResult> {
     if (this.#state.isOpen) {
       const commitTs = await this.#resolveOutcome(error);
       if (commitTs !== undefined) {

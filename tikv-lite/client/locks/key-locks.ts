@@ -378,7 +378,7 @@ export class KeyLocks implements LockPrefetcher {
         probes = false;
         metRangeLock ||= kind === 'range-locked';
       },
-      mayContain: () => {
+      mayHold: () => {
         mayHold = true;
       },
     });

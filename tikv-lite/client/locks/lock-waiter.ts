@@ -37,7 +37,7 @@ export interface LockRequest<Reply> {
   /** Returns what the transaction wants of a key on which the request is blocked. */
   modeAt(key: Key): LockWaitState['mode'];
   /** Called if a request may have been granted although its response was lost. */
-  mayContain?(): void;
+  mayHold?(): void;
   /** Called for each reply that names another transaction's lock. */
   blocked?(kind: LockConflictError['kind']): void;
 }
@@ -108,7 +108,7 @@ export class LockWaiter {
           reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
-          if (requestMayHaveExecuted(error)) request.mayContain?.();
+          if (requestMayHaveExecuted(error)) request.mayHold?.();
           router.onRequestFailed(region, error);
           await this.waitInterruptibly(backOffAfterError(error, backOff));
           this.#checkInterrupted?.();

@@ -6,7 +6,7 @@
 
 import {
   type ActiveFeatures,
-  awaitWithTimeout,
+  withTimeout,
   chain,
   isPromise,
   type Key,
@@ -343,7 +343,7 @@ export class RangeLocks {
       if (this.#unansweredScans === 0) return released;
       return chain(
         context.background.run(() => released),
-        () => awaitWithTimeout(context.timers, UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS, released),
+        () => withTimeout(context.timers, UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS, released),
       );
     }
     const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));

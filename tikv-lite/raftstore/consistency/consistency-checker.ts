@@ -10,7 +10,7 @@
  * index. A replica whose engine is not exactly at that index sends no hash, which never counts as a difference.
  */
 
-import { awaitWithTimeout, type PeerId, type RegionId, reportIfBug } from '../../../base/index.ts';
+import { withTimeout, type PeerId, type RegionId, reportIfBug } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { KvSnapshot } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
@@ -106,9 +106,9 @@ export class ConsistencyChecker {
     const { clock, timers } = this.#host.env;
     const { length } = round.region.peers;
     const startMs = clock.monotonicMs();
-    await awaitWithTimeout(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.waitForResponses(Math.ceil(length / 2)));
+    await withTimeout(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.waitForResponses(Math.ceil(length / 2)));
     const patienceMs = MIN_STRAGGLER_HASH_WAIT_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
-    await awaitWithTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.waitForResponses(length));
+    await withTimeout(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.waitForResponses(length));
   }
 
   #reportVerdict(regionId: RegionId, { result, differing }: Verdict): void {

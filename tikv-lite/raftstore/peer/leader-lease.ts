@@ -38,7 +38,7 @@ export class LeaderLease {
   }
 
   /** Whether the lease was renewed so recently that a quiet leader can skip a tick. */
-  get needsNoHistory(): boolean {
+  get isFresh(): boolean {
     return !this.isRevokedForTransfer && this.#nowMs() < this.#expiresAtMs - LEASE_MS + SKIP_TICKS_AFTER_RENEWAL_MS;
   }
 

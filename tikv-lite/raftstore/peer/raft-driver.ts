@@ -79,7 +79,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
     }
     if (this.#replica.isDiverged && this.node.isLeader && this.node.leadTransferee === 0)
       this.#replica.leadership.transferToAny();
-    if (sleep.isIdleLeader && lease.needsNoHistory) return;
+    if (sleep.isIdleLeader && lease.isFresh) return;
     if (this.node.isLeader && !published.isSoleVoter) lease.tick();
     for (let due = this.#dueTicks(); due > 0; due--) {
       if (this.#defersElection()) this.node.tickQuiesced();

@@ -3,7 +3,7 @@
  * and the receiver rejects all other snapshots of the region while it waits.
  */
 
-import { awaitWithTimeout, reportIfBug, type Timers } from '../../../base/index.ts';
+import { withTimeout, reportIfBug, type Timers } from '../../../base/index.ts';
 import { SNAPSHOT_STALL_MS } from '../limits.ts';
 
 /** Yields the chunks, and throws if the next one takes longer than `SNAPSHOT_STALL_MS`. */
@@ -11,7 +11,7 @@ export async function* withIdleTimeout(chunks: AsyncIterable<Uint8Array>, timers
   const iterator = chunks[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const next = await awaitWithTimeout(timers, SNAPSHOT_STALL_MS, iterator.next());
+      const next = await withTimeout(timers, SNAPSHOT_STALL_MS, iterator.next());
       if (next === undefined) throw new Error('timed out waiting for the snapshot sender');
       if (next.done === true) return;
       yield next.value;

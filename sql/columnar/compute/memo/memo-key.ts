@@ -138,7 +138,7 @@ class KeyPartFinder {
   #formattedUnixTimeKeyParts(call: CallExpression): readonly KeyPart[] | undefined {
     const [seconds, format] = call.args;
     if (call.name !== 'from_unixtime' || seconds === undefined || format === undefined) return undefined;
-    const period = granularityOfDateFormat(this.#context.constantValueIfWarningFree(format));
+    const period = granularityOfDateFormat(this.#context.tryFoldConstant(format));
     if (period === NO_TIME_TRUNCATION) return undefined;
     const type = fieldTypes.datetime(Math.min(seconds.type.scale, 6));
     return this.#compileKeyParts(

@@ -47,7 +47,7 @@ function granularityOfDatePrefix(length: unknown): number {
 export function granularityOfArgument(context: TermContext, call: CallExpression, at: number, wanted: number): number {
   const { name, args, type } = call;
   const constantAt = (position: number): unknown =>
-    args[position] && context.constantValueIfWarningFree(args[position]);
+    args[position] && context.tryFoldConstant(args[position]);
   const arg = args[at]!;
   const isCast = arg.kind === 'call' && arg.name === 'cast' && ['time', 'string'].includes(arg.type.class);
   if ((isCast ? arg.args[0]! : arg).type.class !== 'datetime') return NO_TIME_TRUNCATION;

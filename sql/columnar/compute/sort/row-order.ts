@@ -48,7 +48,7 @@ export function* sortedRowNumbers(
 }
 
 /** Runs a sort without pauses. */
-export function sortedRowNumbersSync(
+export function sortOrderSync(
   keys: readonly SortColumn[],
   count: number,
   keep: number,

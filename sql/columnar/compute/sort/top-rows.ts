@@ -8,7 +8,7 @@ import type { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, NumericRowBuffer } from '../number-rows.ts';
 import type { CompiledTerm } from '../term.ts';
 import { nullsFirstOrder } from './id-order.ts';
-import { sortedRowNumbersSync } from './row-order.ts';
+import { sortOrderSync } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
 /** Returns the sort keys of rows whose first columns are the keys. */
@@ -82,7 +82,7 @@ export class TopRows extends NumericRowBuffer {
   }
 
   #sortAndTruncate(): void {
-    const order = sortedRowNumbersSync(
+    const order = sortOrderSync(
       sortColumnsOf(this, this.#threshold.keys),
       this.count,
       this.#rowLimit,

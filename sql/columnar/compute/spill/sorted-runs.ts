@@ -6,7 +6,7 @@ import { Unsupported } from '../form.ts';
 import { type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import { readsManyBlocks } from '../own-values.ts';
 import { nullsFirstOrder } from '../sort/id-order.ts';
-import { sortedRowNumbersSync } from '../sort/row-order.ts';
+import { sortOrderSync } from '../sort/row-order.ts';
 import type { SortKey } from '../sort/sort-words.ts';
 import { sortColumnsOf } from '../sort/top-rows.ts';
 import type { ComputedRows, Source } from '../source.ts';
@@ -42,7 +42,7 @@ export class SortedRuns {
     // The ordinary operator spills the values themselves, whereas a merge of ids would read blocks at random.
     if (rows.shapes.some(readsManyBlocks))
       throw new Unsupported('the memory quota was reached by a sort of long values');
-    const order = sortedRowNumbersSync(sortColumnsOf(rows, this.#keys), rows.count, rows.count, this.#memory);
+    const order = sortOrderSync(sortColumnsOf(rows, this.#keys), rows.count, rows.count, this.#memory);
     const run = new SpilledRows(rows.shapes, this.#target.spillFile);
     run.append(rows, order, rows.capacity / BLOCKS_PER_RUN);
     this.#runs.push(run);

@@ -121,7 +121,7 @@ function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): C
 }
 
 /** Adds the check that the result of an unsigned operation is not negative. */
-function withUnsignedCheck(
+function rangeChecked(
   { writer }: TermContext,
   term: CompiledTerm | undefined,
   type: FieldType,
@@ -146,7 +146,7 @@ function compileArithmetic(context: TermContext, call: CallExpression): Compiled
   const bounds = name === '+' ? [a + c, b + d] : name === '-' ? [a - d, b - c] : [a * c, a * d, b * c, b * d];
   const form = type.class === 'int' ? INT : decimalEncoding(scale);
   const result = exactTerm(`${left.code} ${name} ${right.code}`, form, nullable, bounds);
-  if (result === undefined || type.class === 'int') return withUnsignedCheck(context, result, type);
+  if (result === undefined || type.class === 'int') return rangeChecked(context, result, type);
   return scale <= MAX_EXACT_POWER_OF_TEN ? rescaled(context, result, computedScaleOf(type)) : undefined;
 }
 
@@ -268,7 +268,7 @@ function integerDivision(context: TermContext, call: CallExpression): CompiledTe
   const nullable = left.nullable || right.nullable || !(right.least > 0);
   if (call.name === 'div') {
     const code = guardZeroDivisor(context, operands, (x, y) => `Math.trunc(${x} / ${y}) + 0`);
-    return withUnsignedCheck(
+    return rangeChecked(
       context,
       exactTerm(code, INT, nullable, quotientBounds(operands, magnitudeOf(left))),
       call.type,
@@ -318,7 +318,7 @@ function compileSignOperation(context: TermContext, { name, args, type }: CallEx
 }
 
 function compileRounding(context: TermContext, { name, args, type }: CallExpression): CompiledTerm | undefined {
-  const digits = args[1] === undefined ? 0 : context.constantValueIfWarningFree(args[1]);
+  const digits = args[1] === undefined ? 0 : context.tryFoldConstant(args[1]);
   if (typeof digits !== 'number' || Math.abs(digits) > MAX_EXACT_POWER_OF_TEN) return undefined;
   const method = { truncate: 'trunc', ceiling: 'ceil' }[name] ?? name;
   if (type.class === 'real') return roundedReal(context, args[0]!, digits, method);

@@ -43,7 +43,7 @@ export interface TermContext {
   constant(owner: unknown, purpose: string, make: () => unknown): string;
   constantValue(expression: Expression): Datum;
   /** Returns undefined unless the expression is constant during the statement, and neither warns nor fails. */
-  constantValueIfWarningFree(expression: Expression): Datum | undefined;
+  tryFoldConstant(expression: Expression): Datum | undefined;
   /** Returns undefined if the expression cannot be computed as one number without the engine's function. */
   tryTerm(expression: Expression): CompiledTerm | undefined;
   /** Like `tryTerm`, but also accepts a memoized call of the engine's function whose result is sure to be small. */

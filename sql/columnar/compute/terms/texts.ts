@@ -64,7 +64,7 @@ export function compileStringCall(context: TermContext, call: CallExpression): C
 /** Compiles the search for a punctuation mark, which equals no other ASCII character. */
 function compileCharacterSearch(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const [value, sought, start] = call.name === 'instr' ? call.args : [call.args[1], call.args[0], call.args[2]];
-  const mark = context.constantValueIfWarningFree(sought!);
+  const mark = context.tryFoldConstant(sought!);
   const { collation } = value!.type;
   if (start !== undefined || value!.kind !== 'column' || typeof mark !== 'string' || !/^[ -/:-@_|]$/.test(mark))
     return undefined;

@@ -56,7 +56,7 @@ export function textBuilderPredicateCode(context: TermContext, call: Expression)
   const [value, other] = call.args as [Expression, Expression];
   const outcomes = COMPARISON_TRUTH_TABLE[call.name];
   if (outcomes === undefined && call.name !== 'like') return undefined;
-  const [compiler, constant] = [new TextCompiler(context, call), context.constantValueIfWarningFree(other)];
+  const [compiler, constant] = [new TextCompiler(context, call), context.tryFoldConstant(other)];
   if (typeof constant === 'string') {
     const steps = compiler.append(value);
     if (steps === undefined) return undefined;
@@ -145,7 +145,7 @@ class TextCompiler {
       if (parts.includes(undefined)) return undefined;
       if (name === 'concat') return parts.join(' && ');
       // A separator that is itself computed would be repeated at each level of nesting.
-      return args.length > 2 && this.#context.constantValueIfWarningFree(first) !== undefined
+      return args.length > 2 && this.#context.tryFoldConstant(first) !== undefined
         ? parts.slice(1).join(` && ${parts[0]} && `)
         : undefined;
     }
@@ -162,7 +162,7 @@ class TextCompiler {
     if (['lower', 'lcase', 'upper', 'ucase'].includes(name)) return `changeCase(${start}, ${name.startsWith('u')})`;
     if (name in TRIMMED_SIDES) return args.length === 1 ? `trim(${start}, ${TRIMMED_SIDES[name]})` : undefined;
     if (name === 'replace') {
-      const texts = args.slice(1).map((arg) => context.constantValueIfWarningFree(arg));
+      const texts = args.slice(1).map((arg) => context.tryFoldConstant(arg));
       if (texts[0] === '' || !texts.every((text) => typeof text === 'string')) return undefined;
       return `replace(${start}, ${texts.map((text, at) => context.constant(call, `bytes ${at}`, () => Buffer.from(text))).join(', ')})`;
     }
@@ -189,7 +189,7 @@ class TextCompiler {
     if (call.kind !== 'call' || call.name !== 'json_extract' || call.args.length !== 2) return undefined;
     const [term, path] = [
       sideEffectFreeTerm(context, call.args[0]!),
-      memberPathOf(context.constantValueIfWarningFree(call.args[1]!)),
+      memberPathOf(context.tryFoldConstant(call.args[1]!)),
     ];
     const documents = term?.form.kind === 'id' ? term.form.values : undefined;
     if (term === undefined || path?.isWhole !== true || !(documents instanceof JsonDocumentPool)) return undefined;

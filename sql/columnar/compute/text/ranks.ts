@@ -64,7 +64,7 @@ export function sortRanksOf(
     const distinct = distinctIds(ids, count);
     const own = denseRanks(
       distinct.length,
-      comparatorOverCopiedValues(distinct, values, type, { consume, release: () => {} }),
+      copyingComparator(distinct, values, type, { consume, release: () => {} }),
     );
     let at = 0;
     for (let i = 0; i < count; i++) {
@@ -104,7 +104,7 @@ function distinctIds(ids: Int32Array | Float64Array, count: number): Int32Array 
 }
 
 /** Copies the values of the ids, and returns a comparator of indexes into `ids`. */
-function comparatorOverCopiedValues(
+function copyingComparator(
   ids: Int32Array,
   values: ValuePool,
   type: FieldType,

@@ -43,7 +43,7 @@ export function substringKeys(texts: TextPool, steps: readonly SubstringStep[]):
 
 /** Returns undefined unless the call takes a part of its string, and its other arguments are constant. */
 export function substringStepOf(context: TermContext, { name, args }: CallExpression): SubstringStep | undefined {
-  const constants = args.slice(1, 3).map((arg) => context.constantValueIfWarningFree(arg));
+  const constants = args.slice(1, 3).map((arg) => context.tryFoldConstant(arg));
   const [first, second] = constants.length === 1 ? [constants[0], Number.POSITIVE_INFINITY] : constants;
   if (typeof second !== 'number') return undefined;
   if (name === 'substring_index' && typeof first === 'string') return substringIndexStep(Buffer.from(first), second);

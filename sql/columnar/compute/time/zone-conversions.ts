@@ -75,7 +75,7 @@ function convertZone(context: TermContext, call: CallExpression): CompiledTerm |
   const { writer, evaluation } = context;
   const [from, to] = context.sharedState(call, 'zones', () =>
     call.args.slice(1).map((arg) => {
-      const name = context.constantValueIfWarningFree(arg);
+      const name = context.tryFoldConstant(arg);
       return typeof name === 'string' ? resolveTimeZoneName(evaluation, name) : undefined;
     }),
   );

@@ -54,7 +54,7 @@ export function nonMysqlOptionClauses(table: TableInfo): string {
 }
 
 /** Returns the clauses for the options that the actions set. `table` is their result. */
-export function changedExtensionClauses(actions: readonly ddl.AlterTableAction[], table: TableInfo): string {
+export function changedExtensions(actions: readonly ddl.AlterTableAction[], table: TableInfo): string {
   const options = actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   return [
     ...options.map((option) => {

@@ -21,7 +21,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnDefinitionsOf, constraintsOf, optionsOf, partitionsOf, type TableStatement } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import {
-  changedExtensionClauses,
+  changedExtensions,
   extensionStatements,
   nonMysqlOptionClauses,
   tiflashReplicaClause,
@@ -234,7 +234,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     UNLOGGED_ACTIONS.has(action.kind) ||
     (action.kind === 'options' && !action.options.some(isLoggedOption));
   const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
-  const clauses = changedExtensionClauses(actions, after);
+  const clauses = changedExtensions(actions, after);
   const extensions = extensionStatements(change.target, after, clauses, hasBackslashEscapes);
   const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
     isUnlogged(action, i) ||

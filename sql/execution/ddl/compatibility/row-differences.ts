@@ -12,7 +12,7 @@ import {
 import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
-import { referencedColumnNamesInSql } from '../column-dependents.ts';
+import { columnNamesIn } from '../column-dependents.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { scanRows } from '../scan-rows.ts';
 import { sameStoredFormat } from '../stored-form.ts';
@@ -111,7 +111,7 @@ export async function checkGeneratedFromZeroDates(context: DdlContext, { before,
   const { strict, noZeroDate } = statement.evaluation.sqlMode;
   if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
   const read = new Set(
-    after.columns.flatMap(({ generated }) => (generated ? [...referencedColumnNamesInSql(generated.text)] : [])),
+    after.columns.flatMap(({ generated }) => (generated ? [...columnNamesIn(generated.text)] : [])),
   );
   const dates = keptColumns(before, after).filter(
     ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),

@@ -26,7 +26,7 @@ import { partitionFunction } from '../../../schema/partition/partition-function.
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
 import { copyTable } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
-import { changeSchema, type DdlContext, requireWritableDatabase } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
 import { scanRows } from '../scan-rows.ts';
 import { showCreateTable } from '../show-create.ts';
@@ -79,7 +79,7 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
         nextColumnId,
         partitioning: withLeafId(partitioning, at, other.id),
       };
-      schema.putTable(requireWritableDatabase(schema, context, database).info, after);
+      schema.putTable(writableDatabase(schema, context, database).info, after);
       publishExchangedTable(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
     });
   });
@@ -145,7 +145,7 @@ function publishExchangedTable(
   counters: readonly IdCounter[],
 ): void {
   requireUnchanged(schema, before);
-  const { info } = requireWritableDatabase(schema, context, database);
+  const { info } = writableDatabase(schema, context, database);
   schema.putTable(info, { ...withoutInstantChanges(after), identity: stableTableId(before) });
   schema.transaction.delete(tableKey(before.databaseId, before.id));
   for (const { key, used } of counters) {

@@ -7,7 +7,7 @@ import type { TableId } from '../../../../base/index.ts';
 import {
   type PartitionInfo,
   type PartitioningInfo,
-  physicalTableIds,
+  physicalIds,
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
@@ -55,12 +55,12 @@ export async function managePartitions(
   const planned = applyPartitionAction(context, table, partitioning, action, () => 0);
   if (planned === undefined) return;
   const moved = planned.moved.flatMap(leafIds);
-  const staying = new Set([...moved, ...physicalTableIds({ ...table, partitioning: planned.partitioning })]);
+  const staying = new Set([...moved, ...physicalIds({ ...table, partitioning: planned.partitioning })]);
   await replacePartitions(context, {
     database,
     table,
     moved,
-    dropped: physicalTableIds(table).filter((id) => !staying.has(id)),
+    dropped: physicalIds(table).filter((id) => !staying.has(id)),
     partitioning: (nextId) =>
       (applyPartitionAction(context, table, partitioning, action, nextId) as PartitionChangeResult).partitioning,
   });

@@ -12,7 +12,7 @@ import {
   type IndexInfo,
   isGlobalIndex,
   type PartitioningInfo,
-  physicalTableIds,
+  physicalIds,
   recordRange,
   sqlErrors,
   stableTableId,
@@ -33,7 +33,7 @@ import type { StoredRow } from '../../../schema/table/stored-row.ts';
 import { tableCodec } from '../../../schema/table/table-codec.ts';
 import { copyTable, type RowMapping } from '../backfill.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
-import { changeSchema, type DdlContext, requireWritableDatabase } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.ts';
 import { type CopyPlan, prepareOnlineCopy } from '../online-copy.ts';
 import { MIN_ROWS_FOR_ONLINE_DDL, requireUnchanged } from '../online-index.ts';
 import { OnlineJob } from '../online-job.ts';
@@ -102,8 +102,8 @@ function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
 
 /** EXCHANGE PARTITION … WITHOUT VALIDATION can leave a row that belongs in a partition which is in use. It raises 1737. */
 function repartitionRowMapping(before: TableInfo, after: TableInfo, zone: TimeZone): RowMapping {
-  const old = new Set(physicalTableIds(before));
-  const isInUse = physicalTableIds(after).map((id) => old.has(id));
+  const old = new Set(physicalIds(before));
+  const isInUse = physicalIds(after).map((id) => old.has(id));
   const place = partitionFunction(after);
   return (row) => {
     if (isInUse[place.leafOf(row, zone)] === true) throw sqlErrors.rowDoesNotMatchPartition();
@@ -117,7 +117,7 @@ function publishPartitionChange(
   { database, table, exchange }: PartitionChange,
   after: TableInfo,
 ): void {
-  const { info } = requireWritableDatabase(schema, context, database);
+  const { info } = writableDatabase(schema, context, database);
   schema.putTable(info, exchange === undefined ? after : withoutInstantChanges(after));
   if (after.id !== table.id) schema.transaction.delete(tableKey(table.databaseId, table.id));
   exchange?.publish(schema);
@@ -173,7 +173,7 @@ async function moveGlobalIndexEntries(
   const decode = ({ key, value }: KvPair): StoredRow => entries.decode(codec.handleOf(key), value);
   for await (const page of pagesIn([...moved, ...dropped]))
     for (const pair of page) entries.remove(transaction, decode(pair));
-  const old = new Set(physicalTableIds(table));
-  for await (const page of pagesIn(physicalTableIds(after).filter((id) => !old.has(id))))
+  const old = new Set(physicalIds(table));
+  for await (const page of pagesIn(physicalIds(after).filter((id) => !old.has(id))))
     await entries.add(transaction, page.map(decode));
 }

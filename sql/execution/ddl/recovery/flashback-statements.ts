@@ -12,7 +12,7 @@ import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, qualify, requirePrivilege, requireWritableDatabase } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, qualify, requirePrivilege, writableDatabase } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
 import { clearIdCaches, idAllocatorKeys } from '../table-statements.ts';
@@ -58,7 +58,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
     );
     if (entry === undefined)
       throw sqlErrors.notInRecycleBin('dropped/truncated table', `${from.database}.${from.name}`);
-    const { info } = requireWritableDatabase(schema, context, to.database);
+    const { info } = writableDatabase(schema, context, to.database);
     const past = await context.catalog.snapshotAt(entry.ts);
     const before = defined(past.tableById(entry.id), 'a recycled table exists at the time of its entry');
     const occupant = schema.table(to.database, to.name);

@@ -28,7 +28,7 @@ import {
   type DdlContext,
   reportAsWarning,
   requirePrivilege,
-  requireWritableDatabase,
+  writableDatabase,
 } from '../ddl-context.ts';
 import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
@@ -43,7 +43,7 @@ export interface RestoredItem {
 }
 
 /** An item with its definitions. `copies` has each of `selection.tables` with its new ids. */
-interface ResolvedRestoreItem extends RestoredItem {
+interface RestoreItem extends RestoredItem {
   readonly selection: SelectedObjects;
   readonly copies: readonly TableInfo[];
 }
@@ -97,7 +97,7 @@ export class ObjectRestore {
       if (table !== undefined) checkTableName(table);
       if (!snapshot.hasDatabase(database)) continue;
       if (table === undefined) throw sqlErrors.restoreOntoDatabase(database);
-      if (requireWritableDatabase({ snapshot }, this.#context, database).tables.has(table))
+      if (writableDatabase({ snapshot }, this.#context, database).tables.has(table))
         throw sqlErrors.restoreOntoTable(table);
     }
   }
@@ -111,7 +111,7 @@ export class ObjectRestore {
       const remedy = 'check the name, or choose another time with BACKUP_TS or RESTORED_TS';
       throw sqlErrors.restoreFailed(`${nameText(item.from)} is not in ${contents.description}: ${remedy}`);
     });
-    const place = (nextId: () => number): readonly ResolvedRestoreItem[] =>
+    const place = (nextId: () => number): readonly RestoreItem[] =>
       found.map((item) => ({
         ...item,
         copies: item.selection.tables.map((table) => withNewPhysicalIds(table, nextId(), nextId)),
@@ -149,7 +149,7 @@ export class ObjectRestore {
 
   async #copyRows(
     contents: BackupContents,
-    items: readonly ResolvedRestoreItem[],
+    items: readonly RestoreItem[],
   ): Promise<ReadonlyMap<number, number>> {
     const copies = items.flatMap(({ selection, copies }) =>
       selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
@@ -166,7 +166,7 @@ export class ObjectRestore {
 
   async #publishRestoredObjects(
     backup: BackedUpSchema,
-    items: readonly ResolvedRestoreItem[],
+    items: readonly RestoreItem[],
     ids: readonly number[],
   ): Promise<void> {
     const { catalog, statement } = this.#context;
@@ -187,7 +187,7 @@ export class ObjectRestore {
   async #addAllToSchema(
     schema: SchemaEdit,
     backup: BackedUpSchema,
-    items: readonly ResolvedRestoreItem[],
+    items: readonly RestoreItem[],
   ): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
     const allCopies = items.flatMap(({ copies }) => copies);
@@ -225,7 +225,7 @@ export class ObjectRestore {
 
   #putTable(
     recovery: SchemaObjectRecovery,
-    { to }: ResolvedRestoreItem,
+    { to }: RestoreItem,
     database: DatabaseInfo,
     copy: TableInfo,
   ): TableInfo {
@@ -255,7 +255,7 @@ export class ObjectRestore {
     return renames.reduce((each, { to }, at) => withDatabaseRenamed(each, interim(at), to.database), hidden);
   }
 
-  #putProgram(recovery: SchemaObjectRecovery, { from, to }: ResolvedRestoreItem, program: ProgramInfo): void {
+  #putProgram(recovery: SchemaObjectRecovery, { from, to }: RestoreItem, program: ProgramInfo): void {
     const { schema } = recovery;
     const { kind, name, body } = program;
     if (

@@ -13,7 +13,7 @@ import {
 } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { nodesOfKind, plainColumn, treeNodes } from '../../../../parser/index.ts';
-import { referencedColumnNamesInSql } from '../../../execution/ddl/column-dependents.ts';
+import { columnNamesIn } from '../../../execution/ddl/column-dependents.ts';
 import { findNamed } from '../../../execution/ddl/ddl-context.ts';
 import { parsedProgram } from '../../../planning/binder/parsed-program.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
@@ -206,7 +206,7 @@ function changedTables(statement: Dml, joined: readonly JoinedTable[]): readonly
 function columnWithDependencies({ columns }: TableInfo, column: ColumnInfo): readonly ColumnInfo[] {
   const inputs = new Set([column]);
   for (const { generated } of inputs) {
-    for (const name of generated === undefined ? [] : referencedColumnNamesInSql(generated.text))
+    for (const name of generated === undefined ? [] : columnNamesIn(generated.text))
       inputs.add(findNamed(columns, name) ?? column);
   }
   return [...inputs];

@@ -3,7 +3,7 @@
  * scheduling state.
  */
 
-import { physicalTableIds, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import { physicalIds, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
 import type { ShowTarget } from '../../../../parser/index.ts';
 import { type HexKeyRange, PdError, type PlacementState } from '../../../../pd/index.ts';
 import { settingsText } from '../../../schema/catalog/placement-policy.ts';
@@ -144,5 +144,5 @@ async function placementStates(session: Session, objects: readonly ObjectPlaceme
 }
 
 function rangesOf(table: TableInfo): readonly HexKeyRange[] {
-  return physicalTableIds(table).map(hexRangeOf);
+  return physicalIds(table).map(hexRangeOf);
 }

@@ -1,7 +1,7 @@
 /** Keeps the last deadlock whose victim was a connection of this server. */
 
 import {
-  awaitWithTimeout,
+  withTimeout,
   type Env,
   type Key,
   type Logger,
@@ -60,7 +60,7 @@ export class DeadlockLog {
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
     const others = reports.length < cycle.length && this.#mayRequestDeadlockDetails() ? elsewhere(cycle) : undefined;
     if (others === undefined) return this.#recordDeadlock(deadlock);
-    const answered = awaitWithTimeout(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
+    const answered = withTimeout(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
     return answered.then((more) => this.#recordDeadlock({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 

@@ -1,6 +1,6 @@
 /** The client side of MySQL's protocol, as far as a replica needs it: packets, small queries and commands. */
 
-import { awaitWithTimeout, type Connection, type Env, type TlsClientOptions } from '../../../../base/index.ts';
+import { withTimeout, type Connection, type Env, type TlsClientOptions } from '../../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import { Command } from '../../../protocol/mysql/wire/constants.ts';
 import { PacketSplitter } from '../../../protocol/mysql/wire/packet-splitter.ts';
@@ -108,7 +108,7 @@ export class SourceConnection {
     const woken = new Promise<true>((resolve) => {
       this.#wakeReader = () => resolve(true);
     });
-    const isWoken = await awaitWithTimeout(this.#env.timers, this.#address.timeoutMs, woken);
+    const isWoken = await withTimeout(this.#env.timers, this.#address.timeoutMs, woken);
     this.#wakeReader = undefined;
     return isWoken === true;
   }
