@@ -47,7 +47,7 @@ function parseLine(line: string, index: number): VariableDefinition {
     hasSession: scope !== 'g',
     type,
     readOnly,
-    default: parseDefault(type, text),
+    default: parseDefault(type, type === 'str' ? [text, ...limits].join('|') : text),
     minimum: isNumber && minimum !== '' ? BigInt(minimum) : undefined,
     maximum: isNumber && maximum !== '' ? BigInt(maximum) : undefined,
     members: (type === 'enum' || type === 'set') && minimum !== '' ? minimum.split(',') : [],
