@@ -61,10 +61,10 @@ export type {
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
 export {
-  relieveHeap,
   hasHeapHeadroom,
   isHeapTight,
   registerHeapCache,
+  relieveHeap,
   YOUNG_GENERATION_BYTES,
 } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
@@ -77,7 +77,7 @@ export {
   type SourceFile,
   type WritableOutputFile,
 } from './env/outside-files.ts';
-export { withTimeout, pause } from './env/pauses.ts';
+export { pause, withTimeout } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
 export type { ChildProcess, ProcessExit, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
@@ -92,7 +92,7 @@ export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
 export type { ParentThreadLink, Thread } from './env/threads.ts';
-export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
+export { TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
 export { messageOf } from './error-message.ts';
 export { ExpectedError } from './expected-error.ts';
@@ -144,7 +144,6 @@ export {
   defaultBudgetMb,
   type MemoryNeeds,
   type MemoryOverrides,
-  type MemoryPlan,
   MIN_SERVER_BUDGET_MB,
   planMemory,
 } from './memory/memory-plan.ts';
@@ -185,6 +184,7 @@ export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './sp
 export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
+export { MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
 export { chain, isPromise, suppressUnhandled, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';
 export { withResolvers } from './with-resolvers.ts';

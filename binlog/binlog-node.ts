@@ -5,7 +5,6 @@
 
 import {
   assert,
-  withTimeout,
   messageOf,
   NEWEST_FEATURE_VERSION,
   NO_TS,
@@ -14,6 +13,7 @@ import {
   reportIfBug,
   type Timers,
   type Ts,
+  withTimeout,
 } from '../base/index.ts';
 import { SqlError, sqlErrors } from '../engine/index.ts';
 import {
@@ -40,8 +40,7 @@ import { eventFormatAt, useNewestFormat } from './event-format.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
-import type { ServedLog } from './serve/served-log.ts';
-import { EMPTY_STATUS } from './serve/served-log.ts';
+import { EMPTY_STATUS, type ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
 import { mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
 import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';

@@ -1,12 +1,11 @@
 /** Opens a binlog node in a process's data directory, with the default settings. */
 
 import { join } from 'node:path';
-import { type Env, memoryShares, type ResourceStack, TemporaryFiles, version } from '../base/index.ts';
+import { type Env, MEGABYTE, memoryShares, type ResourceStack, TemporaryFiles, version } from '../base/index.ts';
 import { type BinlogSettings, binlogStartKey, decodeBinlogStart, serverUuid, serverVersion } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { BinlogNode, type BinlogOptions } from './binlog-node.ts';
 
-const MEGABYTE = 1 << 20;
 /** The free disk space that the binlog leaves for data. */
 const RESERVED_DISK_BYTES = 64 * MEGABYTE;
 const MAX_MEMORY_BYTES = 64 * MEGABYTE;

@@ -5,7 +5,7 @@
  * files.
  */
 
-import { withTimeout, pause, type Ts } from '../base/index.ts';
+import { pause, type Ts, withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';

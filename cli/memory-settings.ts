@@ -7,6 +7,7 @@ import {
   type Host,
   heapBytesFor,
   type Logger,
+  MEGABYTE,
   MemoryBudget,
   type MemoryNeeds,
   type MemoryOverrides,
@@ -16,8 +17,6 @@ import {
   YOUNG_GENERATION_BYTES,
 } from '../base/index.ts';
 import type { Config, ServerCommand } from './config.ts';
-
-const MEGABYTE = 1024 * 1024;
 
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
 const DEFAULT_MEMORY_FRACTION = 0.8;

@@ -13,6 +13,7 @@ import {
   pause,
   type ResourceStack,
   realOutsideFiles,
+  SECOND_MS,
   TemporaryFiles,
   version,
 } from '../base/index.ts';
@@ -50,7 +51,6 @@ import { loadPasswordKey, loadServerCertificate } from './tls-files.ts';
 /** The health check reads this key, which is at the start of the schema metadata. */
 const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
-const SECOND_MS = 1000;
 
 export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost'> {
   /** The sections of the configuration that the process reports in addition to those of a gateway. */

@@ -1,8 +1,14 @@
 /** The memory budget of an embedded database, which shares its process with the application. */
 
-import { defaultBudgetMb, MemoryBudget, MIN_SERVER_BUDGET_MB, planMemory, realEnv, runtime } from '../base/index.ts';
-
-const MEGABYTE = 1024 * 1024;
+import {
+  defaultBudgetMb,
+  MEGABYTE,
+  MemoryBudget,
+  MIN_SERVER_BUDGET_MB,
+  planMemory,
+  realEnv,
+  runtime,
+} from '../base/index.ts';
 
 /** The default budget leaves the rest of the memory to the application. A browser reports only the page's own limit. */
 const DEFAULT_MEMORY_FRACTION = runtime === 'browser' ? 1 : 0.5;

@@ -146,7 +146,6 @@ export type {
 } from './expression/expression.ts';
 export { operandsOf } from './expression/expression.ts';
 export { evaluateIfWarningFree } from './expression/fold.ts';
-export type { ComparisonOperator } from './expression/functions/comparison.ts';
 export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, resolveTimeZoneName } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
@@ -188,7 +187,6 @@ export { takeCodePoints } from './expression/text/code-points.ts';
 export { aggregateTypes, castToResultColumn, padToCommonScale } from './expression/type-aggregation.ts';
 export {
   type Frame,
-  type FrameBound,
   resolveRangeBound,
   resolveWindowFunction,
   type WindowDescriptor,
@@ -206,7 +204,7 @@ export { Filter } from './operator/filter.ts';
 export { ForwardingOperator, MappedBatches } from './operator/forwarding-operator.ts';
 export { HashAggregation } from './operator/hash-aggregation.ts';
 export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.ts';
-export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePathClause } from './operator/json-table.ts';
+export { compileJsonTable, JsonTable, type JsonTablePathClause } from './operator/json-table.ts';
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
@@ -284,7 +282,7 @@ export {
   withoutComputedScale,
   withVectorFormat,
 } from './types/field-type.ts';
-export { asNullable, characterCount, fieldTypes, INTEGER_BYTES, notNull } from './types/field-types.ts';
+export { asNullable, fieldTypes, INTEGER_BYTES, notNull } from './types/field-types.ts';
 export {
   automaticGtidTag,
   type Gtid,

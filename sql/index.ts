@@ -14,7 +14,6 @@ export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';
 export type { QueryWorkerSettings } from './offload/helper-pool.ts';
-export type { QueryOffloader } from './offload/offload.ts';
 export type { FragmentStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
@@ -115,7 +114,7 @@ export {
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
-export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
+export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
 export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
 export type { ClientSession } from './session/dispatch/client-session.ts';
@@ -139,11 +138,10 @@ export {
   selectsPrivileges,
 } from './session/replication/selection/selection.ts';
 export { serverUuid } from './session/replication/server-uuid.ts';
-export type { ResourceGroupRuntime as ResourceShare } from './session/resource-groups/share.ts';
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterTransactions } from './session/state/cluster-transactions.ts';
 export type { ServerContext } from './session/state/server-context.ts';
-export { type MysqlVersion, serverVersion, versionIdOf } from './session/variables/announced-version.ts';
+export { serverVersion, versionIdOf } from './session/variables/announced-version.ts';
 export { localeNumber } from './session/variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';
 export type {

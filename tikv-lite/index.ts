@@ -59,7 +59,6 @@ export { overlayScanner } from './client/union-reader.ts';
 export { waitUntilStorageReady } from './client/until-served.ts';
 export type { DagExecutor, DagLimit, DagRequest } from './coprocessor/dag.ts';
 export { type CoprocessorAbilities, isPushableAggregate } from './coprocessor/pushable.ts';
-export type { DagSettings } from './coprocessor/request.ts';
 export {
   type ChangeFeed,
   ChangesCollectedError,

@@ -39,11 +39,6 @@ export class ByteReader {
     return this;
   }
 
-  /** Returns the next byte without consuming it, or undefined at the end. */
-  peek(): number | undefined {
-    return this.#bytes[this.#position];
-  }
-
   u8(): number {
     return this.#bytes[this.#consumeBytes(1)] as number;
   }

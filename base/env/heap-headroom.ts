@@ -5,9 +5,8 @@
  */
 
 import { clearSoftMaps } from '../soft-map.ts';
+import { MEGABYTE } from '../units.ts';
 import type { Host } from './env.ts';
-
-const MEGABYTE = 1024 * 1024;
 
 /** The part of the heap limit that belongs to the young generation and is not available to long-lived objects. */
 export const YOUNG_GENERATION_BYTES = 48 * MEGABYTE;

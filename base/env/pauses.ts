@@ -15,11 +15,7 @@ export function pause(timers: Timers, delayMs: number): Promise<void> {
 /**
  * Settles like `awaited`, or resolves to undefined if that takes longer than `limitMs`. The timer is always cancelled.
  */
-export async function withTimeout<T>(
-  timers: Timers,
-  limitMs: number,
-  awaited: Promise<T>,
-): Promise<T | undefined> {
+export async function withTimeout<T>(timers: Timers, limitMs: number, awaited: Promise<T>): Promise<T | undefined> {
   let timer: TimerHandle | undefined;
   const late = new Promise<undefined>((resolve) => {
     timer = timers.after(limitMs, () => resolve(undefined));

@@ -1,9 +1,8 @@
 /** The memory budget of a running server: its plan, and what each part uses of it. */
 
 import type { Host } from '../env/env.ts';
+import { MEGABYTE } from '../units.ts';
 import type { MemoryPlan } from './memory-plan.ts';
-
-const MEGABYTE = 1024 * 1024;
 
 /** The parts as users see them. They do not overlap, so their sum is the memory of the server. */
 export type MemoryPartName =

@@ -5,8 +5,7 @@
  */
 
 import type { Host } from '../env/env.ts';
-
-const MEGABYTE = 1024 * 1024;
+import { MEGABYTE } from '../units.ts';
 
 /** The heap size of an idle server. */
 const IDLE_SERVER_HEAP_BYTES = 64 * MEGABYTE;

@@ -1,6 +1,6 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
-import { withTimeout, ConfigError, realEnv, withResource } from '../../base/index.ts';
+import { ConfigError, realEnv, withResource, withTimeout } from '../../base/index.ts';
 import { rpcErrorOf } from '../../base/rpc/index.ts';
 import { type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient, membersAt } from '../../pd/rpc/index.ts';

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { withTimeout, ConfigError, type Env, type Logger, ResourceStack, recoverWith } from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, ResourceStack, recoverWith, withTimeout } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   installReplacementStore,

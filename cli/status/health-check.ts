@@ -1,6 +1,6 @@
 /** Runs the health check of a process with a time limit. */
 
-import { withTimeout, messageOf, realEnv } from '../../base/index.ts';
+import { messageOf, realEnv, withTimeout } from '../../base/index.ts';
 import type { StatusSource } from './status-server.ts';
 
 /** Returns the reason why the check fails, if it does. After `limitMs`, it returns the result of `whenLate`. */

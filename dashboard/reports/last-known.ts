@@ -3,7 +3,7 @@
  * is overdue no other one starts, so that requests neither wait nor pile up.
  */
 
-import { withTimeout, reportIfBug, type Timers } from '../../base/index.ts';
+import { reportIfBug, type Timers, withTimeout } from '../../base/index.ts';
 
 export interface RefreshResult<T> {
   readonly value: T;

@@ -12,7 +12,7 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import { type Address, DiskError, messageOf, reportIfBug } from '../../base/index.ts';
+import { type Address, DiskError, MINUTE_MS, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { SqlLayer } from '../../sql/index.ts';
 import {
@@ -53,7 +53,6 @@ const RESPONSE_HEADERS = {
 
 const VIEW_TTL_MS = 1000;
 const MAX_BODY_BYTES = 1 << 20;
-const MINUTE_MS = 60_000;
 
 type Handler<T> = (context: Context, visitor: Visitor) => Promise<T>;
 

@@ -1,6 +1,6 @@
 /** Shares the result of an expensive request between visitors, so that the cluster's load does not grow with their number. */
 
-import { withTimeout, type Env } from '../../base/index.ts';
+import { type Env, withTimeout } from '../../base/index.ts';
 
 /** Longer than the time after which a request gives up on one unresponsive member. */
 const TIMEOUT_MS = 8000;

@@ -1,6 +1,6 @@
 /** MySQL's errors about foreign keys. They are part of `sqlErrors`. */
 
-import { error, generalError, clip } from './sql-error.ts';
+import { clip, error, generalError } from './sql-error.ts';
 
 export const foreignKeyErrors = {
   cannotAddForeign: () => generalError(1215, 'Cannot add foreign key constraint'),
@@ -9,25 +9,13 @@ export const foreignKeyErrors = {
   wrongFkDef: (name: string, reason: string) =>
     error(1239, '42000', `Incorrect foreign key definition for '${name}': ${reason}`),
   rowIsReferenced2: (detail: string) =>
-    error(
-      1451,
-      '23000',
-      `Cannot delete or update a parent row: a foreign key constraint fails${clip(detail, 192)}`,
-    ),
+    error(1451, '23000', `Cannot delete or update a parent row: a foreign key constraint fails${clip(detail, 192)}`),
   noReferencedRow2: (detail: string) =>
-    error(
-      1452,
-      '23000',
-      `Cannot add or update a child row: a foreign key constraint fails${clip(detail, 192)}`,
-    ),
+    error(1452, '23000', `Cannot add or update a child row: a foreign key constraint fails${clip(detail, 192)}`),
   dropIndexFk: (index: string) =>
     generalError(1553, `Cannot drop index '${index}': needed in a foreign key constraint`),
   truncateIllegalFk: (detail: string) =>
-    error(
-      1701,
-      '42000',
-      `Cannot truncate a table referenced in a foreign key constraint (${clip(detail, 192)})`,
-    ),
+    error(1701, '42000', `Cannot truncate a table referenced in a foreign key constraint (${clip(detail, 192)})`),
   fkNoIndexParent: (constraint: string, table: string) =>
     generalError(
       1822,

@@ -1,6 +1,6 @@
 /** MySQL's errors about partitioning. They are part of `sqlErrors`. */
 
-import { error, generalError, clip } from './sql-error.ts';
+import { clip, error, generalError } from './sql-error.ts';
 
 export const partitionErrors = {
   noNativePartitioning: () =>
@@ -92,10 +92,7 @@ export const partitionErrors = {
   partitionInsteadOfSubpartition: () =>
     generalError(1734, 'Subpartitioned table, use subpartition instead of partition'),
   unknownPartition: (partition: string, table: string) =>
-    generalError(
-      1735,
-      `Unknown partition '${clip(partition, 64)}' in table '${clip(table, 64)}'`,
-    ),
+    generalError(1735, `Unknown partition '${clip(partition, 64)}' in table '${clip(table, 64)}'`),
   tablesDifferentMetadata: () => generalError(1736, 'Tables have different definitions'),
   rowDoesNotMatchPartition: () => generalError(1737, 'Found a row that does not match the partition'),
   partitionExchangeForeignKey: (table: string) =>

@@ -1,6 +1,6 @@
 /** MySQL's errors about stored procedures, functions, triggers and events. They are part of `sqlErrors`. */
 
-import { error, generalError, clip } from './sql-error.ts';
+import { clip, error, generalError } from './sql-error.ts';
 
 export const programErrors = {
   spNoRecursiveCreate: (kind: string) =>

@@ -1,6 +1,6 @@
 /** MySQL's errors about the binary log and replication. They are part of `sqlErrors`. */
 
-import { generalError, type SqlError, clip } from './sql-error.ts';
+import { clip, generalError, type SqlError } from './sql-error.ts';
 
 export const replicationErrors = {
   /** A warning that carries the number of the error which a MySQL replica would raise. */
@@ -29,16 +29,14 @@ export const replicationErrors = {
       1730,
       `Only Format_description_log_event and row events are allowed in BINLOG statements (but ${event} was provided)`,
     ),
-  malformedGtidSet: (text: string) =>
-    generalError(1772, `Malformed GTID set specification '${clip(text, 200)}'.`),
+  malformedGtidSet: (text: string) => generalError(1772, `Malformed GTID set specification '${clip(text, 200)}'.`),
   malformedGtidSetEncoding: () => generalError(1773, 'Malformed GTID set encoding.'),
   gtidTagDenied: () =>
     generalError(
       6038,
       'Access denied; you need the TRANSACTION_GTID_TAG and at least one of the: SYSTEM_VARIABLES_ADMIN, SESSION_VARIABLES_ADMIN or REPLICATION_APPLIER privilege(s) for this operation',
     ),
-  malformedGtid: (text: string) =>
-    generalError(1774, `Malformed GTID specification '${clip(text, 200)}'.`),
+  malformedGtid: (text: string) => generalError(1774, `Malformed GTID specification '${clip(text, 200)}'.`),
   cannotSetGtidNextToAnonymous: () =>
     generalError(1782, '@@SESSION.GTID_NEXT cannot be set to ANONYMOUS when @@GLOBAL.GTID_MODE = ON.'),
   cannotSetGtidNextWhileOwning: (gtid: string) =>
@@ -95,10 +93,7 @@ export const replicationErrors = {
     generalError(13114, `Got fatal error 1236 from source when reading data from binary log: '${reason}'`),
   replicaFatal: (reason: string) => generalError(13117, `Fatal error: ${reason}`),
   sourceIncident: (message: string) =>
-    generalError(
-      13119,
-      `The incident LOST_EVENTS occurred on the source. Message: ${clip(message, 255)}`,
-    ),
+    generalError(13119, `The incident LOST_EVENTS occurred on the source. Message: ${clip(message, 255)}`),
   sourceCommandFailed: (command: string, { errno, message }: SqlError) =>
     generalError(13120, `Source command ${command} failed: ${message} (Errno: ${errno})`),
   unreadableSourceEvent: (reason: string) => generalError(13121, `Relay log read failure: ${reason}`),

@@ -15,7 +15,7 @@ import { programErrors } from './program-errors.ts';
 import { recoveryErrors } from './recovery-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
-import { error, generalError, type SqlError, type SqlWarning, clip } from './sql-error.ts';
+import { clip, error, generalError, type SqlError, type SqlWarning } from './sql-error.ts';
 import { ttlErrors } from './ttl-errors.ts';
 import { vectorErrors } from './vector-errors.ts';
 import { windowErrors } from './window-errors.ts';
@@ -85,17 +85,12 @@ export const sqlErrors = {
       `Expression #${position} of ${where} is not in GROUP BY clause and contains nonaggregated column '${column}' which is not functionally dependent on columns in GROUP BY clause; this is incompatible with sql_mode=only_full_group_by`,
     ),
   wrongGroupField: (expression: string) => error(1056, '42000', `Can't group on '${expression}'`),
-  tooLongIdent: (name: string) =>
-    error(1059, '42000', `Identifier name '${clip(name, 100)}' is too long`),
+  tooLongIdent: (name: string) => error(1059, '42000', `Identifier name '${clip(name, 100)}' is too long`),
   dupFieldName: (name: string) => error(1060, '42S21', `Duplicate column name '${name}'`),
   dupKeyName: (name: string) => error(1061, '42000', `Duplicate key name '${name}'`),
   /** `key` is `table.index`. Composite values are joined with '-'. */
   dupEntry: (value: string, key: string) =>
-    error(
-      1062,
-      '23000',
-      `Duplicate entry '${clip(value, 64)}' for key '${clip(key, 385)}'`,
-    ),
+    error(1062, '23000', `Duplicate entry '${clip(value, 64)}' for key '${clip(key, 385)}'`),
   wrongFieldSpec: (column: string) => error(1063, '42000', `Incorrect column specifier for column '${column}'`),
   /** `near` is the rest of the statement from the offending token on; MySQL shows 80 characters of it. */
   parseError: (near: string, line: number) =>
@@ -165,8 +160,7 @@ export const sqlErrors = {
   invalidGroupFuncUse: () => generalError(1111, 'Invalid use of group function'),
   tableMustHaveColumns: () => error(1113, '42000', 'A table must have at least 1 column'),
   recordFileFull: (table: string) => generalError(1114, `The table '${table}' is full`),
-  unknownCharacterSet: (name: string) =>
-    error(1115, '42000', `Unknown character set: '${clip(name, 64)}'`),
+  unknownCharacterSet: (name: string) => error(1115, '42000', `Unknown character set: '${clip(name, 64)}'`),
   tooManyFields: () => generalError(1117, 'Too many columns'),
   tooBigRowSize: (maxBytes: number) =>
     error(
@@ -198,11 +192,7 @@ export const sqlErrors = {
   nonexistingGrant: (user: string, host: string) =>
     error(1141, '42000', `There is no such grant defined for user '${user}' on host '${host}'`),
   tableAccessDenied: (command: string, user: string, host: string, table: string) =>
-    error(
-      1142,
-      '42000',
-      `${command} command denied to user '${user}'@'${host}' for table '${clip(table, 64)}'`,
-    ),
+    error(1142, '42000', `${command} command denied to user '${user}'@'${host}' for table '${clip(table, 64)}'`),
   columnAccessDenied: (command: string, user: string, host: string, column: string, table: string) =>
     error(
       1143,
@@ -260,8 +250,7 @@ export const sqlErrors = {
       1192,
       "Can't execute the given command because you have active locked tables or an active transaction",
     ),
-  unknownSystemVariable: (name: string) =>
-    generalError(1193, `Unknown system variable '${clip(name, 64)}'`),
+  unknownSystemVariable: (name: string) => generalError(1193, `Unknown system variable '${clip(name, 64)}'`),
   tooManyUserConnections: (user: string) =>
     error(1203, '42000', `User ${user} already has more than 'max_user_connections' active connections`),
   lockWaitTimeout: () => generalError(1205, 'Lock wait timeout exceeded; try restarting transaction'),
@@ -285,21 +274,11 @@ export const sqlErrors = {
   specificAccessDenied: (privilege: string) =>
     error(1227, '42000', `Access denied; you need (at least one of) the ${privilege} privilege(s) for this operation`),
   localVariable: (name: string) =>
-    generalError(
-      1228,
-      `Variable '${clip(name, 64)}' is a SESSION variable and can't be used with SET GLOBAL`,
-    ),
+    generalError(1228, `Variable '${clip(name, 64)}' is a SESSION variable and can't be used with SET GLOBAL`),
   globalVariable: (name: string) =>
-    generalError(
-      1229,
-      `Variable '${clip(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`,
-    ),
+    generalError(1229, `Variable '${clip(name, 64)}' is a GLOBAL variable and should be set with SET GLOBAL`),
   wrongValueForVariable: (name: string, value: string) =>
-    error(
-      1231,
-      '42000',
-      `Variable '${clip(name, 64)}' can't be set to the value of '${clip(value, 200)}'`,
-    ),
+    error(1231, '42000', `Variable '${clip(name, 64)}' can't be set to the value of '${clip(value, 200)}'`),
   wrongTypeForVariable: (name: string) =>
     error(1232, '42000', `Incorrect argument type to variable '${clip(name, 64)}'`),
   cantUseOptionHere: (what: string) => error(1234, '42000', `Incorrect usage/placement of '${what}'`),
@@ -362,19 +341,12 @@ export const sqlErrors = {
   optionPreventsStatement: (option: string) =>
     generalError(1290, `The MySQL server is running with the ${option} option so it cannot execute this statement`),
   duplicatedValueInType: (column: string, value: string, type: string) =>
-    generalError(
-      1291,
-      `Column '${clip(column, 100)}' has duplicated value '${clip(value, 64)}' in ${type}`,
-    ),
+    generalError(1291, `Column '${clip(column, 100)}' has duplicated value '${clip(value, 64)}' in ${type}`),
   truncatedWrongValue: (kind: string, value: string) =>
     error(1292, '22007', `Truncated incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
   /** 1292 as a column reports it: Incorrect datetime value: 'x' for column 'c' at row 1. */
   incorrectTemporalForColumn: (kind: string, value: string, column: string, row: number) =>
-    error(
-      1292,
-      '22007',
-      `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`,
-    ),
+    error(1292, '22007', `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`),
   /** 1292 as an expression reports it. */
   incorrectTemporal: (kind: string, value: string) =>
     error(1292, '22007', `Incorrect ${kind} value: '${clip(withoutNuls(value), 128)}'`),
@@ -386,8 +358,7 @@ export const sqlErrors = {
       `Uncompressed data size too large; the maximum size is ${limit} (probably, length of uncompressed data was corrupted)`,
     ),
   zlibDataError: () => generalError(1259, 'ZLIB: Input data corrupted'),
-  unknownTimeZone: (name: string) =>
-    generalError(1298, `Unknown or incorrect time zone: '${clip(name, 64)}'`),
+  unknownTimeZone: (name: string) => generalError(1298, `Unknown or incorrect time zone: '${clip(name, 64)}'`),
   warnInvalidTimestamp: (column: string, row: number) =>
     generalError(1299, `Invalid TIMESTAMP value in column '${column}' at row ${row}`),
   invalidCharacterString: (charset: string, value: string) =>
@@ -415,10 +386,7 @@ export const sqlErrors = {
   noDefaultForField: (column: string) => generalError(1364, `Field '${column}' doesn't have a default value`),
   divisionByZero: () => error(1365, '22012', 'Division by 0'),
   truncatedWrongValueForField: (kind: string, value: string, column: string, row: number) =>
-    generalError(
-      1366,
-      `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`,
-    ),
+    generalError(1366, `Incorrect ${kind} value: '${clip(value, 128)}' for column '${column}' at row ${row}`),
   illegalValueForType: (type: string, value: string) =>
     error(1367, '22007', `Illegal ${type} '${clip(value, 192)}' value found during parsing`),
   viewNonupdCheck: (database: string, view: string) =>
@@ -480,8 +448,7 @@ export const sqlErrors = {
     generalError(1471, `The target table ${clip(table, 100)} of the ${statement} is not insertable-into`),
   illegalHaCreateOption: (engine: string, option: string) =>
     generalError(1478, `Table storage engine '${engine}' does not support the create option '${option}'`),
-  wrongValue: (kind: string, value: string) =>
-    generalError(1525, `Incorrect ${kind} value: '${clip(value, 128)}'`),
+  wrongValue: (kind: string, value: string) => generalError(1525, `Incorrect ${kind} value: '${clip(value, 128)}'`),
   pluginIsNotLoaded: (name: string) => generalError(1524, `Plugin '${name}' is not loaded`),
   eventDoesNotExist: (name: string) => generalError(1539, `Unknown event '${name}'`),
   cantChangeTxCharacteristics: () =>

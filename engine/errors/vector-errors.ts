@@ -1,6 +1,6 @@
 /** The errors about vectors. As in TiDB, most have the number 1105. They are part of `sqlErrors`. */
 
-import { generalError, clip } from './sql-error.ts';
+import { clip, generalError } from './sql-error.ts';
 
 export const vectorErrors = {
   invalidVectorText: (text: string) => generalError(1105, `Invalid vector text: ${clip(text, 128)}`),
@@ -16,10 +16,7 @@ export const vectorErrors = {
   differentDimensions: (left: number, right: number) =>
     generalError(1105, `vectors have different dimensions: ${left} and ${right}`),
   unknownMetric: (name: string) =>
-    generalError(
-      1210,
-      `Unknown distance metric '${clip(name, 64)}'; use COSINE, DOT, EUCLIDEAN or MANHATTAN`,
-    ),
+    generalError(1210, `Unknown distance metric '${clip(name, 64)}'; use COSINE, DOT, EUCLIDEAN or MANHATTAN`),
   noVectorIndexForDistance: () =>
     generalError(
       1210,

@@ -207,10 +207,6 @@ function vectorizeBody(
 }
 
 function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, call: CallExpression): AnyBody {
-  const adapted = bytesAwareVariadic(
-    (context, values) => body(context, ...(values as never[])),
-    isText,
-    call,
-  );
+  const adapted = bytesAwareVariadic((context, values) => body(context, ...(values as never[])), isText, call);
   return (context, ...values) => adapted(context, values);
 }

@@ -4,7 +4,7 @@
  * A split divides a region's rates among its parts.
  */
 
-import type { Key, RegionId, StoreId } from '../../base/index.ts';
+import { type Key, type RegionId, SECOND_MS, type StoreId } from '../../base/index.ts';
 import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from '../protocol/load.ts';
 import type { RegionTraffic, StoreHeartbeat } from '../protocol/messages.ts';
 import type { Region } from '../protocol/meta.ts';
@@ -49,7 +49,6 @@ export interface HotRegion {
   readonly noise: number;
 }
 
-const MS_PER_SECOND = 1000;
 /** The half-life of a rate after the traffic stops. */
 const HALF_LIFE_MS = 20_000;
 /** The weight of the first complete report after a split against the estimated rates. */
@@ -165,7 +164,7 @@ export class HotRegions {
       this.#setHotRegion(regionId, { ...known, ...place, change: undefined });
       return;
     }
-    const perSecond = MS_PER_SECOND / intervalMs;
+    const perSecond = SECOND_MS / intervalMs;
     const read = { bytes: flow.bytesRead, keys: flow.keysRead, requests: flow.readRequests };
     const written = { bytes: flow.bytesWritten, keys: flow.keysWritten, requests: flow.writeRequests };
     const rates = { read: scaleFlowRate(read, perSecond), write: scaleFlowRate(written, perSecond) };

@@ -6,9 +6,11 @@ import {
   keyFromBytes,
   keyToBytes,
   logicalOf,
+  MICROS_PER_MS,
   type PeerId,
   physicalMsOf,
   type RegionId,
+  SECOND_MS,
   type StoreId,
   type Ts,
 } from '../../base/index.ts';
@@ -32,8 +34,6 @@ const CONF_CHANGE_TYPES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>
   'add-learner': eraftpb.ConfChangeType.AddLearnerNode,
   remove: eraftpb.ConfChangeType.RemoveNode,
 };
-const MS_PER_SECOND = 1000;
-const MICROS_PER_MS = 1000;
 
 export function timestampToProto(ts: Ts): pdpb.Timestamp {
   return { physical: BigInt(physicalMsOf(ts)), logical: BigInt(logicalOf(ts)), suffixBits: 0 };
@@ -46,13 +46,13 @@ export function timestampFromProto({ physical, logical }: pdpb.Timestamp): Ts {
 export function downPeersToProto(downPeers: RegionInfo['downPeers']): pdpb.PeerStats[] {
   return downPeers.map(({ peer, downMs }) => ({
     peer: peerToProto(peer),
-    downSeconds: BigInt(Math.floor(downMs / MS_PER_SECOND)),
+    downSeconds: BigInt(Math.floor(downMs / SECOND_MS)),
   }));
 }
 
 export function downPeersFromProto(downPeers: readonly pdpb.PeerStats[]): RegionInfo['downPeers'] {
   return downPeers.flatMap(({ peer, downSeconds }) =>
-    peer === undefined ? [] : [{ peer: peerFromProto(peer), downMs: Number(downSeconds) * MS_PER_SECOND }],
+    peer === undefined ? [] : [{ peer: peerFromProto(peer), downMs: Number(downSeconds) * SECOND_MS }],
   );
 }
 
@@ -141,7 +141,7 @@ function requestCountsToProto({ readRequests, writeRequests }: ReadWriteTraffic)
 /** The interval is in seconds, and only its length matters. */
 function trafficStatsToProto({ intervalMs, total, regions }: StoreTraffic): Partial<pdpb.StoreStats> {
   return {
-    interval: { startTimestamp: 0n, endTimestamp: BigInt(Math.max(1, Math.round(intervalMs / MS_PER_SECOND))) },
+    interval: { startTimestamp: 0n, endTimestamp: BigInt(Math.max(1, Math.round(intervalMs / SECOND_MS))) },
     bytesRead: BigInt(total.bytesRead),
     keysRead: BigInt(total.keysRead),
     bytesWritten: BigInt(total.bytesWritten),
@@ -176,7 +176,7 @@ function trafficStatsFromProto(stats: pdpb.StoreStats): StoreTraffic | undefined
   const { interval } = stats;
   if (interval === undefined || interval.endTimestamp <= interval.startTimestamp) return undefined;
   return {
-    intervalMs: Number(interval.endTimestamp - interval.startTimestamp) * MS_PER_SECOND,
+    intervalMs: Number(interval.endTimestamp - interval.startTimestamp) * SECOND_MS,
     total: {
       bytesRead: Number(stats.bytesRead),
       keysRead: Number(stats.keysRead),

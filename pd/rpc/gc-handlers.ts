@@ -3,13 +3,12 @@
  * older clients.
  */
 
-import { MAX_TS, type Ts } from '../../base/index.ts';
+import { MAX_TS, SECOND_MS, type Ts } from '../../base/index.ts';
 import type { pdpb } from '../../base/rpc/index.ts';
 import { type FullGcState, GC_WORKER, type GcBarrier } from '../cluster/gc.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import type { PdUnaryHandlers } from './responder.ts';
 
-const MS_PER_SECOND = 1000;
 /** A TTL of at least this many seconds never expires. */
 const FOREVER_SECONDS = 1n << 40n;
 
@@ -77,7 +76,7 @@ function minServiceSafePoint(
 }
 
 function barrierOf(barrierId: string, ts: bigint, ttlSeconds: bigint, nowMs: number): GcBarrier {
-  const expiresAtMs = ttlSeconds >= FOREVER_SECONDS ? undefined : nowMs + Number(ttlSeconds) * MS_PER_SECOND;
+  const expiresAtMs = ttlSeconds >= FOREVER_SECONDS ? undefined : nowMs + Number(ttlSeconds) * SECOND_MS;
   return { barrierId, ts: ts as Ts, expiresAtMs };
 }
 

@@ -4,7 +4,7 @@
  * single PD, a failed call is not retried here. A client in use refreshes its list of members, because PD may grow.
  */
 
-import { withTimeout, pause, reportIfBug } from '../../base/index.ts';
+import { pause, reportIfBug, withTimeout } from '../../base/index.ts';
 import {
   type CallOptions,
   GrpcChannel,

@@ -10,6 +10,7 @@ import {
   keyToBytes,
   type PeerId,
   type RegionId,
+  SECOND_MS,
   type StoreId,
 } from '../../base/index.ts';
 import { metapb } from '../../base/rpc/index.ts';
@@ -83,7 +84,6 @@ export function regionToProto(region: Region): metapb.Region {
 }
 
 const NANOS_PER_MS = 1_000_000n;
-const MS_PER_S = 1000;
 
 export function storeFromProto(store: metapb.Store): StoreDescriptor {
   return {
@@ -94,7 +94,7 @@ export function storeFromProto(store: metapb.Store): StoreDescriptor {
     version: store.version,
     ...(store.gitHash === '' ? {} : { tikvBuild: store.gitHash }),
     labels: store.labels.map(({ key, value }) => ({ key, value })),
-    startedAtMs: Number(store.startTimestamp) * MS_PER_S,
+    startedAtMs: Number(store.startTimestamp) * SECOND_MS,
     lastHeartbeatMs: Number(store.lastHeartbeat / NANOS_PER_MS),
   };
 }
@@ -109,7 +109,7 @@ export function storeToProto(store: StoreDescriptor): metapb.Store {
     version: store.version,
     gitHash: store.tikvBuild ?? '',
     labels: [...store.labels],
-    startTimestamp: BigInt(Math.floor(store.startedAtMs / MS_PER_S)),
+    startTimestamp: BigInt(Math.floor(store.startedAtMs / SECOND_MS)),
     lastHeartbeat: BigInt(store.lastHeartbeatMs) * NANOS_PER_MS,
     nodeState: [metapb.NodeState.Serving, metapb.NodeState.Removing, metapb.NodeState.Removed][state]!,
   });

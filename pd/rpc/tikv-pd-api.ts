@@ -1,14 +1,13 @@
 /** The client of the HTTP API of TiKV's PD. It has the sizes, the traffic and the store health that pdpb leaves out. */
 
 import { z } from 'zod';
-import type { KeyRange, Timers } from '../../base/index.ts';
+import { type KeyRange, MEGABYTE, type Timers } from '../../base/index.ts';
 import { httpGet, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { HotRegionResponse } from '../client/pd-admin.ts';
 import type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from '../client/tikv-figures.ts';
 import { PdError } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS } from './leader-finder.ts';
 
-const MEGABYTE = 1 << 20;
 const FAULTS_BY_STATE: Record<string, TikvStoreStats['trouble']> = { Down: 'down', Disconnected: 'disconnected' };
 const NUMBER_OR_ZERO_SCHEMA = z.number().default(0);
 

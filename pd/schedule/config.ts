@@ -1,6 +1,6 @@
 /** The scheduling configuration. Names and defaults follow TiKV's PD where it has the same setting. */
 
-import type { StoreId } from '../../base/index.ts';
+import { MINUTE_MS, type StoreId } from '../../base/index.ts';
 
 /** The schedulers. Unlike checkers, they move healthy regions. */
 export const SCHEDULERS = [
@@ -66,8 +66,6 @@ export interface ScheduleConfig {
   readonly evictLeaderStores: readonly StoreId[];
   readonly pausedSchedulers: readonly SchedulerName[];
 }
-
-const MINUTE_MS = 60_000;
 
 export const DEFAULT_SCHEDULE: ScheduleConfig = {
   maxReplicas: 3,

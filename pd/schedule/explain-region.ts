@@ -126,19 +126,14 @@ export function explainReplicas(view: ClusterView, info: RegionInfo): readonly S
   });
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
-  if (misfits > 0)
-    return [{ about: 'replicas', verdict: 'waiting', text: leaderViolation(view, info, rules) }];
+  if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: leaderViolation(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
   const kept = isSingleUnconstrainedRule(rules) ? '' : `; the rules are ${rules.map(describeRule).join('; ')}`;
   return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
 /** Describes a region whose replicas are placed correctly but whose leader violates the rules and cannot be moved. */
-function leaderViolation(
-  view: ClusterView,
-  { leader, region }: RegionInfo,
-  rules: readonly PlacementRule[],
-): string {
+function leaderViolation(view: ClusterView, { leader, region }: RegionInfo, rules: readonly PlacementRule[]): string {
   const refusals = region.peers.flatMap(({ storeId }) => {
     const store = view.stores.get(storeId);
     if (store === undefined || storeId === leader?.storeId) return [];

@@ -2,11 +2,10 @@
  * Computes the leader and region scores that the schedulers balance, and decides whether a store may receive a peer.
  */
 
-import type { StoreId } from '../../base/index.ts';
+import { MEGABYTE, type StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import { type ClusterView, hasStoreFault, isServing, type StoreView } from './cluster-view.ts';
 
-const MIB = 1 << 20;
 const GIB = 2 ** 30;
 const SIZE_WEIGHT = 1;
 const SPACE_WEIGHT = 256;
@@ -25,7 +24,7 @@ function usableBytes({ capacityBytes, availableBytes, usedBytes }: StoreHeartbea
 export function regionScore(view: ClusterView, { store, heartbeat }: StoreView, moreBytes = 0): number {
   const { config, regions, operators } = view;
   const bytes = regions.loadOf(store.storeId).peerBytes + operators.influenceOn(store.storeId).bytes + moreBytes;
-  const size = Math.max(0, bytes) / MIB;
+  const size = Math.max(0, bytes) / MEGABYTE;
   if (heartbeat === undefined) return size;
   const capacity = usableBytes(heartbeat) / GIB;
   const available = heartbeat.availableBytes / GIB;

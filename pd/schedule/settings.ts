@@ -3,7 +3,7 @@
  * are strings. A stored setting overrides the startup configuration.
  */
 
-import { parseDuration, type StoreId, tryOr } from '../../base/index.ts';
+import { MEGABYTE, parseDuration, SECOND_MS, type StoreId, tryOr } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
@@ -20,8 +20,6 @@ type ConfigKeyOfType<Value> = {
   [Key in keyof ScheduleConfig]: ScheduleConfig[Key] extends Value ? Key : never;
 }[keyof ScheduleConfig];
 
-const SECOND_MS = 1000;
-const MEGABYTE = 1 << 20;
 const MAX_LABELS = 10;
 
 interface IntegerSettingRange {

@@ -1,6 +1,6 @@
 /** The store limit: token buckets that limit how many peers each store may gain, and may lose, per minute. */
 
-import { memoized, type StoreId } from '../../base/index.ts';
+import { MINUTE_MS, memoized, type StoreId } from '../../base/index.ts';
 import { MIN_REGION_BYTES } from '../cluster/region-info.ts';
 import type { ObservedCluster } from './cluster-view.ts';
 
@@ -12,7 +12,6 @@ interface TokenBucket {
   filledAtMs: number;
 }
 
-const MINUTE_MS = 60_000;
 const LARGE_REGION_BYTES = 20 * MIN_REGION_BYTES;
 const LARGE_REGION_MOVE_COST = 1000;
 const SMALL_REGION_MOVE_COST = 200;

@@ -1,10 +1,10 @@
 /** Builds the responses of the administration API about hot regions and the load of stores. */
 
+import { SECOND_MS } from '../../base/index.ts';
 import type { HotRegionResponse, HotStoreResponse } from '../client/pd-admin.ts';
 import type { FlowKind } from '../cluster/hot-regions.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 
-const MS_PER_SECOND = 1000;
 const MAX_REGIONS = 1000;
 
 export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readonly HotRegionResponse[] {
@@ -25,8 +25,8 @@ export function hotRegions({ hot, config }: ClusterView, kind: FlowKind): readon
 
 export function hotStores({ stores, hot }: ClusterView): readonly HotStoreResponse[] {
   return [...stores.values()].map(({ store: { storeId }, heartbeat }) => {
-    const { total, intervalMs = MS_PER_SECOND } = heartbeat?.flow ?? {};
-    const rate = (count = 0): number => Math.round((count * MS_PER_SECOND) / intervalMs);
+    const { total, intervalMs = SECOND_MS } = heartbeat?.flow ?? {};
+    const rate = (count = 0): number => Math.round((count * SECOND_MS) / intervalMs);
     return {
       storeId,
       readBytesPerSecond: rate(total?.bytesRead),

@@ -5,7 +5,6 @@
 
 import { join } from 'node:path';
 import {
-  withTimeout,
   type Env,
   PeriodicTask,
   type Processes,
@@ -14,6 +13,7 @@ import {
   type TemporaryFiles,
   type TimerHandle,
   type Ts,
+  withTimeout,
 } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';

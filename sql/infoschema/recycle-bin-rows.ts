@@ -1,12 +1,10 @@
 /** The rows of information_schema.RECYCLE_BIN: what FLASHBACK TABLE and FLASHBACK DATABASE can bring back. */
 
-import { physicalMsOf } from '../../base/index.ts';
+import { MICROS_PER_MS, physicalMsOf } from '../../base/index.ts';
 import type { DateTime } from '../../engine/index.ts';
 import { readRetention } from '../../tikv-lite/index.ts';
 import { listRecycled, oldestRecoverable, type RecycledObject } from '../schema/catalog/recycle-bin.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
-
-const MICROS_PER_MS = 1000;
 
 /** An account sees only the objects that it could read as a whole. */
 async function recycleBin({ server, statement: { access, evaluation } }: VirtualContext): Promise<VirtualRow[]> {

@@ -6,7 +6,7 @@
  * begins between two renewals of the barrier is therefore already protected.
  */
 
-import { withTimeout, PeriodicTask, reportIfBug, type Timers, type Ts } from '../../base/index.ts';
+import { PeriodicTask, reportIfBug, type Timers, type Ts, withTimeout } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 /** A process that died, or cannot reach PD, holds garbage collection back for this many renewals. */

@@ -97,11 +97,6 @@ export class RegionCache implements KnownRegions {
     return this.#options.isNear?.(storeId) === true;
   }
 
-  /** The number of cached regions. */
-  get size(): number {
-    return this.#byStart.size;
-  }
-
   locate(key: Key): ValueOrPromise<RegionService> {
     return this.#cached(key) ?? suppressUnhandled(this.#locateViaPd(key));
   }

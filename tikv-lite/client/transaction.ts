@@ -14,12 +14,7 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import {
-  MAX_STATEMENT_ORDER,
-  nextStatement,
-  type StatementOrder,
-  settingsIdOf,
-} from '../mvcc/statement-order.ts';
+import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, settingsIdOf } from '../mvcc/statement-order.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
 import type { CommitResult, CommittingTransaction } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';

@@ -56,10 +56,6 @@ export class RecentWrites {
     this.#maxBytes = maxBytes;
   }
 
-  get sizeBytes(): number {
-    return this.#sizeBytes + this.#entriesBytes;
-  }
-
   /** Adds an entry, the encoded form of `operations`. Returns false if it commits nothing. */
   add(entry: Uint8Array, operations: readonly WriteOperation[]): boolean {
     let hasCommits = false;

@@ -6,7 +6,7 @@
  * at a time.
  */
 
-import { type Key, type Logger, PeriodicTask, type RegionId, type Timers } from '../../base/index.ts';
+import { type Key, type Logger, PeriodicTask, type RegionId, SECOND_MS, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { FlowMeter } from './peer/region-report.ts';
@@ -53,7 +53,6 @@ export interface SplitCheckerOptions {
   readonly logger?: Logger | undefined;
 }
 
-const SECOND_MS = 1000;
 /** The maximum number of new regions per split, in addition to the original. */
 const MAX_NEW_REGIONS = 10;
 

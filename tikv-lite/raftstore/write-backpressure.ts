@@ -4,7 +4,7 @@
  * remaining capacity for small commands.
  */
 
-import { withTimeout, type Timers, yieldNow } from '../../base/index.ts';
+import { type Timers, withTimeout, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { MAX_BULK_PENDING_BYTES, WRITE_STALL_THRESHOLD_MS } from './limits.ts';
 

@@ -4,7 +4,7 @@
  * The service also starts consistency checks and manual compactions.
  */
 
-import { withTimeout, recoverWith, type Timers } from '../../base/index.ts';
+import { recoverWith, type Timers, withTimeout } from '../../base/index.ts';
 import { debugpb, type GrpcServer, kvrpcpb } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { serveRegionCheck } from './check-region.ts';

@@ -1,6 +1,6 @@
 /** Resolves store ids to network addresses through PD. */
 
-import { withTimeout, recoverWith, type StoreId, type Tracer } from '../../base/index.ts';
+import { recoverWith, type StoreId, type Tracer, withTimeout } from '../../base/index.ts';
 import { GrpcChannel, type GrpcChannelOptions, type RpcContext } from '../../base/rpc/index.ts';
 import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';

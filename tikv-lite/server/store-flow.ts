@@ -1,6 +1,6 @@
 /** Read and write flow statistics for store heartbeats: the totals since the last heartbeat, and the hot regions. */
 
-import type { Clock } from '../../base/index.ts';
+import { type Clock, SECOND_MS } from '../../base/index.ts';
 import {
   loadOfRead,
   loadOfWrite,
@@ -11,7 +11,6 @@ import {
 import { loadQuantileKeys, writesSpanningSplit } from '../raftstore/load-sampler.ts';
 import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
-const MS_PER_SECOND = 1000;
 /** As in TiKV, a region below these rates per second is not reported. */
 const HOT_MIN_BYTES_READ = 8192;
 const HOT_MIN_KEYS_READ = 128;
@@ -55,7 +54,7 @@ export class StoreFlowMeter {
       total.bytesWritten += flow.bytesWritten;
       total.keysWritten += flow.keysWritten;
       total.writeRequests += flow.writeRequests;
-      if (isHot(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...sampled });
+      if (isHot(flow, intervalMs / SECOND_MS)) busy.push({ regionId: region.regionId, ...sampled });
     }
     this.#listener?.(active, intervalMs);
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));

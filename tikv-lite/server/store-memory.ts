@@ -1,10 +1,8 @@
 /** Connects a store to the memory budget of its process. */
 
-import type { MemoryBudget } from '../../base/index.ts';
+import { MEGABYTE, type MemoryBudget } from '../../base/index.ts';
 import type { Store } from '../raftstore/store.ts';
 import type { StoreNodeOptions } from './store-node.ts';
-
-const MEGABYTE = 1024 * 1024;
 
 /** Returns the sizes of the caches and buffers. A store whose data is in memory gets no range cache. */
 export function storeMemoryOptions({

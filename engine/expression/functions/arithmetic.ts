@@ -71,13 +71,7 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
   const rightClass = numericClassOf(right);
   let meeting = commonNumericClass(leftClass, rightClass);
   if (name === '/' && meeting === 'int') meeting = 'decimal';
-  let type = arithmeticType(
-    name,
-    operandType(left),
-    operandType(right),
-    meeting,
-    options.divPrecisionIncrement,
-  );
+  let type = arithmeticType(name, operandType(left), operandType(right), meeting, options.divPrecisionIncrement);
   if (name === '-' && options.sqlMode.noUnsignedSubtraction && type.class === 'int') type = bigintType();
   const nullable = left.type.nullable || right.type.nullable || name === '/' || name === '%';
   return callOf(name, [castNumeric(left, meeting), castNumeric(right, meeting)], withNullable(type, nullable));
@@ -167,10 +161,7 @@ const integerDivide = immutableBinary('div', {
   resolve: ([left, right]) => {
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
     const to: NumericClass = bothInts ? 'int' : 'decimal';
-    const type = bigintType(
-      operandType(left).unsigned || operandType(right).unsigned,
-      quotientLength(left.type),
-    );
+    const type = bigintType(operandType(left).unsigned || operandType(right).unsigned, quotientLength(left.type));
     return callOf('div', [castNumeric(left, to), castNumeric(right, to)], type);
   },
   bind: (call) => {

@@ -164,9 +164,7 @@ function substringFunction(name: string): FunctionDefinition {
     traits: IMMUTABLE,
     args: ['text', 'int', 'int'],
     optional: 1,
-    result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH)),
-    ),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH))),
     evaluate: (_context, text: string, position: Int, count?: Int) =>
       substring(text, clampCount(position), count === undefined ? Number.MAX_SAFE_INTEGER : clampCount(count)),
   });
@@ -510,18 +508,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'left',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH)),
-    ),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, clampCount(count))),
   }),
   scalar({
     name: 'right',
     traits: IMMUTABLE,
     args: ['text', 'int'],
-    result: textResult(({ originals }) =>
-      Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH)),
-    ),
+    result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => right(text, clampCount(count)),
   }),
   substringFunction('substring'),

@@ -246,11 +246,7 @@ export class Applier {
     }
   }
 
-  async #applySteps(
-    run: ApplyState,
-    steps: readonly SourceStep[],
-    end: TransactionEnd | undefined,
-  ): Promise<void> {
+  async #applySteps(run: ApplyState, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
     for (let at = 0; at < steps.length; ) {
       const step = steps[at] as SourceStep;
@@ -286,11 +282,7 @@ export class Applier {
   }
 
   /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
-  async #applyStatement(
-    run: ApplyState,
-    source: SourceStatement,
-    end: TransactionEnd | undefined,
-  ): Promise<void> {
+  async #applyStatement(run: ApplyState, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
     const { server, channel, isRestore, filter, input, warn } = this.#options;
     const statement = await ReplicatedStatement.prepare(session, source, { ...input.decoder.defaults, filter, warn });

@@ -3,7 +3,7 @@
  * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
  */
 
-import { withTimeout, type Logger, recoverWith } from '../../../base/index.ts';
+import { type Logger, recoverWith, withTimeout } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { hasReplicatedJob } from '../../schema/catalog/job-list.ts';
 import { readProgress } from '../../schema/catalog/replica-progress.ts';

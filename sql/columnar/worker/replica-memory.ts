@@ -3,11 +3,11 @@
  * the cache gets whatever is not in use. A replica fails only if the memory that nothing can free exceeds the quota.
  */
 
+import { MEGABYTE } from '../../../base/index.ts';
 import type { ResidentMemory } from '../storage/column-table.ts';
 import { cacheBudget, DecodedChunkCache } from '../storage/segments/part-cache.ts';
 import type { Replica } from './replica.ts';
 
-const MEGABYTE = 2 ** 20;
 /** Above this share of the quota, the largest open blocks are sealed early and pending changes are spilled. */
 const BUFFERS_SHARE = 1 / 3;
 /** Dictionaries stop growing as they approach this share, and new blocks then have dictionaries of their own. */

@@ -5,7 +5,14 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectToParent, memoryShares, parentThreadLink, realEnv, startThread } from '../../../base/index.ts';
+import {
+  connectToParent,
+  MEGABYTE,
+  memoryShares,
+  parentThreadLink,
+  realEnv,
+  startThread,
+} from '../../../base/index.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
 import { runQueryThread } from '../threads/query-thread.ts';
@@ -13,7 +20,6 @@ import { defaultThreads } from '../threads/thread-pool.ts';
 import { QueryWorker } from './query-worker.ts';
 import { type BatchSizes, ReplicaStore, type ThreadingOptions } from './replica-store.ts';
 
-const MEGABYTE = 1 << 20;
 /** The only argument of a query thread, which runs the same script as its helper. */
 const QUERY_THREAD = 'query-thread';
 

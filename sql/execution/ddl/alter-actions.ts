@@ -227,9 +227,7 @@ function checkColumnDependents(draft: TableDraft): void {
     if (now !== undefined && now.name.toLowerCase() === column.name.toLowerCase()) continue;
     checkNoDependents(remaining, column, now === undefined);
     if (now === undefined) {
-      draft.checks = draft.checks.filter(
-        ({ text }) => !columnNamesIn(text).has(column.name.toLowerCase()),
-      );
+      draft.checks = draft.checks.filter(({ text }) => !columnNamesIn(text).has(column.name.toLowerCase()));
     }
   }
 }

@@ -12,8 +12,8 @@ import {
   charsetCollation,
   collationOf,
   type DdlContext,
-  writableDatabase,
   throwOrAddNote,
+  writableDatabase,
 } from './ddl-context.ts';
 import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
 import { resolvePlacementPolicy } from './placement-options.ts';

@@ -29,8 +29,8 @@ import {
   nowSeconds,
   qualify,
   requirePrivilege,
-  writableDatabase,
   throwOrAddNote,
+  writableDatabase,
 } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnTypeText } from './program-text.ts';
@@ -293,8 +293,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     const program = isPlace ? findProgram(schema, database, kind, name) : undefined;
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
-      if (schema.snapshot.program(kind, database, name) !== undefined)
-        writableDatabase(schema, context, database);
+      if (schema.snapshot.program(kind, database, name) !== undefined) writableDatabase(schema, context, database);
       throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }

@@ -19,7 +19,7 @@ import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnNamesIn } from './column-dependents.ts';
 import { sortedByName } from './constraint-names.ts';
-import { type DdlContext, findNamed, writableDatabase, type TableChange } from './ddl-context.ts';
+import { type DdlContext, findNamed, type TableChange, writableDatabase } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**

@@ -1,5 +1,6 @@
 /** Builds the statement fields of a DDL job record: type, SQL text and session settings. */
 
+import { MICROS_PER_MS } from '../../../base/index.ts';
 import type { Datum } from '../../../engine/index.ts';
 import { statementSource, withoutVersionedComments } from '../../../parser/index.ts';
 import { CLIENT_COLLATION } from '../../schema/catalog/interned-settings.ts';
@@ -31,8 +32,6 @@ const DDL_SYSTEM_VARIABLES = [
 
 /** A pseudo-variable that is set if the statement reads temporary tables. */
 export const READS_TEMPORARY_TABLES_FLAG = 'own_tables';
-
-const MICROS_PER_MS = 1000;
 
 /** Returns the session settings to store in the job record. */
 export function ddlSessionSettings(

@@ -24,8 +24,8 @@ import {
   type QualifiedName,
   qualify,
   reportAsWarning,
-  writableDatabase,
   throwOrAddNote,
+  writableDatabase,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';

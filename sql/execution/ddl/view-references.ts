@@ -4,8 +4,7 @@ import { memoized } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
-import type { QualifiedName } from './ddl-context.ts';
-import { findNamed } from './ddl-context.ts';
+import { findNamed, type QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_VIEW_DEPTH = 64;

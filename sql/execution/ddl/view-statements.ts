@@ -11,14 +11,7 @@ import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { isUpdatable } from '../../planning/binder/updatable-view.ts';
 import { checkViewCreator } from '../../schema/privilege/view-creator.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import {
-  changeSchema,
-  type DdlContext,
-  nowSeconds,
-  qualify,
-  writableDatabase,
-  throwOrAddNote,
-} from './ddl-context.ts';
+import { changeSchema, type DdlContext, nowSeconds, qualify, throwOrAddNote, writableDatabase } from './ddl-context.ts';
 import { checkColumnNames } from './table-definition.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';

@@ -20,11 +20,7 @@ import {
   locksOneRow,
   type OperatorFactory,
 } from '../executor/execution-context.ts';
-import {
-  compileInitPlans,
-  type WriteContextFactory,
-  writeOpener,
-} from '../executor/initial-subqueries.ts';
+import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';

@@ -9,15 +9,11 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import {
-  compileInitPlans,
-  type WriteContextFactory,
-  writeOpener,
-} from '../executor/initial-subqueries.ts';
+import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRun, type InsertRowSource, RowInserter } from './row-inserter.ts';
+import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
 import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 

@@ -11,14 +11,10 @@ import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, withEvaluation } from '../executor/execution-context.ts';
-import {
-  compileInitPlans,
-  type WriteContextFactory,
-  writeOpener,
-} from '../executor/initial-subqueries.ts';
+import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRun, type InsertRowSource, RowInserter } from './row-inserter.ts';
+import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
 /** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */

@@ -1,12 +1,6 @@
 /** Resolves the tables of FLASHBACK TABLE … TO TIMESTAMP, and checks that their old rows fit their current definitions. */
 
-import {
-  type ColumnInfo,
-  type PartitionRule,
-  physicalIds,
-  sqlErrors,
-  type TableInfo,
-} from '../../../engine/index.ts';
+import { type ColumnInfo, type PartitionRule, physicalIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -43,8 +37,7 @@ export function flashbackTargets(
     if (past === undefined || past.view !== undefined) throw sqlErrors.tableAbsentAtTime(`${database}.${name}`);
     const changed = incompatibleSchemaChange(past, table);
     if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
-    const layout = (each: TableInfo): string =>
-      String([physicalIds(each), declaredColumns(each).map(({ id }) => id)]);
+    const layout = (each: TableInfo): string => String([physicalIds(each), declaredColumns(each).map(({ id }) => id)]);
     return { database, table, past, isStoredAlike: layout(past) === layout(table) };
   });
 }

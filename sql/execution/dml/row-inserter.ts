@@ -290,12 +290,7 @@ export class RowInserter {
     }
   }
 
-  async #insertRestAsync(
-    run: InsertRun,
-    feed: InsertRowSource,
-    first: number,
-    pending: Promise<void>,
-  ): Promise<void> {
+  async #insertRestAsync(run: InsertRun, feed: InsertRowSource, first: number, pending: Promise<void>): Promise<void> {
     await pending;
     for (let i = first; i < feed.count; i++) {
       const written = this.#insertOne(run, feed, i);
@@ -468,11 +463,7 @@ export class RowInserter {
     return this.#addDefaults(run, session, draft);
   }
 
-  #addDefaults(
-    run: InsertRun,
-    session: HasEvaluationContext,
-    draft: DraftRow,
-  ): ValueOrPromise<DraftRow | undefined> {
+  #addDefaults(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
     const { values, number } = draft;
     // A missing required column is reported only once per statement.
     const isTriggered = this.#rowChanger.triggers.hasBefore('INSERT');
@@ -632,11 +623,7 @@ export class RowInserter {
   }
 
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
-  async #writeHandlingDuplicates(
-    run: InsertRun,
-    row: NewRow,
-    input: readonly Datum[] | undefined,
-  ): Promise<void> {
+  async #writeHandlingDuplicates(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#boundInsert;
     let mark = ignore ? session.transaction.checkpoint() : undefined;

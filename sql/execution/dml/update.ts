@@ -24,11 +24,7 @@ import {
   type OperatorFactory,
   withEvaluation,
 } from '../executor/execution-context.ts';
-import {
-  compileInitPlans,
-  type WriteContextFactory,
-  writeOpener,
-} from '../executor/initial-subqueries.ts';
+import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';

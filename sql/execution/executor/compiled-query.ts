@@ -15,11 +15,7 @@ import {
   openExecution,
   type RowAccess,
 } from './execution-context.ts';
-import {
-  type CompiledInitialSubquery,
-  compileInitPlans,
-  evaluateInitialSubqueries,
-} from './initial-subqueries.ts';
+import { type CompiledInitialSubquery, compileInitPlans, evaluateInitialSubqueries } from './initial-subqueries.ts';
 
 export class CompiledQuery {
   readonly #outputTypes: readonly FieldType[];

@@ -14,9 +14,7 @@ export interface CompiledInitialSubquery extends Omit<PhysicalInitialSubquery, '
   readonly make: OperatorFactory;
 }
 
-export function compileInitPlans(
-  subqueries: readonly PhysicalInitialSubquery[],
-): readonly CompiledInitialSubquery[] {
+export function compileInitPlans(subqueries: readonly PhysicalInitialSubquery[]): readonly CompiledInitialSubquery[] {
   return subqueries.map(({ plan, ...subquery }) => ({ ...subquery, make: compilePlan(plan) }));
 }
 

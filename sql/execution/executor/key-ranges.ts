@@ -133,22 +133,13 @@ export function compileSkipScanRanges(
 ): (context: EvaluationContext) => (group: Key) => readonly KeyRange[] {
   const encode = keyPartEncoder(table, index);
   const encodeRest: KeyPartEncoder = (position, value, zone) => encode(parts + position, value, zone);
-  const rangesOf = compileKeyRanges(
-    skipScanKeyParts(table, index).slice(parts),
-    ranges,
-    ANY_PREFIX,
-    encodeRest,
-    false,
-  );
+  const rangesOf = compileKeyRanges(skipScanKeyParts(table, index).slice(parts), ranges, ANY_PREFIX, encodeRest, false);
   return (context) => {
     const found = rangesOf(context);
     return (group) =>
       found.map(({ start, end }) => ({
         start: (group + start.slice(ANY_PREFIX.length)) as Key,
-        end: rangeEndKey(
-          group,
-          end?.startsWith(ANY_PREFIX) === true ? end.slice(ANY_PREFIX.length) : undefined,
-        ),
+        end: rangeEndKey(group, end?.startsWith(ANY_PREFIX) === true ? end.slice(ANY_PREFIX.length) : undefined),
       }));
   };
 }

@@ -76,12 +76,7 @@ export function finishSelect(end: SelectTail, rows: PlanWithPendingApplies): Bou
 }
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
-function outputColumn(
-  end: SelectTail,
-  own: ReadonlySet<number>,
-  expression: Expression,
-  name: string,
-): PlanColumn {
+function outputColumn(end: SelectTail, own: ReadonlySet<number>, expression: Expression, name: string): PlanColumn {
   const { type } = expression;
   const coercibility = coercibilityOf(expression);
   if (expression.kind === 'column' && own.has(expression.index))
@@ -90,10 +85,7 @@ function outputColumn(
 }
 
 /** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
-function withMaterializedRounding(
-  { distinct, stage: { windows } }: SelectTail,
-  expression: Expression,
-): Expression {
+function withMaterializedRounding({ distinct, stage: { windows } }: SelectTail, expression: Expression): Expression {
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
@@ -138,11 +130,7 @@ function projectAfterSortAndLimit(
   return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end));
 }
 
-function projectBeforeSortAndLimit(
-  end: SelectTail,
-  child: LogicalPlan,
-  visible: readonly PlanColumn[],
-): LogicalPlan {
+function projectBeforeSortAndLimit(end: SelectTail, child: LogicalPlan, visible: readonly PlanColumn[]): LogicalPlan {
   const own = uidsOf(child.columns);
   const hidden: PlanColumn[] = [];
   const expressions = selectListExpressions(end);
@@ -203,12 +191,7 @@ function isSelected({ context, aggregates }: SelectTail, selected: Expression, n
 }
 
 /** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
-function checkDistinctOrderBy(
-  end: SelectTail,
-  selected: ReadonlySet<number>,
-  uid: number,
-  position: number,
-): void {
+function checkDistinctOrderBy(end: SelectTail, selected: ReadonlySet<number>, uid: number, position: number): void {
   const { context, scope, aggregates, anyValues } = end;
   if (!context.environment.sqlMode.onlyFullGroupBy || anyValues.has(uid)) return;
   const args = aggregates.find((call) => call.uid === uid)?.descriptor.args;

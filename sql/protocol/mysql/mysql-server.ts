@@ -8,12 +8,12 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
 import {
   type Address,
-  withTimeout,
   chain,
   type Env,
   listenOnSocket,
   PeriodicTask,
   type ValueOrPromise,
+  withTimeout,
 } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';

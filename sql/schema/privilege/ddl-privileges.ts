@@ -16,8 +16,8 @@ import type { PrivilegeRules } from './privilege-rules.ts';
 import {
   qualifiedTable,
   readPrivileges,
-  tablePrivileges,
   storedTablePrivileges,
+  tablePrivileges,
   tablesRead,
   waivedForTemporaryTable,
   wholeTablePrivileges,
@@ -121,9 +121,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
     ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
     const includesAlter = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
-    return isOnlyTruncation || includesAlter
-      ? more
-      : [...storedTablePrivileges([table], database, 'ALTER'), ...more];
+    return isOnlyTruncation || includesAlter ? more : [...storedTablePrivileges([table], database, 'ALTER'), ...more];
   },
   'drop-table': ({ temporary, tables }, database) =>
     temporary ? NO_REQUIREMENTS : storedTablePrivileges(tables, database, 'DROP'),

@@ -49,10 +49,7 @@ export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => 
 
 export const loadDataPrivileges: PrivilegeRule<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
-  const needs = [
-    ...storedTablePrivileges([table], database, ...privileges),
-    ...readPrivileges(assignments, database),
-  ];
+  const needs = [...storedTablePrivileges([table], database, ...privileges), ...readPrivileges(assignments, database)];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 

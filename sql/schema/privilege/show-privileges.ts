@@ -8,7 +8,7 @@ import {
   type TableRequirement,
 } from '../../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { tablePrivileges, storedTablePrivileges, waivedForTemporaryTable } from './read-tables.ts';
+import { storedTablePrivileges, tablePrivileges, waivedForTemporaryTable } from './read-tables.ts';
 
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
 export function describePrivilege(database: string, table: string): TableRequirement {

@@ -22,7 +22,7 @@ import {
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
 import type { PrivilegeRule, PrivilegeRules } from './privilege-rules.ts';
-import { tablePrivileges, storedTablePrivileges, wholeTablePrivileges } from './read-tables.ts';
+import { storedTablePrivileges, tablePrivileges, wholeTablePrivileges } from './read-tables.ts';
 import { GLOBAL_VARIABLE_PRIVILEGES, setStatementPrivileges } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 

@@ -30,7 +30,6 @@ const COLUMN_CORRELATION_THRESHOLD = 3;
 
 export class CollectedEstimates implements TableEstimates {
   readonly rows: number;
-  readonly rowBytes: number;
   readonly isCollected = true;
   readonly #table: TableInfo;
   readonly #statistics: CollectedTable;
@@ -42,7 +41,6 @@ export class CollectedEstimates implements TableEstimates {
     this.#statistics = collected;
     this.#planValues = known;
     this.rows = rows;
-    this.rowBytes = collected.rowBytes;
   }
 
   column(offset: number): ColumnEstimates {

@@ -19,12 +19,10 @@ const INDEX_EQUAL_SELECTIVITY = 0.02;
 const INDEX_HALF_OPEN_SELECTIVITY = 0.3;
 const INDEX_BETWEEN_SELECTIVITY = 0.05;
 const LIKE_SELECTIVITY = 0.1;
-const ROW_BYTES = 100;
 const DISTINCT_FRACTION = 0.3;
 
 export class DefaultEstimates implements TableEstimates {
   readonly rows: number;
-  readonly rowBytes = ROW_BYTES;
   readonly isCollected = false;
   readonly #column: ColumnEstimates;
   readonly #planValues: PlanTimeValues;

@@ -11,8 +11,6 @@ import type { Datum, Expression } from '../../../engine/index.ts';
 export interface TableEstimates {
   /** Rows of the table, 0 when it is empty. */
   readonly rows: number;
-  /** Average bytes of a row as stored. */
-  readonly rowBytes: number;
   /** False if nothing was collected yet, so that all estimates use fixed selectivities. */
   readonly isCollected: boolean;
 

@@ -4,7 +4,7 @@
  * a zero bit.
  */
 
-import { withTimeout, type Clock, reportIfBug, type Timers } from '../../../base/index.ts';
+import { type Clock, reportIfBug, type Timers, withTimeout } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';

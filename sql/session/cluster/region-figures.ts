@@ -1,8 +1,7 @@
 /** The size and the traffic of a region, as the system tables and SHOW TABLE REGIONS report them. */
 
+import { MEGABYTE } from '../../../base/index.ts';
 import type { RegionStatus } from '../../../tikv-lite/index.ts';
-
-const MEGABYTE = 1 << 20;
 
 /** A value is null if PD does not know it. */
 export type RegionMetrics = Readonly<Record<'writtenBytes' | 'readBytes' | 'sizeMb' | 'keys', number | null>>;

@@ -1,6 +1,6 @@
 /** BACKUP, RESTORE and their SHOW statements, with TiDB's syntax, columns and error numbers. */
 
-import { ExpectedError, LOGICALS_PER_MS } from '../../../base/index.ts';
+import { ExpectedError, LOGICALS_PER_MS, MEGABYTE } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
@@ -11,7 +11,6 @@ import { StatementRun } from '../state/statement-run.ts';
 import type { CommandResult } from './command.ts';
 
 const KEY_FILE = 'encryption_keyfile';
-const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
 const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);

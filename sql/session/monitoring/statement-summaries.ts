@@ -3,7 +3,7 @@
  * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
  */
 
-import { type Clock, detachString, LruCache, memoized } from '../../../base/index.ts';
+import { type Clock, detachString, LruCache, MICROS_PER_MS, memoized } from '../../../base/index.ts';
 import { digestText, mentionsPassword, type ParserMode, withoutSecrets } from '../../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
@@ -12,7 +12,6 @@ import { statementEvent } from './statement-events.ts';
 /** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
 const BUCKETS_PER_DOUBLING = 4;
 const LATENCY_BUCKETS = 32 * BUCKETS_PER_DOUBLING;
-const MICROS_PER_MS = 1_000;
 
 /** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
 const MAX_CACHED_TEXTS = 1_024;

@@ -1,13 +1,6 @@
 /** Plans the statements of one session: with its settings, its temporary tables and the schema that its transaction reads. */
 
-import {
-  chain,
-  relieveHeap,
-  isPromise,
-  runSteps,
-  type Steps,
-  type ValueOrPromise,
-} from '../../../base/index.ts';
+import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
 import type { ParseOptions, Statement } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';

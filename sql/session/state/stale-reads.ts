@@ -4,7 +4,7 @@
  * A write that has AS OF clauses reads only the tables with such a clause at that timestamp.
  */
 
-import { composeTs, MAX_TS, type Ts } from '../../../base/index.ts';
+import { composeTs, MAX_TS, MICROS_PER_MS, type Ts } from '../../../base/index.ts';
 import {
   DateTime,
   type Datum,
@@ -23,7 +23,6 @@ import type { HistoricalRead } from './transaction-mode.ts';
 
 const BOUNDED_STALENESS_FUNCTION = /^tidb_bounded_staleness$/i;
 const ZONE_OFFSET_PATTERN = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
-const MICROS_PER_MS = 1000;
 
 /** The text that a statement's spans refer to, and the values of its placeholders. */
 interface BoundText {

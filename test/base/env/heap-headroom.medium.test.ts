@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { relieveHeap, hasHeapHeadroom, realEnv, SoftMap } from '../../../base/index.ts';
+import { hasHeapHeadroom, realEnv, relieveHeap, SoftMap } from '../../../base/index.ts';
 
 const MB = 1024 * 1024;
 

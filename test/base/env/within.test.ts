@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withTimeout, pause, type TimerHandle } from '../../../base/index.ts';
+import { pause, type TimerHandle, withTimeout } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LIMIT_MS = 100;

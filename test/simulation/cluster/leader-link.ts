@@ -4,7 +4,7 @@
  * caller.
  */
 
-import { withTimeout, pause } from '../../../base/index.ts';
+import { pause, withTimeout } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
 import { CallLost, type Fabric } from './fabric.ts';
 import type { Host } from './host.ts';

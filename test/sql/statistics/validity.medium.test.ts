@@ -83,7 +83,6 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
     });
     layer.context.sharedPlanner.statistics.estimatesOf = (): TableEstimates => ({
       rows: next(),
-      rowBytes: next(),
       isCollected: true,
       column,
       distinct: next,

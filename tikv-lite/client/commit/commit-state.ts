@@ -1,6 +1,6 @@
 /** What the commit protocols share for one transaction: its writes, its requests, and what is known of their outcome. */
 
-import { type Key, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { type Key, MEGABYTE, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
 import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
@@ -57,7 +57,6 @@ interface PrewriteRequestOptions {
 export const FEW_COMMITTED_KEYS = 4096;
 const OPTIMISTIC_TTL_MS = 3000;
 const LOCK_TTL_PER_SQRT_MIB_MS = 6000;
-const MIB = 1024 * 1024;
 
 export class CommitState {
   readonly context: ClientContext;
@@ -162,7 +161,7 @@ export class CommitState {
     if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.context, this.committing);
     if (isPessimistic) return this.context.heartBeats.lockTtlMs + ageMs;
-    const bySize = Math.round(LOCK_TTL_PER_SQRT_MIB_MS * Math.sqrt(sizeBytes / MIB));
+    const bySize = Math.round(LOCK_TTL_PER_SQRT_MIB_MS * Math.sqrt(sizeBytes / MEGABYTE));
     return Math.min(MANAGED_LOCK_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
   }
 }

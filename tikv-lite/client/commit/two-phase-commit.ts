@@ -9,7 +9,6 @@
  */
 
 import {
-  withTimeout,
   chain,
   type Key,
   type KeyRange,
@@ -17,6 +16,7 @@ import {
   NO_TS,
   reportIfBug,
   type Ts,
+  withTimeout,
 } from '../../../base/index.ts';
 import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
@@ -144,8 +144,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
     this.#state.committing.ranges?.deferReleaseToCommits(this.#prewrittenRegions, finished);
     await background.run(() => finished);
-    if (this.#state.many !== undefined && !router.isRemote)
-      await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
+    if (this.#state.many !== undefined && !router.isRemote) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
   }
 

@@ -6,7 +6,6 @@
 
 import {
   type ActiveFeatures,
-  withTimeout,
   chain,
   isPromise,
   type Key,
@@ -16,6 +15,7 @@ import {
   reportIfBug,
   type Ts,
   type ValueOrPromise,
+  withTimeout,
 } from '../../../base/index.ts';
 import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
 import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';

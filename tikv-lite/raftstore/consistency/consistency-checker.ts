@@ -10,7 +10,7 @@
  * index. A replica whose engine is not exactly at that index sends no hash, which never counts as a difference.
  */
 
-import { withTimeout, type PeerId, type RegionId, reportIfBug } from '../../../base/index.ts';
+import { type PeerId, type RegionId, reportIfBug, withTimeout } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { KvSnapshot } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';

@@ -3,7 +3,7 @@
  * and the receiver rejects all other snapshots of the region while it waits.
  */
 
-import { withTimeout, reportIfBug, type Timers } from '../../../base/index.ts';
+import { reportIfBug, type Timers, withTimeout } from '../../../base/index.ts';
 import { SNAPSHOT_STALL_MS } from '../limits.ts';
 
 /** Yields the chunks, and throws if the next one takes longer than `SNAPSHOT_STALL_MS`. */

@@ -46,8 +46,7 @@ function granularityOfDatePrefix(length: unknown): number {
 /** Returns the period of argument `at` that decides the call's result, if only the period `wanted` of that is read. */
 export function granularityOfArgument(context: TermContext, call: CallExpression, at: number, wanted: number): number {
   const { name, args, type } = call;
-  const constantAt = (position: number): unknown =>
-    args[position] && context.tryFoldConstant(args[position]);
+  const constantAt = (position: number): unknown => args[position] && context.tryFoldConstant(args[position]);
   const arg = args[at]!;
   const isCast = arg.kind === 'call' && arg.name === 'cast' && ['time', 'string'].includes(arg.type.class);
   if ((isCast ? arg.args[0]! : arg).type.class !== 'datetime') return NO_TIME_TRUNCATION;

@@ -82,12 +82,7 @@ export class TopRows extends NumericRowBuffer {
   }
 
   #sortAndTruncate(): void {
-    const order = sortOrderSync(
-      sortColumnsOf(this, this.#threshold.keys),
-      this.count,
-      this.#rowLimit,
-      this.memory,
-    );
+    const order = sortOrderSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#rowLimit, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {
       for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;

@@ -62,10 +62,7 @@ export function sortRanksOf(
   try {
     consume(count * RANKING_BYTES_PER_ID);
     const distinct = distinctIds(ids, count);
-    const own = denseRanks(
-      distinct.length,
-      copyingComparator(distinct, values, type, { consume, release: () => {} }),
-    );
+    const own = denseRanks(distinct.length, copyingComparator(distinct, values, type, { consume, release: () => {} }));
     let at = 0;
     for (let i = 0; i < count; i++) {
       const id = ids[i]!;
@@ -104,12 +101,7 @@ function distinctIds(ids: Int32Array | Float64Array, count: number): Int32Array 
 }
 
 /** Copies the values of the ids, and returns a comparator of indexes into `ids`. */
-function copyingComparator(
-  ids: Int32Array,
-  values: ValuePool,
-  type: FieldType,
-  memory: MemoryTracker,
-): IdComparator {
+function copyingComparator(ids: Int32Array, values: ValuePool, type: FieldType, memory: MemoryTracker): IdComparator {
   if (ids.length > 0 && (values instanceof TextPool || values instanceof WidePool)) {
     const { list, add } = copierOf(values, ids[0]!, memory);
     for (const id of ids) add(id);

@@ -110,9 +110,7 @@ export async function checkGeneratedFromZeroDates(context: DdlContext, { before,
   const { statement, job } = context;
   const { strict, noZeroDate } = statement.evaluation.sqlMode;
   if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
-  const read = new Set(
-    after.columns.flatMap(({ generated }) => (generated ? [...columnNamesIn(generated.text)] : [])),
-  );
+  const read = new Set(after.columns.flatMap(({ generated }) => (generated ? [...columnNamesIn(generated.text)] : [])));
   const dates = keptColumns(before, after).filter(
     ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
   );

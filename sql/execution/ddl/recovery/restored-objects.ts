@@ -23,13 +23,7 @@ import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import {
-  changeSchema,
-  type DdlContext,
-  reportAsWarning,
-  requirePrivilege,
-  writableDatabase,
-} from '../ddl-context.ts';
+import { changeSchema, type DdlContext, reportAsWarning, requirePrivilege, writableDatabase } from '../ddl-context.ts';
 import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
@@ -147,10 +141,7 @@ export class ObjectRestore {
     });
   }
 
-  async #copyRows(
-    contents: BackupContents,
-    items: readonly RestoreItem[],
-  ): Promise<ReadonlyMap<number, number>> {
+  async #copyRows(contents: BackupContents, items: readonly RestoreItem[]): Promise<ReadonlyMap<number, number>> {
     const copies = items.flatMap(({ selection, copies }) =>
       selection.tables.flatMap((from, at) => (from.view === undefined ? { from, to: copies[at] as TableInfo } : [])),
     );
@@ -223,12 +214,7 @@ export class ObjectRestore {
     return recovery;
   }
 
-  #putTable(
-    recovery: SchemaObjectRecovery,
-    { to }: RestoreItem,
-    database: DatabaseInfo,
-    copy: TableInfo,
-  ): TableInfo {
+  #putTable(recovery: SchemaObjectRecovery, { to }: RestoreItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
     if (copy.view !== undefined) {
       requirePrivilege(this.#context, 'CREATE VIEW', to.database, to.table);
       this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);

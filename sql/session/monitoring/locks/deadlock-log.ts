@@ -1,13 +1,13 @@
 /** Keeps the last deadlock whose victim was a connection of this server. */
 
 import {
-  withTimeout,
   type Env,
   type Key,
   type Logger,
   recoverWith,
   type Ts,
   type ValueOrPromise,
+  withTimeout,
 } from '../../../../base/index.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
 import type { ProcessList } from '../process-list.ts';

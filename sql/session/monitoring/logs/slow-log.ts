@@ -4,12 +4,10 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Clock } from '../../../../base/index.ts';
+import { type Clock, MINUTE_MS } from '../../../../base/index.ts';
 import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { LogFile } from './log-file.ts';
 import { type EndedStatement, isoMicros, type LoggedSession, userHost } from './logged-session.ts';
-
-const MINUTE_MS = 60_000;
 
 export interface SlowStatement extends LoggedSession, EndedStatement {
   /** The end time, in microseconds since 1970. */

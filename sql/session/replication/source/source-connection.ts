@@ -1,6 +1,6 @@
 /** The client side of MySQL's protocol, as far as a replica needs it: packets, small queries and commands. */
 
-import { withTimeout, type Connection, type Env, type TlsClientOptions } from '../../../../base/index.ts';
+import { type Connection, type Env, type TlsClientOptions, withTimeout } from '../../../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import { Command } from '../../../protocol/mysql/wire/constants.ts';
 import { PacketSplitter } from '../../../protocol/mysql/wire/packet-splitter.ts';
