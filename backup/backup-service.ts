@@ -2,7 +2,7 @@
  * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
  */
 
-import { type Env, type Logger, messageOf, physicalMsOf, type Ts, withResource } from '../base/index.ts';
+import { type Env, type Logger, messageOf, physicalMsOf, type Ts, withCleanup, withResource } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BackupOptions,
@@ -159,7 +159,7 @@ export class BackupService implements Backups {
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log === undefined) return;
     job.report('replaying the binary log');
-    await replayLog(sql, log, { checkInterrupted, warn }).finally(() => disableTtl(sql.catalog));
+    await withCleanup(replayLog(sql, log, { checkInterrupted, warn }), () => disableTtl(sql.catalog));
   }
 
   /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */

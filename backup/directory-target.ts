@@ -1,7 +1,7 @@
 /** A backup target in a directory, on a local disk or on a network file system that several machines share. */
 
 import { isAbsolute, join } from 'node:path';
-import { type Disk, DiskError, type Env, realEnv, withResource } from '../base/index.ts';
+import { type Disk, DiskError, type Env, realEnv, withCleanup, withResource } from '../base/index.ts';
 import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
@@ -171,7 +171,7 @@ export class DirectoryTarget implements BackupTarget {
     );
     try {
       const lease = await LeaseLock.take(this.#env, this, machine);
-      return { release: () => lease.release().finally(() => local.release()) };
+      return { release: () => withCleanup(lease.release(), () => local.release()) };
     } catch (error) {
       await local.release();
       throw error;

@@ -185,6 +185,13 @@ export { type TemporaryFile, TemporaryFiles } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { decodeTextFile, lineAt, NOT_UTF8, TextFileDecoder, textFileBytes } from './text-file.ts';
 export { MEGABYTE, MICROS_PER_MS, MINUTE_MS, SECOND_MS } from './units.ts';
-export { chain, isPromise, suppressUnhandled, type ValueOrPromise, withFinally } from './value-or-promise.ts';
+export {
+  chain,
+  isPromise,
+  suppressUnhandled,
+  type ValueOrPromise,
+  withCleanup,
+  withFinally,
+} from './value-or-promise.ts';
 export { build, version } from './version.ts';
 export { withResolvers } from './with-resolvers.ts';

@@ -38,3 +38,12 @@ export function withFinally<T>(run: () => ValueOrPromise<T>, last: () => void): 
   last();
   return done;
 }
+
+/** Waits for `work` and then for `cleanUp`, which runs whether the work has succeeded or failed. */
+export async function withCleanup<T>(work: Promise<T>, cleanUp: () => ValueOrPromise<unknown>): Promise<T> {
+  try {
+    return await work;
+  } finally {
+    await cleanUp();
+  }
+}

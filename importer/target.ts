@@ -2,6 +2,7 @@
 
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
+import { withCleanup } from '../base/index.ts';
 import { quoteIdentifier, quoteQualified, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
 import type { ColumnNameAndType, PlannedColumn, TableColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
@@ -138,7 +139,7 @@ export class TargetTable {
   async #killLoad(): Promise<string> {
     try {
       const second = await this.#connection.connect();
-      await second.query(`KILL QUERY ${this.#connection.driver.threadId}`).finally(() => second.end());
+      await withCleanup(second.query(`KILL QUERY ${this.#connection.driver.threadId}`), () => second.end());
       return 'the server was already committing it';
     } catch (error) {
       return (error as Error).message;

@@ -1,6 +1,6 @@
 /** Reads the definitions of databases, tables, views and stored programs from a server. */
 
-import { appendTo } from '../base/index.ts';
+import { appendTo, withCleanup } from '../base/index.ts';
 import { quoteString } from '../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../sql/index.ts';
 import type { Connection, RawRow } from './connection.ts';
@@ -168,7 +168,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
 /** Returns the first row of a result, converted to a character set. */
 async function queryRowInCharset(server: Connection, charset: string, sql: string): Promise<RawRow> {
   await server.run(`SET character_set_results = ${quoteString(charset)}`);
-  const [row = []] = await server.rawRows(sql).finally(() => server.run('SET character_set_results = binary'));
+  const [row = []] = await withCleanup(server.rawRows(sql), () => server.run('SET character_set_results = binary'));
   return row;
 }
 

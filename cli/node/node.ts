@@ -4,7 +4,15 @@
  */
 
 import { join } from 'node:path';
-import { ConfigError, type Env, type Logger, ResourceStack, recoverWith, withTimeout } from '../../base/index.ts';
+import {
+  ConfigError,
+  type Env,
+  type Logger,
+  ResourceStack,
+  recoverWith,
+  withCleanup,
+  withTimeout,
+} from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   installReplacementStore,
@@ -190,7 +198,7 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
       listeners: [...gateway.listeners, { role: 'node', address }],
       greeting: `${gateway.greeting}\nThis is a node of cluster ${pd.clusterId}. Add nodes with --join ${reachedAt}`,
       expelled: Promise.race([store.expelled, membership.removed]),
-      close: () => gateway.close().finally(() => opened.close()),
+      close: () => withCleanup(gateway.close(), () => opened.close()),
       closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_TIMEOUT_MS,
       abandonsRequests: true,
     };

@@ -12,6 +12,7 @@ import {
   NO_TS,
   type Ts,
   type ValueOrPromise,
+  withCleanup,
   yieldNow,
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, settingsIdOf } from '../mvcc/statement-order.ts';
@@ -288,7 +289,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     const mayHaveLost =
       this.mode === 'pessimistic' && this.#locks.locked !== undefined && this.#context.router.isRemote;
     if (!mayHaveLost && this.#locks.rangeLocks?.needsValidation !== true) return this.rollback();
-    return this.#locks.validate(mayHaveLost).finally(() => this.rollback());
+    return withCleanup(this.#locks.validate(mayHaveLost), () => this.rollback());
   }
 
   /** Releases the range locks in the background, and stops the heartbeats. */

@@ -4,7 +4,7 @@
  * necessary.
  */
 
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withCleanup } from '../../../base/index.ts';
 import {
   type Batch,
   batchBytes,
@@ -94,7 +94,7 @@ export function withBufferedRows<T>(
       throw error;
     });
   }
-  return isPromise(done) ? done.finally(() => held.close()) : chain(held.close(), () => done);
+  return isPromise(done) ? withCleanup(done, () => held.close()) : chain(held.close(), () => done);
 }
 
 /** Returns all rows of an operator, and charges their memory to the statement. */

@@ -3,7 +3,7 @@
  * synchronously until one returns a promise. Errors and warnings jump to the matching handler.
  */
 
-import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withCleanup } from '../../../base/index.ts';
 import { type Datum, type FieldType, forEachSequentially, SqlError, type TypedValue } from '../../../engine/index.ts';
 import { Diagnostics } from '../../statement/diagnostics.ts';
 import {
@@ -84,7 +84,7 @@ export class ProgramCallFrame {
     try {
       const done = this.#runFrom(0);
       if (!isPromise(done)) return this.#closeCursors();
-      return done.finally(() => this.#closeCursors());
+      return withCleanup(done, () => this.#closeCursors());
     } catch (error) {
       if (this.cursors.length === 0) throw error;
       return chain(this.#closeCursors(), () => {

@@ -51,7 +51,7 @@ class Flushing {
 
   async flushed(...keys: readonly string[]): Promise<string[]> {
     await this.#run(100);
-    const pairs = await this.region.bufferBatchGet(keys.map(keyOf), START);
+    const pairs = this.region.bufferBatchGet(keys.map(keyOf), START);
     return pairs.map(({ key, value }) => `${key}=${text(value)}`);
   }
 
@@ -135,7 +135,7 @@ test('a flush of uncommitted writes rejected after a split leaves no lock on the
   await late;
   assert.equal(txn.region.lockCount, 1);
   assert.ok(await txn.blocks('a'));
-  await assert.rejects(async () => await txn.region.bufferBatchGet([keyOf('p')], START), { kind: 'key-not-in-region' });
+  assert.throws(() => txn.region.bufferBatchGet([keyOf('p')], START), { kind: 'key-not-in-region' });
 });
 
 test('a flush of uncommitted writes fails and writes nothing if another transaction has locked one of its keys', async () => {
