@@ -8,7 +8,7 @@ import { DurableTimestampOracle } from '../server/bounded-oracle.ts';
 import { type DurableState, DurableStateStore } from '../state/durable-state.ts';
 import { notLeaderError, type Replica } from './replica.ts';
 import { changeBetween } from './shared-map.ts';
-import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
+import { encodePdState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
 
 /**
  * The cluster state as changed by this leader. It is the only writer in its term, so each change is computed from the
@@ -17,13 +17,13 @@ import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
 export function replicatedState(replica: Replica, state: DurableState): DurableStateStore {
   const { term } = replica;
   // These are the entries that this version derives from the state. Entries that other versions added are left untouched.
-  let saved = mapOfState(state);
+  let saved = encodePdState(state);
   return new DurableStateStore(state, {
     checkWritable() {
       if (replica.term !== term) throw notLeaderError();
     },
     async save(next) {
-      const map = mapOfState(next);
+      const map = encodePdState(next);
       const difference = changeBetween(saved, map);
       if (difference !== undefined) await replica.write(difference);
       saved = map;

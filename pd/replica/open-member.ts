@@ -23,7 +23,7 @@ import { Journal, type JournalRecord, type OpenedJournal } from './journal.ts';
 import type { Member } from './member.ts';
 import { replayJournalState } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
-import { mapOfState, memberAddition, tsoBoundChange } from './shared-state.ts';
+import { encodePdState, memberAddition, tsoBoundChange } from './shared-state.ts';
 
 /** The format of a member file with a feature version. Releases that know no feature versions refuse it. */
 export const FORMAT = 2;
@@ -183,7 +183,7 @@ export async function recordFeatureVersion(disk: Disk, directory: string, featur
 }
 
 async function convertStandalonePdState(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
-  return withChange(mapOfState(state), tsoBoundChange(await readTsoUpperBound(disk, `${directory}/tso`)));
+  return withChange(encodePdState(state), tsoBoundChange(await readTsoUpperBound(disk, `${directory}/tso`)));
 }
 
 /** A joining member starts with an empty log and receives the state from the leader. */

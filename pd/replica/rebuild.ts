@@ -20,7 +20,7 @@ import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type DurableState, newClusterState } from '../state/durable-state.ts';
 import type { JournalRecord } from './journal.ts';
 import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map.ts';
-import { mapOfState, stateInMap, tsoBoundChange, tsoBoundInMap, withoutMembers } from './shared-state.ts';
+import { decodePdState, encodePdState, tsoBoundChange, tsoBoundInMap, withoutMembers } from './shared-state.ts';
 
 /** What one store reports for the rebuild. */
 export interface StoreRebuildReport {
@@ -58,7 +58,7 @@ export function rebuildStateFromStores(known: SharedMap, witnesses: readonly Sto
   const [first] = witnesses;
   if (first === undefined) throw new PdError('invalid-value', 'at least one store is needed to rebuild PD');
   const { clusterId } = first;
-  const before = stateInMap(known) ?? newClusterState(clusterId, 0);
+  const before = decodePdState(known) ?? newClusterState(clusterId, 0);
   const stranger = [...witnesses, { clusterId: before.clusterId, store: undefined }].find(
     (one) => one.clusterId !== clusterId,
   );
@@ -81,7 +81,7 @@ export function rebuildStateFromStores(known: SharedMap, witnesses: readonly Sto
   const seenMs = physicalMsOf(most(...witnesses.map(({ maxTs }) => maxTs)));
   const boundMs = Math.max(tsoBoundInMap(known), seenMs) + TIMESTAMP_SAFETY_GAP_MS;
   const kept = withoutMembers(known);
-  return withChange(new Map([...kept, ...mapOfState(state)]), tsoBoundChange(boundMs));
+  return withChange(new Map([...kept, ...encodePdState(state)]), tsoBoundChange(boundMs));
 }
 
 /**

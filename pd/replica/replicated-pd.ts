@@ -31,15 +31,15 @@ import { type MemberInit, openMember, recordFeatureVersion } from './open-member
 import { type MemberTransport, notLeaderError, Replica } from './replica.ts';
 import {
   clusterIdInMap,
+  decodePdState,
+  encodePdState,
   featureVersionInMap,
   hasStarted,
   isRemoved,
-  mapOfState,
   memberAddition,
   memberRemoval,
   memberStartedChange,
   membersInMap,
-  stateInMap,
 } from './shared-state.ts';
 
 export interface ReplicatedPdOptions {
@@ -297,10 +297,10 @@ export class ReplicatedPd {
   async #startLeading(term: number): Promise<void> {
     const { env, logger, schedule } = this.#options;
     const replica = this.replica;
-    let state = stateInMap(replica.replicatedState);
+    let state = decodePdState(replica.replicatedState);
     if (state === undefined) {
       state = newClusterState(newClusterId(env.random), env.clock.nowMs());
-      await replica.write({ put: Object.fromEntries(mapOfState(state)) });
+      await replica.write({ put: Object.fromEntries(encodePdState(state)) });
     }
     const tooNew = whyTooNew('the cluster', state.featureVersion);
     if (tooNew !== undefined) throw new ConfigError(tooNew);

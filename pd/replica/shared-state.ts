@@ -17,7 +17,7 @@ const STARTED_MEMBER_PREFIX = 'started/';
 /** The timestamp bound in milliseconds. Every timestamp issued so far is below it. */
 const TSO_BOUND_KEY = 'timestamps';
 
-export function mapOfState(state: DurableState): SharedMap {
+export function encodePdState(state: DurableState): SharedMap {
   const { stores, ...fields } = recordOf(state);
   const map = new Map(
     Object.entries(fields).map(([name, value]) => [`${STATE_KEY_PREFIX}${name}`, JSON.stringify(value)]),
@@ -28,7 +28,7 @@ export function mapOfState(state: DurableState): SharedMap {
 }
 
 /** Returns undefined until the group's first leader has created the cluster. */
-export function stateInMap(map: SharedMap): DurableState | undefined {
+export function decodePdState(map: SharedMap): DurableState | undefined {
   const fields: Record<string, unknown> = {};
   const stores: unknown[] = [];
   const rules: unknown[] = [];

@@ -21,7 +21,7 @@ import { messageFromProto } from '../replica/eraft-message.ts';
 import { addressOfUrl } from '../replica/member.ts';
 import { MEMBER_DISK_FAULTS } from '../replica/member-health.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
-import { stateInMap } from '../replica/shared-state.ts';
+import { decodePdState } from '../replica/shared-state.ts';
 import { LeaderForwardingService } from './leading-service.ts';
 import {
   etcdHeader,
@@ -70,7 +70,7 @@ function membershipOf(member: ReplicatedPd): PdMembership {
       return member.replica.term;
     },
     get txnSafePoint() {
-      return stateInMap(member.replica.replicatedState)?.gc.txnSafePoint ?? NO_TS;
+      return decodePdState(member.replica.replicatedState)?.gc.txnSafePoint ?? NO_TS;
     },
   };
 }

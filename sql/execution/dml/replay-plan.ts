@@ -207,7 +207,7 @@ class EventApplier {
   async #insert(images: readonly RowImage[]): Promise<void> {
     const session = this.#session;
     const { writer, table } = this.#rowChanger;
-    await advancePastIds(this.#catalog, this.#rowChanger, images);
+    await rebaseAutoIds(this.#catalog, this.#rowChanger, images);
     const claimsAhead = this.#rowChanger.needsOnlyKeys(session);
     for (let first = 0; first < images.length; first += LOCK_BATCH_ROWS) {
       const made: NewRow[] = [];
@@ -319,7 +319,7 @@ function isConversionAllowed(match: ColumnMatch, conversions: ReadonlySet<string
 }
 
 /** Advances AUTO_INCREMENT past the ids in the rows. */
-export async function advancePastIds({ ids }: Catalog, changer: RowChanger, rows: readonly RowImage[]): Promise<void> {
+export async function rebaseAutoIds({ ids }: Catalog, changer: RowChanger, rows: readonly RowImage[]): Promise<void> {
   const column = changer.rules.autoIncrement;
   if (column === undefined) return;
   const largest = rows.reduce((most, image) => {

@@ -28,7 +28,7 @@ import { type NewRow, TableWriter } from '../../schema/table/table-writer.ts';
 import { KEYS_PER_LOCK_REQUEST, WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
-import { advancePastIds } from './replay-plan.ts';
+import { rebaseAutoIds } from './replay-plan.ts';
 import { declaredColumns, type FlashbackTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
@@ -250,7 +250,7 @@ class TableFlashback {
     }
     // TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since.
     const images = rows.map(({ values }) => values);
-    await advancePastIds(this.#flashbackContext.catalog, this.changer, images);
+    await rebaseAutoIds(this.#flashbackContext.catalog, this.changer, images);
     for (let at = 0; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
       const some = rows.slice(at, at + KEYS_PER_LOCK_REQUEST);
       const claimed = await this.#writer.lockUniqueKeysAhead(session, some);

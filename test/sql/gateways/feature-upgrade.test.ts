@@ -41,7 +41,7 @@ test('a new cluster has the newest feature version, and gateways up to release 0
   await gateways.close();
 });
 
-test('the upgrade waits for an older binlog node and an older gateway, and names them', async () => {
+test('new features stay off while an older binlog node or gateway runs, and the status lists both', async () => {
   let binlogVersion = BASELINE;
   const binlogVersions = async () => [{ process: 'binlog node n:1', version: binlogVersion }];
   const gateways = await openTwoGateways({ binlogVersions });

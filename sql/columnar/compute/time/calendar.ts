@@ -36,10 +36,10 @@ export function dateOfEpochDay(epochDay: number): number {
   const dayNumber = epochDay + EPOCH_DAY_NUMBER;
   if (!(dayNumber > 0)) return Number.NaN;
   const at = (dayNumber & (CACHED_DAYS - 1)) << 1;
-  return recentDates[at] === dayNumber ? recentDates[at + 1]! : cacheDate(dayNumber, at);
+  return recentDates[at] === dayNumber ? recentDates[at + 1]! : computeAndCacheDate(dayNumber, at);
 }
 
-function cacheDate(dayNumber: number, at: number): number {
+function computeAndCacheDate(dayNumber: number, at: number): number {
   const date = DateTime.fromDayNumber(dayNumber)?.date;
   if (date === undefined) return Number.NaN;
   recentDates[at] = dayNumber;
