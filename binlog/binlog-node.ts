@@ -13,6 +13,7 @@ import {
   reportIfBug,
   type Timers,
   type Ts,
+  withResource,
   withTimeout,
 } from '../base/index.ts';
 import { SqlError, sqlErrors } from '../engine/index.ts';
@@ -251,11 +252,7 @@ export class BinlogNode implements BinaryLog {
     while (!this.#isClosed) {
       try {
         const { pipeline } = await this.#opening;
-        try {
-          await pipeline.ended;
-        } finally {
-          await pipeline.close();
-        }
+        await withResource(pipeline, () => pipeline.ended);
       } catch (error) {
         if (this.#isClosed) return;
         // Every node that joins late is outrun. The next attempt logs whether it could copy the files or has to stop.

@@ -17,6 +17,7 @@ import {
   type TimerHandle,
   type Timers,
   type Ts,
+  withResolvers,
   yieldNow,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
@@ -110,10 +111,7 @@ export class RegionHost implements RegionObserver {
     if (this.#regions.get(regionId)?.lifecycle.isStarting === false) return undefined;
     let start = this.#pendingStarts.get(regionId);
     if (start === undefined) {
-      let end = (): void => undefined;
-      const over = new Promise<void>((resolve) => {
-        end = resolve;
-      });
+      const { promise: over, resolve: end } = withResolvers();
       start = { over, end, limit: this.#options.timers.after(START_LIMIT_MS, () => this.#onRegionStarted(regionId)) };
       this.#pendingStarts.set(regionId, start);
     }

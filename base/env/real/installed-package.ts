@@ -8,17 +8,12 @@ import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
-import { reportIfBug } from '../../bugs.ts';
+import { tryOr } from '../../bugs.ts';
 import { build } from '../../version.ts';
 
 /** Returns undefined if `find` throws, which means that nothing is at the place where it looks. */
 function undefinedOnError<T>(find: () => T): T | undefined {
-  try {
-    return find();
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
+  return tryOr(undefined, () => find());
 }
 
 function isThisBuild(directory: string): boolean {

@@ -5,7 +5,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { availableParallelism, cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { reportIfBug } from '../../bugs.ts';
+import { reportIfBug, tryOr } from '../../bugs.ts';
 import type { CpuTimes, Host } from '../env.ts';
 import { YOUNG_GENERATION_BYTES } from '../heap-headroom.ts';
 import { cpuQuota } from './cpu-quota.ts';
@@ -58,12 +58,7 @@ function pidNamespaceId(): string {
 /** Returns '' if the file cannot be read. Deno would ask the user for the permission. */
 function readLinuxSystemFile(path: string): string {
   if (process.platform !== 'linux' || runtime === 'deno') return '';
-  try {
-    return readFileSync(path, 'latin1');
-  } catch (error) {
-    reportIfBug(error);
-    return '';
-  }
+  return tryOr('', () => readFileSync(path, 'latin1'));
 }
 
 function privateBytes(processId?: number): number | undefined {

@@ -4,7 +4,7 @@
  * ignored.
  */
 
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { isJsonArray, isJsonObject, type JsonArray, type JsonNode, type JsonObject } from '../../types/json.ts';
@@ -281,12 +281,7 @@ function declaredPropertySchema(key: string, { schema, at }: SchemaLocation): Sc
 }
 
 function regexOf(pattern: string): Regex | undefined {
-  try {
-    return new Regex(pattern, REGEX_FLAGS);
-  } catch (error) {
-    reportIfBug(error);
-    return undefined;
-  }
+  return tryOr(undefined, () => new Regex(pattern, REGEX_FLAGS));
 }
 
 function refuseRemoteReferences(node: JsonNode): void {

@@ -2,7 +2,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync, pbkdf2Sync } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
-import { reportIfBug } from '../../../base/index.ts';
+import { tryOr } from '../../../base/index.ts';
 import type { CipherRequest, HostCodecs, KeyDerivation } from '../../../engine/index.ts';
 
 /** Returns OpenSSL's name for the mode. Full-block CFB has no bit count in its name. */
@@ -23,12 +23,7 @@ class NodeCodecs implements HostCodecs {
 
   decrypt(request: CipherRequest, bytes: Uint8Array): Uint8Array | undefined {
     const decipher = createDecipheriv(algorithmOf(request), request.key, request.vector ?? null);
-    try {
-      return Buffer.concat([decipher.update(bytes), decipher.final()]);
-    } catch (error) {
-      reportIfBug(error);
-      return undefined;
-    }
+    return tryOr(undefined, () => Buffer.concat([decipher.update(bytes), decipher.final()]));
   }
 
   deriveKey(secret: Uint8Array, length: number, derivation: KeyDerivation): Uint8Array {
@@ -43,12 +38,7 @@ class NodeCodecs implements HostCodecs {
   }
 
   inflate(bytes: Uint8Array, maxLength: number): Uint8Array | undefined {
-    try {
-      return inflateSync(bytes, { maxOutputLength: Math.max(maxLength, 1) });
-    } catch (error) {
-      reportIfBug(error);
-      return undefined;
-    }
+    return tryOr(undefined, () => inflateSync(bytes, { maxOutputLength: Math.max(maxLength, 1) }));
   }
 
   nextShortId(currentMicros: number): bigint {

@@ -12,6 +12,7 @@ import {
   type KvPair,
   type RegionId,
   reportIfBug,
+  withResource,
 } from '../../../base/index.ts';
 import { damagedStore } from '../store-error.ts';
 import { BLOCK_HEADER_BYTES, ContentsVerifier, pairsOf, readBlockHeader } from './format.ts';
@@ -53,11 +54,7 @@ export class StagingArea {
     const partPath = `${this.#directory}/${snapshotFileName(point)}.${++this.#lastPartialFileNumber}${PARTIAL_FILE_SUFFIX}`;
     try {
       const file = await this.#disk.open(partPath, { create: true });
-      try {
-        await spool(file, chunks);
-      } finally {
-        await file.close();
-      }
+      await withResource(file, () => spool(file, chunks));
       await this.#disk.rename(partPath, this.#pathOf(point));
       await this.#disk.syncDirectory(this.#directory);
     } catch (error) {
