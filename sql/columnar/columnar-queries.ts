@@ -110,7 +110,7 @@ function allowsRowStore(run: StatementRun): boolean {
 }
 
 interface ColumnarAndRowEngines {
-  /** Rejects with ColumnsUnavailable. */
+  /** Rejects with ColumnarUnavailableError. */
   start(): Promise<Operator>;
   /** Runs the query on the row store. Throws if the session forbids that. */
   rows(reason: string): ValueOrPromise<StatementOutcome>;
@@ -151,7 +151,7 @@ class ColumnarQuery implements Operator {
     }
   }
 
-  /** Falls back to the row store after ColumnsUnavailable. Rethrows any other error. */
+  /** Falls back to the row store after ColumnarUnavailableError. Rethrows any other error. */
   async #fallBackToRowStore(error: unknown): Promise<void> {
     if (!(error instanceof ColumnarUnavailableError)) throw error;
     await this.#source?.close();

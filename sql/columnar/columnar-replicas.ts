@@ -394,7 +394,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /**
-   * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
+   * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnarUnavailableError if a
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
   async untilCaughtUp(

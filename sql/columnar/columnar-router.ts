@@ -16,7 +16,7 @@ import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 /** The route from one query to the replicas. */
 export interface ColumnarRoute {
   readonly spread?: ShardedReplicas | undefined;
-  /** Rejects with ColumnsUnavailable, or with any error that `checkInterrupted` throws. */
+  /** Rejects with ColumnarUnavailableError, or with any error that `checkInterrupted` throws. */
   reach(
     tables: readonly number[],
     ts: Ts,

@@ -12,7 +12,7 @@ import { pack, unpack } from './packing.ts';
  * A columnar replica is unavailable or cannot serve the requested timestamp. The query can fall back to the row store.
  */
 export class ColumnarUnavailableError extends ExpectedError {
-  override readonly name: string = 'ColumnsUnavailable';
+  override readonly name: string = 'ColumnarUnavailableError';
 }
 
 type SerializedError =

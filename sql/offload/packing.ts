@@ -20,7 +20,7 @@ import { setNamesBinaryCollation } from '../statement/literal-collation.ts';
 
 /** The value contains something that cannot be sent to another process. */
 export class NotSerializableError extends Error {
-  override readonly name = 'NotPortable';
+  override readonly name = 'NotSerializableError';
 }
 
 /** The property that tags values that are not plain data. No plan has a property of this name. */
@@ -56,7 +56,7 @@ export interface PackOptions {
   refuses(call: string): boolean;
 }
 
-/** Throws NotPortable. */
+/** Throws NotSerializableError. */
 export function pack(value: unknown, options?: PackOptions): Buffer {
   return serialize(new Serializer(options).pack(value));
 }

@@ -22,7 +22,7 @@ export const FRAGMENT_END_TAG = 1;
 
 export interface FragmentStream {
   /**
-   * Returns the next message. Rejects with the fragment's error, or with ColumnsUnavailable if its node is unreachable.
+   * Returns the next message. Rejects with the fragment's error, or with ColumnarUnavailableError if its node is unreachable.
    */
   next(): Promise<Buffer>;
   /** Cancels the fragment. */

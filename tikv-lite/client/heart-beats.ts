@@ -47,7 +47,7 @@ export class HeartBeats {
   #timer: TimerHandle | undefined;
   #ticks = 0;
 
-  /** See `StoreClient.tellAlive`. */
+  /** See `StoreClient.sendKeepAlive`. */
   constructor(timers: Timers, tellAlive: () => boolean = () => false, lockTtlMs = MANAGED_LOCK_TTL_MS) {
     this.lockTtlMs = lockTtlMs;
     this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_TTL_MARGIN_MS) / KEEPALIVE_INTERVAL_MS;

@@ -4,7 +4,7 @@
  * A write to the data column family (`d`) is a new version, unless the preceding status record shows that it only
  * records a rollback or a lock-only commit. The same batch moves the replaced version to the history column family
  * (`h`), and that write supplies the old value. Long values are an exception, because a separate Raft entry moves them
- * (`Changes.takeCopies`).
+ * (`Changes.takeHistoryCopies`).
  */
 
 import type { Key, Ts } from '../../base/index.ts';

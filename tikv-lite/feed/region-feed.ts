@@ -71,7 +71,7 @@ export interface FeedSubscriber {
   onStreamLost(error: unknown): void;
 }
 
-/** `requestResolvedTs`, `pushed` and `decided` have no effect on TiKV, which has no such notifications. */
+/** `requestResolvedTs`, `notifyMinCommitTsPushed` and `notifyTxnDecided` have no effect on TiKV, which has no such notifications. */
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;

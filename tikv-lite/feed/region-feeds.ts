@@ -67,7 +67,7 @@ export interface FeedSourceStore {
 /** The resolved ts of hibernated regions, whose leaders have no lease and need a quorum to confirm their leadership. */
 export interface HibernatedRegions {
   readonly safe: SafeTimestamps;
-  /** Starts the leadership check. `RegionFeeds.proved` is called on success. */
+  /** Starts the leadership check. `RegionFeeds.onLeadershipConfirmed` is called on success. */
   prove(regionIds: readonly RegionId[]): Promise<void>;
 }
 

@@ -11,22 +11,17 @@ import { runInThisContext } from 'node:vm';
 import { tryOr } from '../../bugs.ts';
 import { build } from '../../version.ts';
 
-/** Returns undefined if `find` throws, which means that nothing is at the place where it looks. */
-function undefinedOnError<T>(find: () => T): T | undefined {
-  return tryOr(undefined, () => find());
-}
-
 function isThisBuild(directory: string): boolean {
-  return undefinedOnError(() => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')).shoalBuild) === build;
+  return tryOr(undefined, () => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')).shoalBuild) === build;
 }
 
 /** Returns the package's `dist/program`, or undefined if the same build is not installed near the application. */
 export function programDirectory(): string | undefined {
   // The package is CommonJS, so its own file name is undefined inside a bundle that is an ES module.
-  const own = undefinedOnError(() => fileURLToPath(import.meta.url));
+  const own = tryOr(undefined, () => fileURLToPath(import.meta.url));
   if (own !== undefined && isThisBuild(dirname(own))) return dirname(own);
   return [own, process.argv[1], 'index.js']
-    .map((file) => undefinedOnError(() => dirname(createRequire(resolve(file ?? '')).resolve('shoal'))))
+    .map((file) => tryOr(undefined, () => dirname(createRequire(resolve(file ?? '')).resolve('shoal'))))
     .find((directory) => directory !== undefined && isThisBuild(directory));
 }
 
@@ -37,7 +32,7 @@ export function programDirectory(): string | undefined {
 export function loadInstalled<T>(name: string): T | undefined {
   const directory = programDirectory();
   if (directory === undefined) return undefined;
-  return undefinedOnError(() => {
+  return tryOr(undefined, () => {
     const modules = (runInThisContext('process') as NodeJS.Process).getBuiltinModule('node:module');
     return modules.createRequire(join(directory, 'index.js'))(name) as T;
   });

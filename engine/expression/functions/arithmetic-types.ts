@@ -84,7 +84,7 @@ function cappedDecimalType(integer: number, scale: number, unsigned: boolean): F
 }
 
 /**
- * Returns the scale of a DOUBLE result, which is NOT_FIXED unless both operands have a fixed scale. NULL has scale 0.
+ * Returns the scale of a DOUBLE result, which is NOT_FIXED_DECIMALS unless both operands have a fixed scale. NULL has scale 0.
  */
 function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldType, increment: number): number {
   const a = declaredDecimals(left);

@@ -35,7 +35,7 @@ export class Candidates {
     if (bounds.items.length === this.#neighborCount) this.radius = bounds.first!;
   }
 
-  /** Throws ColumnsUnavailable if there are too many. */
+  /** Throws ColumnarUnavailableError if there are too many. */
   withinRadius(): Candidate[] {
     const remaining = this.#list.filter(({ least }) => least <= this.radius);
     if (remaining.length > MAX_VECTOR_CANDIDATES)

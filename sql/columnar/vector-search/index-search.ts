@@ -54,7 +54,7 @@ function compile({ metric, filter, columnOffset }: VectorProbe): CompiledProbe {
   };
 }
 
-/** Rejects with ColumnsUnavailable if the search has to be exact. */
+/** Rejects with ColumnarUnavailableError if the search has to be exact. */
 export async function searchIndex(
   probe: VectorProbe,
   given: SearchArguments,

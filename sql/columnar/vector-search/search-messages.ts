@@ -20,7 +20,7 @@ export function needsSession({ filter }: VectorProbe): boolean {
   return filter.conditions.length > 0 || filter.partitions !== undefined;
 }
 
-/** Throws ColumnsUnavailable for a NULL vector. */
+/** Throws ColumnarUnavailableError for a NULL vector. */
 export function argumentsOf(
   probe: VectorProbe,
   parameters: readonly Datum[],

@@ -51,7 +51,7 @@ export class ReplicaStore {
       });
   }
 
-  /** Returns the response to a `search` frame. Rejects with ColumnsUnavailable. */
+  /** Returns the response to a `search` frame. Rejects with ColumnarUnavailableError. */
   async search(
     { plan }: PreparedPlan,
     request: Buffer,
@@ -72,7 +72,7 @@ export class ReplicaStore {
   }
 
   /**
-   * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
+   * Returns a compiler for reads at `ts`. It and its operators may throw ColumnarUnavailableError. `nodes` is given if the
    * replicas are sharded.
    */
   compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler {

@@ -10,7 +10,7 @@ import { combinePartitionViews } from './joined-view.ts';
 
 /**
  * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are
- * selected only by name. Throws ColumnsUnavailable.
+ * selected only by name. Throws ColumnarUnavailableError.
  */
 export type ScanViewLookup = (scan: PhysicalScan, evaluation?: EvaluationContext) => TableView;
 

@@ -69,7 +69,7 @@ export function charsetCollation({ statement }: DdlContext, charset: string): Co
   return chosen?.charset === 'utf8mb4' ? chosen : collation;
 }
 
-/** Runs one schema change as part of the statement's job. See `Catalog.change`. */
+/** Runs one schema change as part of the statement's job. See `Catalog.changeSchema`. */
 export function changeSchema<T>(
   { catalog, job }: Pick<DdlContext, 'catalog' | 'job'>,
   edit: (schema: SchemaEdit) => ValueOrPromise<T>,

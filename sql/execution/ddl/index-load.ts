@@ -6,7 +6,7 @@
  * timestamp, sorted in index order and written as one `BulkWrite`.
  * - If a transaction changed a row after that read, it also wrote or deleted the row's entry. The bulk write then
  *   either leaves that entry alone, or fails with a conflict and the window is read again.
- * - A transaction that changes the row after the bulk write gets a later commit timestamp (`Transaction.shareKeys`).
+ * - A transaction that changes the row after the bulk write gets a later commit timestamp (`Transaction.shareLockKeys`).
  * - An entry that the bulk write rejects is checked and written in a separate transaction.
  */
 

@@ -65,7 +65,7 @@ export class ReplayLockKeys {
     return keys;
   }
 
-  /** The caller must call `releaseAhead` on the session's locks afterwards. */
+  /** The caller must call `releaseTentativeLocks` on the session's locks afterwards. */
   async lock(): Promise<void> {
     const { locks, transaction, forUpdateTs, waitTimeoutMs } = this.#session;
     const [first] = this.#writtenKeys;

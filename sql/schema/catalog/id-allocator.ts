@@ -110,7 +110,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     peers?.registerHandlers(this);
   }
 
-  /** Returns whether the table's ids come from `advance` instead of ranges. A single server is in order anyway. */
+  /** Returns whether the table's ids come from `advanceCounter` instead of ranges. A single server is in order anyway. */
   isOrdered(table: TableInfo): boolean {
     return !this.#isOnlyGateway && table.options[AUTO_ID_CACHE] === '1';
   }

@@ -148,7 +148,7 @@ export class JobRecorder {
 
 /** Thrown when this server no longer owns the job. Another server has resumed or finished it, or will do so. */
 export class JobOwnershipLostError extends Error {
-  override readonly name = 'JobLost';
+  override readonly name = 'JobOwnershipLostError';
 }
 
 /** Rethrows the error. `JobOwnershipLostError` becomes a SQL error that says the outcome is unknown. */

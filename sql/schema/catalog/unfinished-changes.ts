@@ -1,7 +1,7 @@
 /**
  * Cleans up after a process that crashed during a blocking ALTER TABLE. A crash can leave an index that writers
  * maintain but that was never backfilled, or a new copy of the table that never replaced the original. A running ALTER
- * TABLE holds an exclusive lock on the table (`Catalog.withTables`). So once the cleanup has that lock, any such index
+ * TABLE holds an exclusive lock on the table (`Catalog.withExclusiveTableLocks`). So once the cleanup has that lock, any such index
  * or copy must be abandoned.
  */
 

@@ -152,7 +152,7 @@ export class RowChanger {
 
   /**
    * Returns whether only a duplicate key can reject a row, so that keys can be locked in batches
-   * (`TableWriter.claimAhead`).
+   * (`TableWriter.lockUniqueKeysAhead`).
    */
   needsOnlyKeys(session: WriteSession): boolean {
     return !this.foreignKeys.isParentNeeded(session) && !this.triggers.has('INSERT');

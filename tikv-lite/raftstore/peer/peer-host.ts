@@ -51,7 +51,7 @@ export interface PeerHost<P> {
   /** See `ReplicaClock`. `attentiveMs` is the time excluding stalls of this store. */
   readonly clock: { readonly attentiveMs: number; msSinceLastMessage(storeId: StoreId): number };
   readonly loop: {
-    /** See `RegionKv.untilRoomForMany`. */
+    /** See `RegionKv.waitForBulkCapacity`. */
     readonly room: { waitForCapacity(): Promise<void> | undefined };
     /** Sends Raft messages directly, bypassing Raft's own queue. */
     send(peer: P, messages: readonly Message[]): void;

@@ -2,7 +2,7 @@
  * One replica (peer) of a region on this store. It combines the components in this folder, each of which owns its own
  * state. The transaction layer and the PD worker use it through the `RegionAdmin` interface.
  *
- * The store's Raft loop calls the components directly. `proposals.admit` passes proposals to Raft, `raft.ready` and
+ * The store's Raft loop calls the components directly. `proposals.submitWaiting` passes proposals to Raft, `raft.ready` and
  * `raft.finish` begin and end the handling of a `Ready`, and `applier.apply` turns committed entries into storage
  * engine writes. None of these calls does I/O.
  */

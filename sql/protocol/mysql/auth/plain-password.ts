@@ -33,7 +33,7 @@ export interface VerifiedCredentials extends Omit<PlainCredentials, 'password'> 
   readonly hash: Uint8Array;
 }
 
-/** Throws what `checkTransport` and `admit` do. */
+/** Throws what `checkTransport` and `checkLoginAllowed` do. */
 export async function checkPlainPassword(
   sessions: AccountSource,
   { user, password, host, tls = false }: PlainCredentials,

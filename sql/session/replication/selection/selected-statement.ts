@@ -44,7 +44,7 @@ function foreignKeyParents(table: TableName, constraints: readonly TableConstrai
   );
 }
 
-/** The `cut` methods return whether anything is left of the statement, or undefined if it is not of their kind. */
+/** The `trim` methods return whether anything is left of the statement, or undefined if it is not of their kind. */
 class StatementTrimmer {
   readonly #selection: Selection;
   readonly #editor: SqlListEditor;
