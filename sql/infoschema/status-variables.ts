@@ -19,7 +19,7 @@ const STATUS_NAMES: readonly string[] = (
   'Current_tls_cert Current_tls_cipher Current_tls_ciphersuites Current_tls_crl Current_tls_crlpath ' +
   'Current_tls_key Current_tls_version Delayed_errors Delayed_insert_threads Delayed_writes ' +
   'Deprecated_use_fk_on_non_standard_key_count Deprecated_use_fk_on_non_standard_key_last_timestamp ' +
-  'Deprecated_use_i_s_processlist_count Deprecated_use_i_s_processlist_last_timestamp Duality ' +
+  'Deprecated_use_i_s_processlist_count Deprecated_use_i_s_processlist_last_timestamp ' +
   'Error_log_buffered_bytes Error_log_buffered_events Error_log_expired_events Error_log_latest_write ' +
   'Flush_commands Handler_commit Handler_delete Handler_discover Handler_external_lock Handler_mrr_init ' +
   'Handler_prepare Handler_read_first Handler_read_key Handler_read_last Handler_read_next ' +
@@ -30,12 +30,11 @@ const STATUS_NAMES: readonly string[] = (
   'Innodb_page_size Innodb_row_lock_current_waits Innodb_row_lock_time Innodb_row_lock_waits ' +
   'Innodb_rows_deleted Innodb_rows_inserted Innodb_rows_read Innodb_rows_updated Key_blocks_not_flushed ' +
   'Key_blocks_unused Key_blocks_used Key_read_requests Key_reads Key_write_requests Key_writes ' +
-  'Locked_connects Log Max_execution_time_exceeded Max_execution_time_set Max_execution_time_set_failed ' +
+  'Locked_connects Max_execution_time_exceeded Max_execution_time_set Max_execution_time_set_failed ' +
   'Max_used_connections Max_used_connections_time Not_flushed_delayed_rows ' +
   'Ongoing_anonymous_transaction_count Open_files Open_streams Open_table_definitions Open_tables ' +
-  'Opened_files Opened_table_definitions Opened_tables Optimizer option_tracker_usage:Binary ' +
-  'option_tracker_usage:Hypergraph option_tracker_usage:JSON option_tracker_usage:Replication ' +
-  'option_tracker_usage:Traditional Prepared_stmt_count Queries Questions Replica Replica_open_temp_tables ' +
+  'Opened_files Opened_table_definitions Opened_tables ' +
+  'Prepared_stmt_count Queries Questions Replica_open_temp_tables ' +
   'Rsa_public_key Secondary_engine_execution_count Select_full_join Select_full_range_join Select_range ' +
   'Select_range_check Select_scan Slave_open_temp_tables Slow_launch_threads Slow_queries Sort_merge_passes ' +
   'Sort_range Sort_rows Sort_scan Ssl_accept_renegotiates Ssl_accepts Ssl_callback_cache_hits Ssl_cipher ' +
@@ -48,7 +47,7 @@ const STATUS_NAMES: readonly string[] = (
   'Table_open_cache_overflows Table_open_cache_triggers_hits Table_open_cache_triggers_misses ' +
   'Table_open_cache_triggers_overflows Tc_log_max_pages_used Tc_log_page_size Tc_log_page_waits ' +
   'TempTable_count_hit_max_ram Threads_cached Threads_connected Threads_created Threads_running ' +
-  'Tls_library_version Uptime Uptime_since_flush_status View'
+  'Tls_library_version Uptime Uptime_since_flush_status'
 ).split(' ');
 
 const STATUS_NAMES_WITH_BINLOG = STATUS_NAMES.flatMap((name) =>
