@@ -1,6 +1,6 @@
 /**
  * Numeric encodings of SQL values. The JavaScript loops that columnar queries are compiled to represent every value as
- * a number. A `ValueEncoding` says what the number means: the value itself, a decimal's coefficient, a date, or the id of
+ * a number. A `Form` says what the number means: the value itself, a decimal's coefficient, a date, or the id of
  * a value in a pool, as in dictionary encoding. NULL is NaN, or NO_ID for an id.
  */
 
