@@ -3,7 +3,7 @@
  * a statement runs, yields to the event loop regularly, and injects scheduled faults.
  */
 
-import { isPromise, type ValueOrPromise } from '../base/index.ts';
+import { chain, isPromise, type ValueOrPromise } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
 import { hostApplicationTask, keepAlive } from './environment.ts';
@@ -72,12 +72,11 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
     );
   session.prepare = (sql, options) => {
     const text = sql.toString();
-    const info = prepare(sql, options);
-    const remember = (known: Awaited<typeof info>) => {
+    const info = chain(prepare(sql, options), (known) => {
       texts.set(known.statementId, text);
       return known;
-    };
-    return isPromise(info) ? withKeepAlive(info.then(remember)) : remember(info);
+    });
+    return withKeepAlive(info);
   };
   session.execute = (id, values, writer) =>
     run(

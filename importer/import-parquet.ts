@@ -22,12 +22,8 @@ function mayRound(stored: string, type: string): boolean {
   );
 }
 
-async function withImportErrors<T>(work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } catch (error) {
-    throw error instanceof SqlError ? new ImportError(error.message) : error;
-  }
+function throwAsImportError(error: unknown): never {
+  throw error instanceof SqlError ? new ImportError(error.message) : error;
 }
 
 /** Reads the rows as the server would, in order to find damaged pages and values that would be changed. */
@@ -50,8 +46,8 @@ async function dryRun(
 
 export async function importParquet(reading: ReadContext, target: TargetTable): Promise<RowImportResult> {
   const { settings } = reading;
-  const source = await withImportErrors(ParquetSource.open(reading.name, reading.file));
-  const types = await withImportErrors(source.sqlTypes());
+  const source = await ParquetSource.open(reading.name, reading.file).catch(throwAsImportError);
+  const types = await source.sqlTypes().catch(throwAsImportError);
   const notes: string[] = [];
   const key = (settings.primaryKey ?? []).map((name) => name.toLowerCase());
   const columns = declaredColumns(
@@ -74,7 +70,7 @@ export async function importParquet(reading: ReadContext, target: TargetTable): 
     }
   }
   const { rowCount, warnings } = await (settings.dryRun === true
-    ? withImportErrors(dryRun(source, columns, reading))
+    ? dryRun(source, columns, reading).catch(throwAsImportError)
     : target.load(columns, 'parquet', chunks()));
   return { rowCount, columns, notes: [...notes, ...warnings] };
 }

@@ -4,6 +4,7 @@
  * is therefore the same as if the whole file had been examined first, and most files are read only once.
  */
 
+import { withResource } from '../base/index.ts';
 import type { ImportFormat, ImportProgress, ImportResult } from './api.ts';
 import { cellConverter } from './columns/column-type.ts';
 import { type ImportColumnPlan, planImportColumns } from './columns/plan.ts';
@@ -119,8 +120,7 @@ export class RowImport {
   }
 
   async run(): Promise<RowImportResult> {
-    const first = this.#firstPass;
-    try {
+    return withResource(this.#firstPass, async (first) => {
       const isDry = first.reading.settings.dryRun === true;
       const warnings = isDry ? undefined : await this.#loadWithSampleTypes();
       while ((await first.next('analyzing')) !== undefined);
@@ -129,9 +129,7 @@ export class RowImport {
       const { detected, notes } = first.reading;
       const columns = plan.columns.map(({ name, type }) => ({ name, type }));
       return { rowCount: first.rowCount, columns, ...detected, notes: [...notes, ...plan.notes, ...later] };
-    } finally {
-      await first.close();
-    }
+    });
   }
 
   /** Returns undefined while the rows so far are ambiguous or do not fit. */
@@ -166,11 +164,9 @@ export class RowImport {
     const { reading, profiles } = this.#firstPass;
     const scan = new ProfilingPass(newReadContext(reading, reading.settings), this.#format, profiles);
     try {
-      return await this.#load(plan, scan, []);
+      return await withResource(scan, () => this.#load(plan, scan, []));
     } catch (error) {
       throw error instanceof PlanChanged ? new ImportError('the file changed while it was being read') : error;
-    } finally {
-      await scan.close();
     }
   }
 

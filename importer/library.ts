@@ -2,9 +2,10 @@
 
 import { fileURLToPath } from 'node:url';
 import { type ConnectionOptions, createConnection } from 'mysql2/promise';
-import { recoverWith } from '../base/index.ts';
+import { recoverWith, withCleanup } from '../base/index.ts';
 import type { ImportOptions, ImportResult } from './api.ts';
 import { type ImportSource, importFile } from './index.ts';
+import type { ImportConnection } from './target.ts';
 
 function describeOption(name: string, value?: string | number | boolean): string {
   if (value === undefined) return `the option ${name}`;
@@ -32,14 +33,7 @@ export async function importForLibrary(
   });
   // A connection that breaks while it is idle fails at its next statement.
   driver.on('error', () => {});
-  try {
-    return await importFile(
-      { driver, encode: (sql) => sql, connect: () => createConnection(login) },
-      source,
-      options,
-      describeOption,
-    );
-  } finally {
-    await driver.end().catch(recoverWith(() => driver.destroy()));
-  }
+  const connection: ImportConnection = { driver, encode: (sql) => sql, connect: () => createConnection(login) };
+  const disconnect = (): Promise<void> => driver.end().catch(recoverWith(() => driver.destroy()));
+  return withCleanup(importFile(connection, source, options, describeOption), disconnect);
 }

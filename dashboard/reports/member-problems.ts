@@ -59,7 +59,7 @@ function storeConnectivityProblems(store: StoreSummary, reports: readonly Member
     });
 }
 
-function metricsOf({ details }: MemberReport): MetricReport | undefined {
+export function metricsOf({ details }: MemberReport): MetricReport | undefined {
   return details as MetricReport | undefined;
 }
 

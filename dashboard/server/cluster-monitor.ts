@@ -6,14 +6,14 @@ import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from
 import type { HeatMap, History, Member, Status } from '../reports/api.ts';
 import type { HeatSnapshot } from '../reports/heat-history.ts';
 import { LastKnownValue, type RefreshResult } from '../reports/last-known.ts';
-import { memberProblems } from '../reports/member-problems.ts';
+import { memberProblems, metricsOf } from '../reports/member-problems.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
 import { heatMapOf } from './heat-map.ts';
 import { gatewayReports, MemberHistories } from './member-reports.ts';
 import { TtlCachedResult } from './shared-result.ts';
-import { currentSample, memberOf, roleOf } from './topology.ts';
+import { memberOf, roleOf } from './topology.ts';
 
 const REPORTS_TTL_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
@@ -113,7 +113,7 @@ export class ClusterMonitor {
       members.push(...unheard.map(withUnknownState));
     }
     this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
-    return { found, members, load: loadOf(reports.flatMap((report) => currentSample(report) ?? [])) };
+    return { found, members, load: loadOf(reports.flatMap((report) => metricsOf(report)?.current ?? [])) };
   }
 
   /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */

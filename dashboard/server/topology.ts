@@ -2,8 +2,8 @@
 
 import type { MemberReport } from '../../sql/index.ts';
 import type { Member, Role } from '../reports/api.ts';
+import { metricsOf } from '../reports/member-problems.ts';
 import type { StoreSummary } from '../reports/pd-health.ts';
-import type { MetricReport, Sample } from '../reports/samples.ts';
 
 const ROLES: Readonly<Record<MemberReport['type'], Role>> = {
   tidb: 'gateway',
@@ -15,10 +15,6 @@ const ROLES: Readonly<Record<MemberReport['type'], Role>> = {
 
 export function roleOf(type: MemberReport['type'], isCluster: boolean): Role {
   return isCluster ? ROLES[type] : 'server';
-}
-
-export function currentSample({ details }: MemberReport): Sample | undefined {
-  return (details as MetricReport | undefined)?.current;
 }
 
 function labelsOf({ config }: MemberReport, store: StoreSummary | undefined): readonly string[] {
@@ -53,7 +49,7 @@ export function memberOf(report: MemberReport, stores: readonly StoreSummary[], 
   const role = roleOf(report.type, isCluster);
   const store =
     role === 'server' ? stores[0] : stores.find(({ address }) => role === 'store' && address === report.instance);
-  const sample = currentSample(report);
+  const sample = metricsOf(report)?.current;
   const { diskFreeBytes: freeBytes, diskCapacityBytes: capacityBytes } = sample ?? {};
   return {
     role,

@@ -39,7 +39,7 @@ const TEXT_CHARACTERS = Math.floor(65_535 / 3);
 const MAX_FLOAT_PRECISION_BITS = 24;
 const BINARY_TYPE = /^(bit|(var)?binary|\w*blob|geom\w+|(multi)?(point|linestring|polygon))$/;
 
-function describeExample({ line, text }: ExampleCell): string {
+export function describeExample({ line, text }: ExampleCell): string {
   return `${quoteForMessage(text)} on line ${line}`;
 }
 

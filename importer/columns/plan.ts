@@ -1,7 +1,7 @@
 /** Derives the columns of the import from the profiles of the file's columns. */
 
 import { ImportError, quoteForMessage, type ReadContext, type Settings } from '../reading.ts';
-import { type ColumnType, declaredType, inferredType, isText } from './column-type.ts';
+import { type ColumnType, declaredType, describeExample, inferredType, isText } from './column-type.ts';
 import { columnNames } from './names.ts';
 import type { ColumnProfile } from './profile.ts';
 
@@ -119,9 +119,8 @@ export function planImportColumns(
         chosen.conversion !== 'text' &&
         chosen.conversion !== 'json'
       ) {
-        const example = `${quoteForMessage(missing.text)} on line ${missing.line}`;
         notes.push(
-          `In column ${quoteForMessage(name)}, values such as ${example} became NULL. To say which values do, use ${settings.option('null')}.`,
+          `In column ${quoteForMessage(name)}, values such as ${describeExample(missing)} became NULL. To say which values do, use ${settings.option('null')}.`,
         );
       }
       return { name, position, ...chosen };

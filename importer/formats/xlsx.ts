@@ -136,7 +136,7 @@ class SheetReader implements XmlHandler {
   hiddenRow: number | undefined;
   readonly #workbook: Workbook;
   readonly #richText = new RichText();
-  #rows: Row[] = [];
+  readonly #rows: Row[] = [];
   #row: Row = { line: 0, cells: [] };
   #column = -1;
   #attributes: Attributes = {};
@@ -148,9 +148,7 @@ class SheetReader implements XmlHandler {
   }
 
   take(): readonly Row[] {
-    const rows = this.#rows;
-    this.#rows = [];
-    return rows;
+    return this.#rows.splice(0);
   }
 
   open(name: string, attributes: Attributes): void {
