@@ -126,9 +126,9 @@ export class DmlParser extends QueryParser {
     const hints = this.hints();
     let ignore = false;
     for (;;) {
-if (this.accept('IGNORE')) ignore = true;
-else if (!this.acceptOneOf('LOW_PRIORITY', 'QUICK')) break;
-}
+      if (this.accept('IGNORE')) ignore = true;
+      else if (!this.acceptOneOf('LOW_PRIORITY', 'QUICK')) break;
+    }
     const { targets, from } = this.#parseDeleteTables();
     const tail =
       targets === undefined
