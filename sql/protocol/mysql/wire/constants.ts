@@ -6,6 +6,7 @@ export const Capability = {
   FOUND_ROWS: 1 << 1,
   LONG_FLAG: 1 << 2,
   CONNECT_WITH_DB: 1 << 3,
+  NO_SCHEMA: 1 << 4,
   COMPRESS: 1 << 5,
   ODBC: 1 << 6,
   LOCAL_FILES: 1 << 7,
@@ -27,6 +28,7 @@ export const Capability = {
   SESSION_TRACK: 1 << 23,
   DEPRECATE_EOF: 1 << 24,
   OPTIONAL_RESULTSET_METADATA: 1 << 25,
+  QUERY_ATTRIBUTES: 1 << 27,
 } as const;
 
 /** SERVER_STATUS_* flags. */
@@ -37,7 +39,9 @@ export const Status = {
   NO_INDEX_USED: 0x0020,
   CURSOR_EXISTS: 0x0040,
   LAST_ROW_SENT: 0x0080,
+  DB_DROPPED: 0x0100,
   NO_BACKSLASH_ESCAPES: 0x0200,
+  METADATA_CHANGED: 0x0400,
   PS_OUT_PARAMS: 0x1000,
   IN_TRANS_READONLY: 0x2000,
   SESSION_STATE_CHANGED: 0x4000,
@@ -45,6 +49,7 @@ export const Status = {
 
 /** COM_* command bytes. */
 export const Command = {
+  SLEEP: 0x00,
   QUIT: 0x01,
   INIT_DB: 0x02,
   QUERY: 0x03,
@@ -56,6 +61,7 @@ export const Command = {
   PING: 0x0e,
   CHANGE_USER: 0x11,
   BINLOG_DUMP: 0x12,
+  TABLE_DUMP: 0x13,
   REGISTER_REPLICA: 0x15,
   STMT_PREPARE: 0x16,
   STMT_EXECUTE: 0x17,
@@ -102,12 +108,19 @@ export const WireType = {
 /** Column flags of Protocol::ColumnDefinition41. */
 export const ColumnFlag = {
   NOT_NULL: 1,
+  PRI_KEY: 2,
+  UNIQUE_KEY: 4,
+  MULTIPLE_KEY: 8,
   BLOB: 16,
   UNSIGNED: 32,
   ZEROFILL: 64,
   BINARY: 128,
   ENUM: 256,
+  AUTO_INCREMENT: 512,
+  TIMESTAMP: 1024,
   SET: 2048,
+  NO_DEFAULT_VALUE: 4096,
+  ON_UPDATE_NOW: 8192,
 } as const;
 
 /** The collation number of binary strings, numbers and dates. */
