@@ -149,6 +149,8 @@ export interface TemporalLiteral extends SourceSpan {
 /** A `?` placeholder. `index` counts from 0 in source order. */
 export interface ParameterMarker extends SourceSpan {
   readonly kind: 'parameter';
+  /** The marker stands for a variable of a stored program. */
+  readonly isVariable?: boolean;
   readonly index: number;
 }
 

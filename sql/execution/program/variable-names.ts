@@ -219,7 +219,7 @@ export function withPlaceholders<T>(tree: T, names: Names): WithParameters<T> {
   const marked = replaceVariables(tree, names, (variable, { start, end }): ParameterMarker => {
     let index = variables.indexOf(variable);
     if (index < 0) index = variables.push(variable) - 1;
-    return { kind: 'parameter', index, start, end };
+    return { kind: 'parameter', isVariable: true, index, start, end };
   });
   return { tree: marked, variables };
 }

@@ -146,6 +146,8 @@ export class BindContext {
   readonly warnings: SqlWarning[] = [];
   /** The slots of the literals and placeholders that were bound. */
   readonly usedSlots = new Set<number>();
+  /** The slots that hold variables of a stored program. MySQL accepts any of their characters in a comparison. */
+  readonly variableSlots = new Set<number>();
   /** If the statement is a query, the SELECT that may have SQL_CALC_FOUND_ROWS. */
   leadingSelect: Select | undefined;
   /** The whole statement, if it is a query. */
@@ -197,6 +199,7 @@ export class BindContext {
       database: environment.currentDatabase,
       // Tables and views must stay usable with the definitions that earlier versions accepted.
       requireEncodable: (operand, collation, mixError) => {
+        if (operand.kind === 'parameter' && this.variableSlots.has(operand.index)) return;
         if (checks !== undefined && !this.isOfTable && this.#viewDepth === 0)
           requireEncodable(operand, collation, mixError, parameterTypes.length, checks);
       },

@@ -39,6 +39,7 @@ type LiteralNode = ast.Literal | ast.ParameterMarker;
 export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
+    if (node.isVariable === true) context.variableSlots.add(node.index);
     const type = placeholderType(context.environment.parameterTypes[node.index], context);
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
