@@ -364,6 +364,7 @@ const MAX_DISTINCT_VALUES: Readonly<Record<string, number>> = {
 function maxDistinctValues(expression: Expression): number | undefined {
   if (expression.kind !== 'call') return undefined;
   const { name, args } = expression;
+  if (name === 'extract' && args[0]?.kind === 'constant') return MAX_DISTINCT_VALUES[String(args[0].value)];
   if (name !== 'case' && name !== 'if') return MAX_DISTINCT_VALUES[name];
   const results = args.filter((_, i) => i % 2 === 1 || i === args.length - 1);
   return results.every(isExecutionConstant) ? Math.floor(args.length / 2) + 1 : undefined;
