@@ -11,7 +11,7 @@ import { MAX_SCAN_PAGE_ENTRIES } from './limits.ts';
 /** Returns the current row count of a table. Cached plans outlive the counts that they were made with. */
 export type TableRowCountLookup = (tableId: number) => number;
 
-/** A query moves only if relaying its reads costs the server less than this share of running it. */
+/** A query moves only if its lookups and the relaying of its reads cost the server less than this share of running it. */
 const MAX_READ_PROXY_COST_RATIO = 0.75;
 
 /** The weights of plans whose cost depends on neither parameters nor table sizes, like most frequent queries. */
@@ -40,9 +40,11 @@ export function offloadableCpuMicros(
     },
     limitedRows: ({ count, offset }) => numberOf(count) + (offset === undefined ? 0 : numberOf(offset)),
   });
-  const { total, rowsRead, reads } = sumCosts([prepared, ...prepared.initial].map(({ plan }) => costs.of(plan)));
+  const { total, rowsRead, reads, lookups } = sumCosts(
+    [prepared, ...prepared.initial].map(({ plan }) => costs.of(plan)),
+  );
   const relayed = rowsRead * ROW_TRANSFER_COST + (reads + rowsRead / MAX_SCAN_PAGE_ENTRIES) * PROXIED_READ_COST;
-  const weight = relayed > total * MAX_READ_PROXY_COST_RATIO ? 0 : total * MICROS_PER_UNIT;
+  const weight = lookups + relayed > total * MAX_READ_PROXY_COST_RATIO ? 0 : total * MICROS_PER_UNIT;
   if (isFixed) constantPlanCostCache.set(prepared, weight);
   return weight;
 }

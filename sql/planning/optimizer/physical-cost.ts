@@ -39,6 +39,8 @@ export interface PlanCost {
   /** The rows that the plan reads from the row store, and the number of scans and point reads that it starts for them. */
   readonly rowsRead: number;
   readonly reads: number;
+  /** The part of `total` that index joins spend on looking up rows. */
+  readonly lookups: number;
 }
 
 /** What an execution knows better than the optimizer did when it made the plan. */
@@ -96,11 +98,12 @@ export class PhysicalCosts {
         const lookups = scaleCost(this.of(plan.right), probes);
         // Unique keys are fetched in batches instead of with one scan each.
         const isBatched = readsByFullKey(plan.right);
+        const reads = isBatched ? 1 : lookups.reads;
         const joining =
           probes * (isBatched ? HASH_PROBE_COST : APPLY_ROW_COST) +
           lookups.rowsRead * HASH_BUILD_COST +
           plan.estimatedRows * JOIN_OUTPUT_COST;
-        return sumCosts([this.of(plan.left), isBatched ? { ...lookups, reads: 1 } : lookups], joining);
+        return sumCosts([this.of(plan.left), { ...lookups, reads, lookups: lookups.total }], joining);
       }
       case 'cte-scan':
         return sumCosts(plan.plan === undefined ? [] : [this.of(plan.plan)]);
@@ -185,7 +188,7 @@ function probingRows({ type, left, estimatedRows }: PhysicalHashJoin): number {
 }
 
 function rowReadCost(rows: number, rowCost: number): PlanCost {
-  return { total: SEEK_COST + rows * rowCost, pushedDown: 0, rowsRead: rows, reads: 1 };
+  return { total: SEEK_COST + rows * rowCost, pushedDown: 0, rowsRead: rows, reads: 1, lookups: 0 };
 }
 
 function readsByFullKey(plan: PhysicalPlan): boolean {
@@ -202,19 +205,26 @@ function isStreaming(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
 }
 
-function scaleCost({ total, pushedDown, rowsRead, reads }: PlanCost, factor: number): PlanCost {
-  return { total: total * factor, pushedDown: pushedDown * factor, rowsRead: rowsRead * factor, reads: reads * factor };
+function scaleCost({ total, pushedDown, rowsRead, reads, lookups }: PlanCost, factor: number): PlanCost {
+  return {
+    total: total * factor,
+    pushedDown: pushedDown * factor,
+    rowsRead: rowsRead * factor,
+    reads: reads * factor,
+    lookups: lookups * factor,
+  };
 }
 
 export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
   return costs.reduce(
-    (all, { total, pushedDown, rowsRead, reads }) => ({
+    (all, { total, pushedDown, rowsRead, reads, lookups }) => ({
       total: all.total + total,
       pushedDown: all.pushedDown + pushedDown,
       rowsRead: all.rowsRead + rowsRead,
       reads: all.reads + reads,
+      lookups: all.lookups + lookups,
     }),
-    { total: own, pushedDown: 0, rowsRead: 0, reads: 0 },
+    { total: own, pushedDown: 0, rowsRead: 0, reads: 0, lookups: 0 },
   );
 }
 

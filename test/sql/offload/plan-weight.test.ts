@@ -40,3 +40,15 @@ test('the cost of a cached range-scan plan does not change with the table size',
   const later = offloadableCpuMicros(plan, [2], () => 1_000_000);
   assert.equal(later, weight);
 });
+
+test('a join that looks up one primary key for each row stays in the server', () => {
+  const estimatedRows = 100_000;
+  const ranges = { points: [{ values: [FIRST], nullSafe: false }] };
+  const left = { ...scan(false), estimatedRows };
+  const right = { ...scan(false), ranges, estimatedRows: 1 };
+  const plan = prepared({ kind: 'index-join', left, right, estimatedRows });
+  assert.equal(
+    offloadableCpuMicros(plan, [1], () => estimatedRows),
+    0,
+  );
+});
