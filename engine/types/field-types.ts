@@ -175,7 +175,7 @@ function real(
 
 export function withNullable(type: FieldType, nullable: boolean): FieldType {
   if (type.nullable === nullable) return type;
-  return 'geometry' in type || 'vector' in type || 'inDigits' in type
+  return 'geometry' in type || 'vector' in type || 'inDigits' in type || 'computedScale' in type
     ? { ...type, nullable }
     : makeFieldType(type.name, type.class, type, nullable);
 }
