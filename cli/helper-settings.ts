@@ -4,11 +4,10 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { realProcesses } from '../base/index.ts';
+import { MEGABYTE, realProcesses } from '../base/index.ts';
 import type { ColumnarSettings, QueryWorkerSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
 import type { ProcessContext } from './run-role.ts';
-import { MEGABYTE } from './schedule-options.ts';
 
 const QUERY_WORKER_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 

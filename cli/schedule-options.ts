@@ -1,12 +1,10 @@
 /** Converts the configuration into the settings of PD and the store, for both a cluster and a single-process server. */
 
+import { MEGABYTE, SECOND_MS } from '../base/index.ts';
 import type { ScheduleConfig } from '../pd/index.ts';
 import { storeMemoryOptions } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 import type { ProcessContext } from './run-role.ts';
-
-export const MEGABYTE = 1 << 20;
-const SECOND_MS = 1000;
 
 export function scheduleOf({ pd }: Config): Partial<ScheduleConfig> {
   return {

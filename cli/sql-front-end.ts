@@ -8,6 +8,7 @@ import { BackupService, type GcHold } from '../backup/index.ts';
 import {
   type Disk,
   keyOf,
+  MEGABYTE,
   Metrics,
   memoryShares,
   pause,
@@ -40,7 +41,6 @@ import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
 import type { ProcessContext, RunningRole } from './run-role.ts';
-import { MEGABYTE } from './schedule-options.ts';
 import { resolveSecureFilePriv } from './secure-folder.ts';
 import { MetricHistory } from './status/metric-history.ts';
 import { registerProcessMetrics } from './status/process-metrics.ts';

@@ -12,7 +12,7 @@
  * hard states that it holds are first written again to the current segment (`stateItems`).
  */
 
-import { assert, ByteWriter, type Disk, DiskError, defined, type RegionId } from '../../../base/index.ts';
+import { assert, ByteWriter, type Disk, DiskError, defined, memoized, type RegionId } from '../../../base/index.ts';
 import type { CheckpointTracker, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
@@ -367,11 +367,7 @@ export class RaftLog {
 }
 
 export function getOrCreateLog(regions: Map<RegionId, RegionLog>, regionId: RegionId): RegionLog {
-  const known = regions.get(regionId);
-  if (known !== undefined) return known;
-  const log = new RegionLog();
-  regions.set(regionId, log);
-  return log;
+  return memoized(regions, regionId, () => new RegionLog());
 }
 
 /** Applies an item to the in-memory logs. */
