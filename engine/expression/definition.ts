@@ -41,6 +41,8 @@ export interface ResolveOptions {
   readonly database: string | null;
   /** Called for a string that is compared in a character set which may lack some of its characters. */
   requireEncodable?(operand: Expression, collation: Collation, mixError: () => Error): void;
+  /** Whether such a string must be checked when it is computed, because `requireEncodable` cannot know its value. */
+  isCheckedWhenComputed?(operand: Expression): boolean;
 }
 
 export interface FunctionDefinition {

@@ -4,8 +4,10 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { UNICODE_CHARSETS } from '../../charset/collations.ts';
 import { formatBytesForError } from '../../charset/valid-prefix.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { ResolveOptions } from '../definition.ts';
 import { callOf, type Expression } from '../expression.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { castDefinition, converter } from './cast.ts';
@@ -22,6 +24,13 @@ export function castToTextLossless(expression: Expression, collation: Collation)
     !(isTextual(typeClass) || typeClass === 'json') ||
     (collation.charset === 'utf8mb4' && typeClass !== 'bytes');
   return cannotFail ? cast : callOf(FUNCTION_NAME, [expression], cast.type);
+}
+
+/** Converts an operand of a comparison, in which a lost character would match a question mark. */
+export function castComparedText(operand: Expression, collation: Collation, options: ResolveOptions): Expression {
+  const isNarrowed = UNICODE_CHARSETS.has(operand.type.collation.charset) && !UNICODE_CHARSETS.has(collation.charset);
+  const isChecked = isNarrowed && options.isCheckedWhenComputed?.(operand) === true;
+  return isChecked ? castToTextLossless(operand, collation) : castToText(operand, collation);
 }
 
 export const losslessCastFunction = castDefinition(FUNCTION_NAME, (call) => {

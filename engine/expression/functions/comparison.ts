@@ -4,7 +4,6 @@
  * one class.
  */
 
-import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import {
   type DateRules,
@@ -17,7 +16,8 @@ import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { castNode, castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
+import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
+import { castComparedText } from '../cast/lossless-cast.ts';
 import {
   castForDateComparison,
   castForTimeComparison,
@@ -165,8 +165,7 @@ function constantComparisonType(
 }
 
 interface ComparisonContext {
-  readonly meeting: ComparisonType;
-  readonly collation: Collation;
+  readonly meeting: Exclude<ComparisonType, 'text'>;
   /** Whether a literal that is compared with a date must be a valid date. */
   readonly strict: boolean;
   readonly date: FieldType | undefined;
@@ -175,13 +174,11 @@ interface ComparisonContext {
 /** Casts one side of a comparison. */
 function castOperand(
   expression: Expression,
-  { meeting, collation, strict, date = datetimeType(6) }: ComparisonContext,
+  { meeting, strict, date = datetimeType(6) }: ComparisonContext,
 ): Expression {
   const { type } = expression;
   const textual = isTextual(type.class);
   switch (meeting) {
-    case 'text':
-      return castToText(expression, collation);
     case 'year':
       return isYearColumn(expression) ? expression : castForYearComparison(expression);
     case 'decimal':
@@ -259,14 +256,15 @@ function castOperandsTo(
   strict: boolean,
 ): Expression[] {
   if (args.some(isVector)) return args.map(castToVector);
-  const collation =
-    meeting === 'text' ? aggregateCollations(args, operation, options, true).collation : binaryCollation;
+  if (meeting === 'text') {
+    const { collation } = aggregateCollations(args, operation, options, true);
+    return args.map((arg) => convertToCollation(castComparedText(arg, collation, options), collation));
+  }
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
-  const encounter: ComparisonContext = { meeting, collation, strict, date };
+  const encounter: ComparisonContext = { meeting, strict, date };
   const digits = meeting === 'real' && operation !== ' IN ' ? commonFloatDecimals(args) : undefined;
   if (digits !== undefined) return args.map((arg) => roundToFixedScale(castTo(arg, 'real', binaryCollation), digits));
   const met = args.map((arg) => castOperand(arg, encounter));
-  if (meeting === 'text') return met.map((arg) => convertToCollation(arg, collation));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
   return dependsOnZone ? unifyTimestampOperands(met, EQUALITY_OPERATORS.has(operation)) : met;
 }

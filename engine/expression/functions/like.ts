@@ -7,7 +7,7 @@ import { binaryCollation } from '../../charset/collations.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
-import { castToText } from '../cast/implicit-cast.ts';
+import { castComparedText } from '../cast/lossless-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, vectorizeBinary, vectorizeUnary, vectorizeVariadic } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -120,7 +120,7 @@ export const like: FunctionDefinition = {
   resolve: (args, options) => {
     const [text, pattern, mark] = args as [Expression, Expression, Expression | undefined];
     const { collation } = aggregateCollations([text, pattern], 'like', options, true);
-    const operands = [text, pattern].map((arg) => castToText(arg, collation));
+    const operands = [text, pattern].map((arg) => castComparedText(arg, collation, options));
     const type = withNullable(booleanType(), text.type.nullable || pattern.type.nullable);
     const typed: Expression[] = operands.map((operand, i) =>
       i === 0 && operand.type.collation !== collation

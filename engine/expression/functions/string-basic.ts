@@ -7,6 +7,7 @@ import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum, Int } from '../../types/datum.ts';
 import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
+import { castComparedText } from '../cast/lossless-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
@@ -254,7 +255,7 @@ function withCommonCollation(definition: FunctionDefinition): FunctionDefinition
     resolve: (args, options) => {
       const { collation } = aggregateCollations(args, definition.name, options, true);
       return definition.resolve(
-        args.map((arg) => convertToCollation(castToText(arg, collation), collation)),
+        args.map((arg) => convertToCollation(castComparedText(arg, collation, options), collation)),
         options,
       );
     },
@@ -372,7 +373,7 @@ const field: FunctionDefinition = {
       const { collation } = aggregateCollations(args, 'field', options, true);
       return callOf(
         'field',
-        args.map((arg) => castTo(arg, 'text', collation)),
+        args.map((arg) => castComparedText(arg, collation, options)),
         type,
       );
     }

@@ -38,7 +38,7 @@ import { ExpansionBudget } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { assignedVariables } from './ast-walk.ts';
 import type { BoundFrom, BoundQuery, QueryBlock } from './block.ts';
-import { requireEncodable } from './comparable-strings.ts';
+import { isComputed, requireEncodable } from './comparable-strings.ts';
 import type { MergedView } from './merged-view.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
@@ -189,6 +189,9 @@ export class BindContext {
     this.#invokerPrivileges = environment.needs;
     this.#parameterSlotCounter = environment.parameterTypes.length;
     const { checks, parameterTypes } = environment;
+    // Tables and views must stay usable with the definitions that earlier versions accepted.
+    const isChecked = (operand: Expression): boolean =>
+      checks !== undefined && !this.isOfTable && this.#viewDepth === 0 && !this.#readsProgramVariable(operand);
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,
@@ -197,13 +200,16 @@ export class BindContext {
       hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
       ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
-      // Tables and views must stay usable with the definitions that earlier versions accepted.
       requireEncodable: (operand, collation, mixError) => {
-        if (operand.kind === 'parameter' && this.variableSlots.has(operand.index)) return;
-        if (checks !== undefined && !this.isOfTable && this.#viewDepth === 0)
-          requireEncodable(operand, collation, mixError, parameterTypes.length, checks);
+        if (isChecked(operand)) requireEncodable(operand, collation, mixError, parameterTypes.length, checks!);
       },
+      isCheckedWhenComputed: (operand) => isChecked(operand) && isComputed(operand, parameterTypes.length),
     };
+  }
+
+  #readsProgramVariable(operand: Expression): boolean {
+    if (operand.kind === 'parameter') return this.variableSlots.has(operand.index);
+    return operand.kind === 'call' && operand.args.some((arg) => this.#readsProgramVariable(arg));
   }
 
   get ruleSettings(): RuleSettings {

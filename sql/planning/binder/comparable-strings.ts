@@ -6,6 +6,11 @@
 import { type Collation, type Datum, type Expression, findCharset, sqlErrors } from '../../../engine/index.ts';
 import type { PlanCheck } from '../../statement/statement-context.ts';
 
+/** Whether a value is unknown until the statement runs. Subqueries have the slots after the statement's parameters. */
+export function isComputed(operand: Expression, parameterCount: number): boolean {
+  return operand.kind === 'parameter' ? operand.index >= parameterCount : operand.kind !== 'constant';
+}
+
 /** Checks a constant at once. For one of the statement's `parameterCount` parameters, it adds a check to `checks`. */
 export function requireEncodable(
   operand: Expression,
@@ -17,7 +22,7 @@ export function requireEncodable(
   const charset = findCharset(collation.charset);
   const isLossy = (value: Datum | undefined): boolean => typeof value === 'string' && !charset?.canEncode(value);
   if (operand.kind === 'constant' && isLossy(operand.value)) throw mixError();
-  if (operand.kind !== 'parameter' || operand.index >= parameterCount) return;
+  if (operand.kind !== 'parameter' || isComputed(operand, parameterCount)) return;
   checks.set(`${operand.index} ${collation.charset}`, ({ evaluation }) => {
     if (!isLossy(evaluation.parameters[operand.index])) return;
     if (operand.origin !== 'marker') throw mixError();
