@@ -40,7 +40,10 @@ function connectTo({ host, port }: Target): Promise<Connection> {
 }
 
 async function endOfLog(connection: Connection): Promise<Place> {
-  const [[status]] = await connection.query<RowDataPacket[]>('SHOW BINARY LOG STATUS');
+  // MySQL 8.0 knows only the second statement, and MySQL 8.4 only the first.
+  const [[status]] = await connection
+    .query<RowDataPacket[]>('SHOW BINARY LOG STATUS')
+    .catch(() => connection.query<RowDataPacket[]>('SHOW MASTER STATUS'));
   return { file: String(status?.['File']), position: Number(status?.['Position']) };
 }
 
