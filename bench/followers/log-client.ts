@@ -4,6 +4,8 @@ import { handshakeResponse, packet, RawClient } from '../../test/sql/server/raw-
 
 const HEADER_BYTES = 19;
 const GTID = 33;
+/** It has the same layout, and starts the transactions of a server that runs without GTIDs. */
+const ANONYMOUS_GTID = 34;
 /**
  * The offset of the commit time in a GTID event body. It follows the flags, source UUID, transaction number, clock type
  * and two logical clocks.
@@ -53,7 +55,7 @@ export class LogClient {
       if (event[0] === FAILED) throw new Error(event.subarray(9).toString());
       if (event[0] === END_OF_LOG) return;
       this.bytes += event.length - 1;
-      if (event[5] !== GTID) continue;
+      if (event[5] !== GTID && event[5] !== ANONYMOUS_GTID) continue;
       this.transactions++;
       const micros =
         event.readUIntLE(1 + HEADER_BYTES + COMMIT_TIME_AT, 6) +
