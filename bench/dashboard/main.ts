@@ -25,7 +25,7 @@ type Frame = Profiler.ProfileNode['callFrame'];
 const PARTS: Readonly<Record<string, (frame: Frame) => boolean>> = {
   metrics: ({ url }) => url.endsWith('metric-history.js'),
   'heat map': ({ url }) => url.endsWith('heat-history.js'),
-  'last statements': ({ functionName }) => functionName === '#keepLastText',
+  'last statements': ({ functionName }) => functionName === '#saveLastSqlText',
 };
 
 /** Returns the percentage of the profile's samples that have a matching frame on their stack. */
