@@ -483,7 +483,7 @@ export interface Transaction extends Reader {
    * locks. Its commit_ts is then above those of all earlier writers, at the cost of a second commit phase. Absent if
    * there are no other writers.
    */
-  shareLockKeys?(): void;
+  allowConcurrentWriters?(): void;
   /** The buffered write of `key`: its value, null for a buffered delete, undefined when there is none. */
   buffered(key: Key): Uint8Array | null | undefined;
   /** Returns a snapshot of the buffered writes of a range, in key order. Optional. */

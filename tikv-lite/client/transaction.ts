@@ -150,7 +150,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
     return this.buffer.write(key, value, order, true);
   }
 
-  shareLockKeys(): void {
+  allowConcurrentWriters(): void {
     this.#locks.sharesKeys = true;
   }
 

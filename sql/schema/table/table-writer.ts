@@ -237,7 +237,7 @@ export class TableWriter {
 
   /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
   note(transaction: Transaction, handle: Handle): void {
-    if (this.codec.isBeingIndexed) transaction.shareLockKeys?.();
+    if (this.codec.isBeingIndexed) transaction.allowConcurrentWriters?.();
     const key = this.codec.changeLogKey(handle, transaction.startTs);
     if (key !== undefined) transaction.put(key, CHANGE_LOG_MARKER_VALUE);
   }

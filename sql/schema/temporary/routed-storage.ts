@@ -181,8 +181,8 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return isTemporary(key) ? this.#temporary : this.#main;
   }
 
-  shareLockKeys(): void {
-    this.#main.shareLockKeys?.();
+  allowConcurrentWriters(): void {
+    this.#main.allowConcurrentWriters?.();
   }
 
   currentReader(forUpdateTs: Ts): Reader {

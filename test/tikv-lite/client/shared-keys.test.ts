@@ -16,7 +16,7 @@ test('a transaction that starts before an index backfill and commits after it ov
   await world.settle(Promise.resolve(txn.lockKeys([keyOf('row')], { forUpdateTs: txn.startTs, waitTimeoutMs: 0 })));
   txn.put(keyOf('row'), bytes('new'));
   txn.delete(keyOf('entry of old'));
-  txn.shareLockKeys?.();
+  txn.allowConcurrentWriters?.();
   let arrive = (): void => {};
   const arrived = new Promise<void>((resolve) => {
     arrive = resolve;
