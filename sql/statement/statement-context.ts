@@ -63,8 +63,8 @@ export interface StatementTransaction {
   noteTemporaryTable?(change: 'created' | 'dropped'): void;
   /** The timestamp that locking reads and writes of this attempt of the statement use; fresh per attempt. */
   forUpdateTs(): ValueOrPromise<Ts>;
-  /** This is the first attempt of a statement in a transaction that began earlier, so `forUpdateTs` would ask PD. */
-  readonly continuesTransaction?: boolean;
+  /** `forUpdateTs` would ask PD, and a statement that only locks keys may use the transaction's start_ts instead. */
+  readonly mayLockAtStartTs?: boolean;
   /** The statement waits for a table before it reads, so it must not read at the timestamp with which it began. */
   noteWait?(): void;
   /** The statement has written or deleted a row of a table with indexes. */

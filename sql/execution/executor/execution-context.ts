@@ -155,7 +155,7 @@ export function openExecution(
   return chain(
     access === 'read' || access === 'share' ? control.transactionForLocking() : control.transactionForWriting(),
     (transaction) => {
-      const isStale = readsByKeyLocks && control.continuesTransaction === true && hasRemoteShoalStores(transaction);
+      const isStale = readsByKeyLocks && control.mayLockAtStartTs === true && hasRemoteShoalStores(transaction);
       return chain(isStale ? transaction.startTs : control.forUpdateTs(), (forUpdateTs) => {
         const skipsMissingKey = access === 'write-one' && control.isAutocommit;
         const locks = new StatementLocks({

@@ -410,8 +410,10 @@ export class TransactionControl implements StatementTransaction {
     return this.transactionForLocking();
   }
 
-  get continuesTransaction(): boolean {
-    return this.#statement.attempt === 1 && this.#statement.checkpoint !== undefined;
+  get mayLockAtStartTs(): boolean {
+    // DDL writes index entries without changing their rows. A retried prewrite fails on those above for_update_ts.
+    const isSchemaUnchanged = this.#settings.schema().since <= (this.#transaction?.startTs ?? NO_TS);
+    return isSchemaUnchanged && this.#statement.attempt === 1 && this.#statement.checkpoint !== undefined;
   }
 
   forUpdateTs(): ValueOrPromise<Ts> {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';
 
@@ -33,3 +34,21 @@ for (const level of ['REPEATABLE READ', 'READ COMMITTED'])
     await query('COMMIT');
     assert.equal(await query('SELECT id, v FROM d.t FORCE INDEX (v) WHERE v >= 0 ORDER BY v'), '1,1 4,4 5,5 2,11');
   });
+
+test('a transaction that began before ADD INDEX commits an update although its prewrite is retried', async () => {
+  const stores = await Stores.open({ seed: 1, stores: 1 });
+  const client = stores.client();
+  const { session, other } = await openGateway(stores, client, SETUP);
+  const query = async (sql: string, on = session) => (await stores.world.settle(run(on, sql))).resultRows.join(' ');
+  await query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
+  await query('ALTER TABLE d.t ADD INDEX added (v, id)', other);
+  await query('UPDATE d.t SET v = 1 WHERE id = 2');
+  let prewrites = 0;
+  client.wire.beforeCall = (method, storeId) => {
+    if (method === 'prewrite' && ++prewrites === 1)
+      throw new StoreUnreachableError(storeId, 'the connection was refused', false);
+  };
+  await query('COMMIT');
+  assert.equal(prewrites, 2);
+  assert.equal(await query('SELECT id, v FROM d.t FORCE INDEX (added) WHERE v >= 0 ORDER BY v, id'), '1,0 3,0 4,0 2,1');
+});

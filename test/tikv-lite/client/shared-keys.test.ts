@@ -31,3 +31,19 @@ test('a transaction that starts before an index backfill and commits after it ov
   assert.equal(await stores.read(filler.storage, 'row'), 'new');
   assert.equal(await stores.read(filler.storage, 'entry of old'), undefined);
 });
+
+test('a prewrite that is retried after a region split does not conflict with a backfilled index entry', async () => {
+  const stores = await Stores.open({ seed: 1, stores: 3 });
+  const { world } = stores;
+  const [writer, filler] = [stores.client(), stores.client()];
+  const txn = await stores.begin(writer.storage);
+  await world.settle(Promise.resolve(txn.lockKeys([keyOf('row')], { forUpdateTs: txn.startTs, waitTimeoutMs: 0 })));
+  txn.put(keyOf('row'), bytes('new'));
+  txn.delete(keyOf('entry of old'));
+  txn.allowConcurrentWriters?.();
+  await stores.write(filler.storage, { 'entry of old': 'row' });
+  await stores.split('m');
+  await world.settle(Promise.resolve(txn.commit()));
+  assert.equal(await stores.read(filler.storage, 'row'), 'new');
+  assert.equal(await stores.read(filler.storage, 'entry of old'), undefined);
+});

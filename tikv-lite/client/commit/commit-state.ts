@@ -119,7 +119,11 @@ export class CommitState {
   }
 
   noteFailure(error: unknown, decides: boolean): void {
-    if (this.context.router.isRemote || requestMayHaveExecuted(error)) this.#isRetry = true;
+    // A store fails a marked retry on any newer write, which is expected on shared keys. Over the network these always
+    // use two phases, so their transaction cannot have committed while it still prewrites.
+    this.#isRetry ||= this.context.router.isRemote
+      ? this.committing.sharesKeys !== true
+      : requestMayHaveExecuted(error);
     if (decides && requestMayHaveExecuted(error)) this.isOpen = true;
   }
 
