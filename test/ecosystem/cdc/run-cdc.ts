@@ -170,7 +170,8 @@ class Run {
     if (found.length > 0) return found;
     const { connection, prefix } = consumer.copy;
     await connection.query(`UPDATE ${prefix}.accounts SET owner = CONCAT(owner, '?') WHERE id = 7`);
-    const altered = await compare();
+    // Whether the view also shows the row depends on the balance that the traffic has left.
+    const altered = (await compare()).filter((text) => !text.startsWith(`${FOLLOWED}.rich `));
     return altered.length === 1 ? [] : [`one altered row gave ${altered.length} differences`];
   }
 
