@@ -4,7 +4,7 @@
  * leadership ends.
  */
 
-import { isPromise, type Key, type KeyRange, MAX_TS, type Ts } from '../../base/index.ts';
+import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, yieldNow } from '../../base/index.ts';
 import { rangeAfterPage, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
@@ -168,7 +168,7 @@ export class RegionLifecycle {
     if (this.#isClosed || this.#areLocksLoaded) return;
     const load = ++this.#lockLoadSequence;
     this.#context.locks.clearPersisted();
-    this.#loadLocks().then(
+    this.#loadLocks(load).then(
       () => {
         if (load !== this.#lockLoadSequence) return;
         this.#context.locks.retainRange(this.#context.kv.regionRange);
@@ -186,14 +186,17 @@ export class RegionLifecycle {
     );
   }
 
-  async #loadLocks(): Promise<void> {
+  async #loadLocks(load: number): Promise<void> {
     // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
     await this.#context.kv.confirmLeadership?.();
     await this.#context.rangeLocks.lifetime.load();
     for (let range: KeyRange | undefined = familyRange(LOCK_FAMILY, this.#context.range); range !== undefined; ) {
       const page = await this.#context.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
+      if (load !== this.#lockLoadSequence) return;
       for (const { key, value } of page) this.#context.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
       range = rangeAfterPage(range, page, LOCK_LOAD_PAGE_SIZE);
+      // Millions of locks take seconds to load, and a leader that sends no heartbeats for that long is replaced.
+      if (range !== undefined) await yieldNow(this.#context.timers);
     }
   }
 
