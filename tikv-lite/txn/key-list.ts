@@ -4,11 +4,12 @@
  */
 
 import type { Key } from '../../base/index.ts';
+import { newKeyTree } from '../kv/key-tree.ts';
 
 const CHUNK_KEYS = 256;
 
 interface Chunk {
-  readonly keys: Key[];
+  keys: Key[];
   least: Key;
   greatest: Key;
 }
@@ -17,6 +18,7 @@ export class KeyList {
   readonly #chunks: Chunk[] = [];
   #length = 0;
 
+  /** The number of keys that were added, including those that `page` has dropped. */
   get length(): number {
     return this.#length;
   }
@@ -40,6 +42,29 @@ export class KeyList {
       for (const key of keys) if (key >= start && key < below && counts?.(key) !== false) below = key;
     }
     return below === end ? undefined : below;
+  }
+
+  /**
+   * Returns the `limit` least keys from `start` to below `end` that are still held, in order. It drops the released keys
+   * that it meets, so that the next call need not look them up again.
+   */
+  page(start: Key, end: Key, limit: number, isHeld: (key: Key) => boolean): Key[] {
+    const found = newKeyTree<true>();
+    let below = end;
+    for (const chunk of this.#chunks.toSorted((a, b) => (a.least < b.least ? -1 : 1))) {
+      if (chunk.least >= below || chunk.greatest < start) continue;
+      chunk.keys = chunk.keys.filter((key) => {
+        if (key >= below || key < start) return true;
+        if (!isHeld(key)) return false;
+        found.set(key, true);
+        if (found.size > limit) {
+          below = found.maxKey()!;
+          found.delete(below);
+        }
+        return true;
+      });
+    }
+    return found.keysArray();
   }
 
   keys(): Key[] {

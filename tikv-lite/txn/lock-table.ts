@@ -172,26 +172,17 @@ export class LockTable implements LockView {
     return first;
   }
 
-  /**
-   * Returns the locks of transactions that started at or before `maxTs`, in key order; `startTs` selects one
-   * transaction. Pessimistic locks are unordered, so each page examines all of them unless `areWritten` excludes them.
-   */
-  scan(
-    range: KeyRange,
-    limit: number,
-    maxTs: Ts,
-    { startTs, areWritten }: { readonly startTs?: Ts | undefined; readonly areWritten?: boolean | undefined } = {},
-  ): LockInfo[] {
+  /** Returns the locks of the transactions that `wants` accepts, in key order. `areWritten` omits pessimistic locks. */
+  scan(range: KeyRange, limit: number, wants: (startTs: Ts) => boolean, areWritten = false): LockInfo[] {
     const found: LockInfo[] = [];
-    const wants = (lock: Lock): boolean => lock.startTs <= maxTs && (startTs === undefined || lock.startTs === startTs);
     this.#writtenLocksByKey.forRange(range.start, endOf(range), false, (key, lock) => {
-      if (wants(lock)) found.push(lockInfo(key, lock));
+      if (wants(lock.startTs)) found.push(lockInfo(key, lock));
       return found.length >= limit ? { break: true } : undefined;
     });
-    for (const [key, lock] of this.#onePhase.entries(range, limit)) if (wants(lock)) found.push(lockInfo(key, lock));
-    for (const [key, lock] of areWritten === true ? [] : this.#pessimistic.entries()) {
-      if (rangeContains(range, key) && wants(lock)) found.push(lockInfo(key, lock));
-    }
+    for (const [key, lock] of this.#onePhase.entries(range, limit))
+      if (wants(lock.startTs)) found.push(lockInfo(key, lock));
+    for (const key of areWritten ? [] : this.#pessimistic.pages(range.start, endOf(range), limit, wants))
+      found.push(lockInfo(key, this.#pessimistic.get(key)!));
     found.sort((a, b) => (a.key < b.key ? -1 : 1));
     return found.slice(0, limit);
   }
@@ -209,7 +200,8 @@ export class LockTable implements LockView {
   /** Drops all locks outside `range` and returns the pessimistic ones among them. */
   retainRange(range: KeyRange): readonly (readonly [Key, Lock])[] {
     const isOutside = (key: Key): boolean => key < range.start || key >= endOf(range);
-    const outside = [...this.#pessimistic.entries()].filter(([key]) => isOutside(key));
+    const outside: (readonly [Key, Lock])[] = [];
+    for (const entry of this.#pessimistic.entries()) if (isOutside(entry[0])) outside.push(entry);
     for (const [key] of outside) this.#pessimistic.delete(key);
     for (const key of [...this.#writtenLocksByKey.keys()].filter(isOutside)) this.#writtenLocksByKey.delete(key);
     this.#onePhase.retain(range);

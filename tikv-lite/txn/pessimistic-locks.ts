@@ -67,6 +67,12 @@ export class PessimisticLocks {
     return first;
   }
 
+  /** Yields the `limit` least keys from `start` to below `end` of each transaction that `wants` accepts. */
+  *pages(start: Key, end: Key, limit: number, wants: (startTs: Ts) => boolean): Iterable<Key> {
+    for (const [startTs, { keys }] of this.#holders)
+      if (wants(startTs)) yield* keys.page(start, end, limit, (key) => this.#isHeld(key, startTs));
+  }
+
   #isHeld(key: Key, startTs: Ts): boolean {
     return this.#byKey.get(key)?.startTs === startTs;
   }

@@ -195,9 +195,9 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
     this.#context.maxTs.advance(maxTs);
     checkRange(this.#context.kv, range);
     this.lifecycle.read();
-    const found = this.#context.locks.scan(range, limit, maxTs, { startTs, areWritten });
-    if (this.#context.locks.stored.size === 0) return found;
     const wants = (began: Ts): boolean => began <= maxTs && (startTs ?? began) === began;
+    const found = this.#context.locks.scan(range, limit, wants, areWritten);
+    if (this.#context.locks.stored.size === 0) return found;
     const scanned = this.#context.locks.stored.scan(() => this.lifecycle.read(), range, limit, wants);
     return scanned.then((stored) => {
       const all = [...found, ...stored.map(({ key, lock }) => lockInfo(key, lock))];

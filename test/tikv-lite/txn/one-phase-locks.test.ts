@@ -49,7 +49,8 @@ test('one in-memory lock over many keys blocks the same reads as one lock per ke
           together.firstBlocking(range, at, undefined, reverse),
           apart.firstBlocking(range, at, undefined, reverse),
         );
-        assert.deepEqual(together.scan(range, 9, at), apart.scan(range, 9, at));
+        const wants = (startTs: Ts) => startTs <= at;
+        assert.deepEqual(together.scan(range, 9, wants), apart.scan(range, 9, wants));
         assert.equal(together.prewriteOrOnePhaseLock(range.start), apart.prewriteOrOnePhaseLock(range.start));
       }
     };
