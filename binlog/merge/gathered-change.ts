@@ -73,7 +73,7 @@ const IS_WRITE_ORDER_RECORD = 8;
 /** commit_ts(8) start_ts(8) order(8) flags(1) key length(4) value length(4) key value old value */
 function encodeBufferedChange(change: BufferedChange): Buffer {
   const { key, value, oldValue } = change;
-  const bytes = Buffer.allocUnsafeSlow(HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
   bytes.writeBigUInt64BE(change.commitTs, 0);
   bytes.writeBigUInt64BE(change.startTs, 8);
   bytes.writeDoubleBE(change.order, 16);
