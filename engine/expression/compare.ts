@@ -9,6 +9,8 @@ import type { Json } from '../types/json.ts';
 import { compareBytes } from './compare-bytes.ts';
 import { compareJson, compareJsonForSorting } from './json/compare-json.ts';
 
+export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
+
 /** Returns a negative number, zero or a positive number. Both values must be non-null and of the comparator's type. */
 export type Comparator = (left: Datum, right: Datum) => number;
 

@@ -3,6 +3,7 @@
 import type { Datum } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
+import { COMPARISONS } from './compare.ts';
 import type { CallExpression, Expression } from './expression.ts';
 
 const INFIX_OPERATORS = new Set([
@@ -12,13 +13,7 @@ const INFIX_OPERATORS = new Set([
   '/',
   '%',
   'div',
-  '=',
-  '<=>',
-  '<>',
-  '<',
-  '<=',
-  '>',
-  '>=',
+  ...COMPARISONS,
   'and',
   'or',
   'xor',

@@ -11,6 +11,7 @@ import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.t
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { parseDoublePrefix } from '../../types/number-parse.ts';
+import { COMPARISONS } from '../compare.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
@@ -75,13 +76,7 @@ function geoJsonOf(value: NonNullDatum): JsonNode {
 }
 
 const BOOLEAN_CALLS = new Set([
-  '=',
-  '<=>',
-  '<>',
-  '<',
-  '<=',
-  '>',
-  '>=',
+  ...COMPARISONS,
   'and',
   'or',
   'xor',

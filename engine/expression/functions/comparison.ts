@@ -35,7 +35,7 @@ import {
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
 import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { comparatorOf } from '../compare.ts';
+import { COMPARISONS, comparatorOf } from '../compare.ts';
 import { type CompiledNode, nodeFromRowFunction, vectorizeBinary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { type CallExpression, type ConstantExpression, callOf, type Expression, isAnyNullable } from '../expression.ts';
@@ -53,7 +53,6 @@ import { commonNumericClass, isTemporalAddOrSub, numericClassOf } from './arithm
 import { compileIn } from './in-list.ts';
 import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 
-export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
 export type ComparisonOperator = (typeof COMPARISONS)[number];
 
 const USER_VARIABLE_COERCIBILITY = 2;
@@ -273,7 +272,8 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
   const [first, ...rest] = args as [Expression, ...Expression[]];
   if (operation === 'between' && isYearColumn(first) && rest.every(isConvertibleToYear)) return 'year';
   const classes = args.map((arg) => arg.type.class);
-  if (operation === ' IN ' && rest.length > 1 && classes.includes('json')) return 'json';
+  const isList = operation === ' IN ' && rest.length > 1;
+  if (isList && classes.includes('json')) return 'json';
   if (classes.includes('datetime') && classes.every((one) => one === 'null' || isTemporal(one) || isTextual(one))) {
     return 'datetime';
   }
@@ -286,10 +286,16 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
   }
   let result: ComparisonType | undefined;
   for (const other of rest) {
-    const meeting = comparisonTypeOf(first, other);
+    const meeting = isList ? itemComparisonType(first, other) : comparisonTypeOf(first, other);
     result = result === undefined || result === meeting ? meeting : widerComparisonType(result, meeting);
   }
   return result ?? comparisonTypeOf(first, first);
+}
+
+/** Returns the type in which IN compares its value with one item of the list. */
+function itemComparisonType(value: Expression, item: Expression): ComparisonType {
+  const hasTemporal = isTemporal(value.type.class) || isTemporal(item.type.class);
+  return hasTemporal ? commonComparisonType([value, item], ' IN ') : comparisonTypeOf(value, item);
 }
 
 function widerComparisonType(left: ComparisonType, right: ComparisonType): ComparisonType {
@@ -393,12 +399,8 @@ const between: FunctionDefinition = {
  * long lists.
  */
 function hasOneComparisonType(value: Expression, items: readonly Expression[]): boolean {
-  const meetingWith = (item: Expression): ComparisonType =>
-    isTemporal(value.type.class) || isTemporal(item.type.class)
-      ? commonComparisonType([value, item], ' IN ')
-      : comparisonTypeOf(value, item);
-  const first = meetingWith(items[0]!);
-  return items.every((item) => item.type.class === 'null' || meetingWith(item) === first);
+  const first = itemComparisonType(value, items[0]!);
+  return items.every((item) => item.type.class === 'null' || itemComparisonType(value, item) === first);
 }
 
 /** `first IN (others …)`. */
