@@ -4,35 +4,29 @@
  * region's part of a large transaction that is committing.
  */
 
-import { type Key, NO_TS, type Ts } from '../../base/index.ts';
+import type { Key, Ts } from '../../base/index.ts';
 import type { CommittedChange } from './change-feed.ts';
 
 export class DeliveredVersions {
   #keys: Key[] = [];
   #timestamps: Ts[] = [];
-  #newestTs = NO_TS;
-
-  get size(): number {
-    return this.#keys.length;
-  }
+  /** The `deduplicationKey`s of the first `#indexedCount` versions. It is needed only while duplicates may arrive. */
+  index: Set<string> | undefined;
+  #indexedCount = 0;
 
   add({ key, commitTs }: Pick<CommittedChange, 'key' | 'commitTs'>): void {
     this.#keys.push(key);
     this.#timestamps.push(commitTs);
-    if (commitTs > this.#newestTs) this.#newestTs = commitTs;
   }
 
   /** Drops the versions at or below `resolvedTs`, which are never sent again. */
   pruneUpTo(resolvedTs: Ts): void {
-    if (this.#keys.length === 0) return;
-    if (this.#newestTs <= resolvedTs) {
-      this.#keys = [];
-      this.#timestamps = [];
-      return;
-    }
-    const staying = this.#timestamps.map((ts) => ts > resolvedTs);
-    this.#keys = this.#keys.filter((_, i) => staying[i]);
-    this.#timestamps = this.#timestamps.filter((_, i) => staying[i]);
+    if (this.#timestamps.every((ts) => ts > resolvedTs)) return;
+    this.#keys = this.#keys.filter((_, i) => this.#timestamps[i]! > resolvedTs);
+    this.#timestamps = this.#timestamps.filter((ts) => ts > resolvedTs);
+    if (this.index === undefined) return;
+    this.index = undefined;
+    this.extendIndex();
   }
 
   copyInto(other: DeliveredVersions, isWanted: (key: Key) => boolean = () => true): void {
@@ -40,9 +34,15 @@ export class DeliveredVersions {
       if (isWanted(key)) other.add({ key, commitTs: this.#timestamps[i] as Ts });
   }
 
-  /** Returns the set of their `deduplicationKey`s. */
-  deduplicationKeys(): Set<string> {
-    return new Set(this.#keys.map((key, i) => deduplicationKey({ key, commitTs: this.#timestamps[i] as Ts })));
+  /** Adds up to `limit` further versions to the index, and returns whether it is complete. */
+  extendIndex(limit = Infinity): boolean {
+    if (this.index === undefined) this.#indexedCount = 0;
+    this.index ??= new Set();
+    const end = Math.min(this.#keys.length, this.#indexedCount + limit);
+    for (let i = this.#indexedCount; i < end; i++)
+      this.index.add(deduplicationKey({ key: this.#keys[i]!, commitTs: this.#timestamps[i]! }));
+    this.#indexedCount = end;
+    return end === this.#keys.length;
   }
 }
 

@@ -42,3 +42,5 @@ export const MAX_PREWRITE_MEMORY_BYTES = 32 << 20;
  * second.
  */
 export const STALL_CHECK_MS = 2000;
+/** Before a subscriber registers a range again, it indexes this many delivered versions between two yields. */
+export const INDEXED_VERSIONS_PER_TURN = 4096;

@@ -34,9 +34,7 @@ export class SubscribedRange {
   failures = 0;
   /** Why the last of them failed. */
   lastFailure: string | undefined;
-  /** During an initial scan, the versions that earlier registrations have already delivered. */
-  #alreadyDeliveredVersions: Set<string> | undefined;
-  /** The store may send a version twice in one registration, so `#alreadyDeliveredVersions` always holds all delivered versions. */
+  /** The store may send a version twice in one registration, so every delivered version is indexed at once. */
   #mayReceiveDuplicates = false;
 
   constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
@@ -61,30 +59,29 @@ export class SubscribedRange {
   onRegistered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
     this.#mayReceiveDuplicates = mayRepeat;
-    this.#alreadyDeliveredVersions =
-      mayRepeat || this.delivered.size > 0 ? this.delivered.deduplicationKeys() : undefined;
+    this.delivered.extendIndex();
   }
 
   /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
   initialized(): void {
-    if (!this.#mayReceiveDuplicates) this.#alreadyDeliveredVersions = undefined;
+    if (!this.#mayReceiveDuplicates) this.delivered.index = undefined;
     this.failures = 0;
     this.lastFailure = undefined;
   }
 
   /** Returns false for a change that was already delivered. */
   takes(change: CommittedChange): boolean {
-    if (change.commitTs <= this.resolvedTs || this.#alreadyDeliveredVersions?.has(deduplicationKey(change)) === true)
+    if (change.commitTs <= this.resolvedTs || this.delivered.index?.has(deduplicationKey(change)) === true)
       return false;
     this.delivered.add(change);
-    if (this.#mayReceiveDuplicates) this.#alreadyDeliveredVersions?.add(deduplicationKey(change));
+    if (this.#mayReceiveDuplicates) this.delivered.extendIndex();
     return true;
   }
 
   /** Returns a test for the changes of this range that have not been delivered so far. It outlasts the next `resolve`. */
   undeliveredFilter(): (change: CommittedChange) => boolean {
     const { range, resolvedTs } = this;
-    const known = this.#alreadyDeliveredVersions;
+    const known = this.delivered.index;
     return (change) =>
       change.commitTs > resolvedTs && rangeContains(range, change.key) && known?.has(deduplicationKey(change)) !== true;
   }
@@ -93,8 +90,6 @@ export class SubscribedRange {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
     this.delivered.pruneUpTo(ts);
-    if (this.#mayReceiveDuplicates && this.delivered.size !== this.#alreadyDeliveredVersions?.size)
-      this.#alreadyDeliveredVersions = this.delivered.deduplicationKeys();
   }
 }
 

@@ -35,6 +35,7 @@ import { findResolvedTsStall } from './hold-up.ts';
 import {
   BATCH_DELAY_MS,
   FAILURES_BEFORE_WARNING,
+  INDEXED_VERSIONS_PER_TURN,
   MAX_RETRY_MS,
   RESOLVE_LOCKS_MS,
   STALL_CHECK_MS,
@@ -237,7 +238,7 @@ export class Subscription implements FeedSubscription {
     for (const region of regions) {
       this.#retryLeaderlessRange(parts, { start, end: region.range.start });
       const own = parts.flatMap((part) => part.intersect(region.range) ?? []);
-      if (own.length > 0) this.#register(region, own);
+      if (own.length > 0) this.#indexAndRegister(region, own);
       start = region.range.end as typeof start;
       if (start === undefined) return;
     }
@@ -273,6 +274,18 @@ export class Subscription implements FeedSubscription {
       { regionId, failures, reason },
       'failed to subscribe to the changes of a region; will retry',
     );
+  }
+
+  /** Indexes the delivered versions in slices, because a large transaction leaves millions of them. */
+  #indexAndRegister(region: RegionWithLeaderStore, parts: readonly SubscribedRange[]): void {
+    if (this.#closeReason !== undefined) return;
+    if (parts.every(({ delivered }) => delivered.extendIndex(INDEXED_VERSIONS_PER_TURN))) {
+      for (const part of parts) this.#unregisteredRanges.delete(part);
+      this.#register(region, parts);
+    } else {
+      for (const part of parts) this.#unregisteredRanges.add(part);
+      this.#timers.nextTurn(() => this.#indexAndRegister(region, parts));
+    }
   }
 
   #register({ region, range: regionRange, storeId }: RegionWithLeaderStore, parts: readonly SubscribedRange[]): void {
