@@ -13,7 +13,7 @@ import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
-import { logCreatedTable } from './compatibility/logged-table.ts';
+import { logCreatedTable, logTableLike } from './compatibility/logged-table.ts';
 import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
@@ -190,6 +190,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
       checks: like.checks.map((check) => ({ ...check, name: names.next() })),
     };
     checkDanglingReferences(schema, database, table);
+    logTableLike(context, table);
     putNewTable(schema, database, withInheritedTtl(context, table));
   });
 }

@@ -35,7 +35,7 @@ export interface BinlogRewrite {
   readonly hasRows?: boolean | undefined;
   /** The result depends on the session's time zone and on the statement's exact time. */
   readonly usesClock?: boolean | undefined;
-  /** MySQL copies TIMESTAMP values for the statements. In UTC, which has no repeated hour, it keeps them all. */
+  /** MySQL copies TIMESTAMP values or defaults. In UTC, which has no repeated hour, it keeps them all. */
   readonly prefersUtc?: boolean | undefined;
   /** The rows were copied as a MySQL source copied them, and whatever applies this binlog must do the same. */
   readonly copiesAsMysql?: boolean | undefined;

@@ -41,6 +41,26 @@ function useFormat(eventFormat: number): Promise<void> {
   });
 }
 
+test('statements that make MySQL copy a TIMESTAMP default are logged with the time zone UTC', async () => {
+  await server.log([
+    `CREATE TABLE dated (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2024-11-03 03:45:00+00:00')
+       PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (10))`,
+  ]);
+  for (const sql of [
+    'ALTER TABLE dated ADD n INT',
+    'CREATE INDEX n ON dated (n)',
+    'ALTER TABLE dated ADD PARTITION (PARTITION b VALUES LESS THAN (20))',
+    'CREATE TABLE dated_too LIKE dated',
+  ]) {
+    const events = await server.log([], async () => void (await server.sql.query(sql)));
+    const queries = events.filter(({ type }) => type === EVENT.query).map(({ body, flags }) => readQuery(body, flags));
+    assert.deepEqual(
+      queries.map(({ text, timeZone }) => [text, timeZone]),
+      [[sql, '+00:00']],
+    );
+  }
+});
+
 test('a change that may alter the values of a foreign key column is logged with foreign key checks off', async () => {
   await server.log(['CREATE TABLE tree (id INT UNIQUE, up INT, n INT, FOREIGN KEY (up) REFERENCES tree (id))']);
   for (const [action, skipsChecks] of [

@@ -34,7 +34,7 @@ import {
 } from './logged-global-indexes.ts';
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
-import { hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
+import { hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
 import {
   dependsOnClock,
   hasUnsafeDefault,
@@ -136,6 +136,15 @@ function inlinePartitionBounds(context: DdlContext, editor: DdlTextEditor, node:
 
 const ZERO_DATE_MODES = /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/;
 
+/** Whenever MySQL copies a definition, it converts these defaults to the statement's time zone and back. */
+function hasZonedDefaults({ columns }: TableInfo): boolean {
+  return columns.some(hasZonedDefault);
+}
+
+export function logTableLike({ job }: DdlContext, table: TableInfo): void {
+  if (hasZonedDefaults(table)) job?.setBinlogRewrite({ statements: [job.query], prefersUtc: true });
+}
+
 /** MySQL has no ALTER DATABASE … SET TIFLASH REPLICA, so it is logged table by table. */
 export function logColumnarReplicas(
   { job }: DdlContext,
@@ -146,7 +155,7 @@ export function logColumnarReplicas(
   const statements = tables.flatMap((table) =>
     extensionStatements({ database, name: table.name }, table, tiflashReplicaClause(count)),
   );
-  job?.setBinlogRewrite({ statements, sqlMode: '' });
+  job?.setBinlogRewrite({ statements, sqlMode: '', prefersUtc: tables.some(hasZonedDefaults) });
 }
 
 export function logDatabaseChange(context: DdlContext): void {
@@ -204,7 +213,7 @@ function canLogAsStartTransaction(table: TableInfo): boolean {
     table.foreignKeys.length === 0 &&
     table.shardRowIdBits === undefined &&
     table.preSplitRegions === undefined &&
-    !table.columns.some(hasZonedDefault) &&
+    !hasZonedDefaults(table) &&
     !table.columns.some(({ type }) => type.vector?.format === 'binary') &&
     !Object.keys(table.options).some(isShownOption)
   );
@@ -244,6 +253,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
     job.setBinlogRewrite({
       statements: extensions,
+      prefersUtc: hasZonedDefaults(before),
       sqlMode: mysqlMayRejectZeroDates(context, change, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
     });
     return;
@@ -273,8 +283,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc =
-    (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) ||
-    withMysqlDefaults(context, before, after) !== after;
+    (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) || hasZonedDefaults(before);
   const skipsForeignKeys = needsForeignKeyChecksOff(context, { database, before, after });
   const isAsWritten =
     following.length === 0 &&
@@ -362,5 +371,6 @@ export function logPartitionChange(context: DdlContext, table: TableInfo, exchan
     statements.unshift(`${alter(other)} ${keys.demote}`);
     statements.push(`${alter(other)} ${keys.restore}`);
   }
-  if (editor.isEdited || statements.length > 1) job.setBinlogRewrite({ statements });
+  const prefersUtc = hasZonedDefaults(table);
+  if (editor.isEdited || statements.length > 1 || prefersUtc) job.setBinlogRewrite({ statements, prefersUtc });
 }

@@ -105,7 +105,7 @@ export function mustCopyLikeMysql(context: DdlContext, { algorithm }: ddl.AlterT
 
 /**
  * Every ALTER TABLE of MySQL passes the defaults through the session's time zone, which moves one in a repeated hour to
- * its first occurrence. Returns the table with the defaults that MySQL would keep, or the same object if none moves.
+ * its first occurrence. Returns the table with the defaults that MySQL would keep.
  */
 export function withMysqlDefaults({ statement }: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
   const { timeZone } = statement.evaluation;
@@ -118,5 +118,5 @@ export function withMysqlDefaults({ statement }: DdlContext, before: TableInfo, 
     const value = local.firstOccurrence();
     return { ...column, default: { ...given, value, utc: timestampToUtc(value, timeZone) } };
   });
-  return columns.every((column, i) => column === after.columns[i]) ? after : { ...after, columns };
+  return { ...after, columns };
 }
