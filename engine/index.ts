@@ -74,6 +74,7 @@ export {
   tableRanges,
   withTablePrefix,
 } from './encoding/table-ranges.ts';
+export { binaryStringOf } from './encoding/text-bytes.ts';
 export {
   instantOf,
   isInDstGap,
@@ -104,6 +105,7 @@ export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
+export { isPlaceholder } from './expression/cast/operand-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';

@@ -3,7 +3,7 @@
  * the query restores it.
  */
 
-import { type SessionFunctions, sqlErrors, type TypedValue, UTC } from '../../engine/index.ts';
+import { type SessionFunctions, type TypedValue, UTC } from '../../engine/index.ts';
 import { statementDigestText } from '../session/monitoring/statement-digest.ts';
 import { PlanSettingsPool } from '../session/plan-cache/plan-settings.ts';
 import { SessionState } from '../session/state/session-state.ts';
@@ -134,13 +134,7 @@ export class SnapshotSessionFunctions implements SessionFunctions {
   }
 
   systemVariable(scope: 'session' | 'global' | undefined, name: string): TypedValue {
-    const definition = requireVariable(name);
-    if (scope === 'global' && !definition.hasGlobal) {
-      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'SESSION');
-    }
-    if (scope === 'session' && !definition.hasSession) {
-      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
-    }
+    const definition = requireVariable(name, scope);
     const value = scope === 'global' ? this.#globals.get(definition) : this.#state.variables.get(definition);
     return typedVariable(definition, value);
   }

@@ -4,7 +4,7 @@
  */
 
 import sortedBtree from 'sorted-btree';
-import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
+import { compareStrings, type Key, type KeyRange, nextKey } from '../../base/index.ts';
 
 const { default: BTree } = sortedBtree;
 
@@ -19,12 +19,8 @@ export interface BoundedRange {
 /** Greater than every binary string: an exclusive upper bound for ranges without an end. */
 export const ABOVE_ALL_KEYS = '\u0100' as Key;
 
-function compareKeys(a: Key, b: Key): number {
-  return a < b ? -1 : a === b ? 0 : 1;
-}
-
 export function newKeyTree<V>(): KeyTree<V> {
-  return new BTree<Key, V>(undefined, compareKeys);
+  return new BTree<Key, V>(undefined, compareStrings);
 }
 
 export function endOf(range: KeyRange): Key {

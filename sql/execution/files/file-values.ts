@@ -4,6 +4,7 @@
  */
 
 import {
+  binaryStringOf,
   type Charset,
   type Datum,
   type FieldType,
@@ -23,10 +24,6 @@ export type Warn = (error: SqlError) => void;
 /** `row` is the row number, for warnings. */
 export type ValueFormatter = (value: NonNullable<Datum>, row: number) => string;
 
-function binaryString(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
-}
-
 /** Formats values as in the text protocol. */
 function displayFormatter(type: FieldType): (value: NonNullable<Datum>) => string {
   if (type.class === 'real') return (value) => realText(value as number, type);
@@ -45,23 +42,23 @@ export function valueFormatter({ type, name }: ResultColumn, target: Charset | u
   if ((type.class === 'bytes' && type.vector === undefined) || isBitString(type)) {
     const bytes = (value: NonNullable<Datum>): Uint8Array =>
       value instanceof Uint8Array ? value : Buffer.from(text(value), 'latin1');
-    if (target === undefined) return (value) => binaryString(bytes(value));
+    if (target === undefined) return (value) => binaryStringOf(bytes(value));
     return (value, row) => {
       const all = bytes(value);
       const valid = validPrefixBytes(target, all);
       if (valid < all.length) report(all.subarray(valid), row);
-      return binaryString(all.subarray(0, valid));
+      return binaryStringOf(all.subarray(0, valid));
     };
   }
   if (!isCharacterString(type) && type.class !== 'json') {
-    return target === undefined ? text : (value) => binaryString(target.encode(text(value)));
+    return target === undefined ? text : (value) => binaryStringOf(target.encode(text(value)));
   }
   const own = type.class === 'json' ? (findCharset('utf8mb4') as Charset) : type.charset;
-  if (target === undefined) return (value) => binaryString(own.encode(text(value)));
+  if (target === undefined) return (value) => binaryStringOf(own.encode(text(value)));
   return (value, row) => {
     const whole = text(value);
     if (!target.canEncode(whole)) report(own.encode(firstUnencodable(whole, target)), row);
-    return binaryString(target.encode(whole));
+    return binaryStringOf(target.encode(whole));
   };
 }
 

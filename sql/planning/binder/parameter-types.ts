@@ -10,6 +10,7 @@ import {
   type FieldType,
   fieldTypes,
   isNumeric,
+  isPlaceholder,
   resolveCast,
 } from '../../../engine/index.ts';
 import type { BindContext } from './bind-context.ts';
@@ -47,10 +48,6 @@ function widestTypeOf(type: FieldType): FieldType | undefined {
     default:
       return undefined;
   }
-}
-
-function isPlaceholder(expression: Expression): boolean {
-  return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
 function inferPlaceholderType(context: BindContext, expression: Expression, type: FieldType | undefined): void {

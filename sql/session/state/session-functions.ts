@@ -3,14 +3,7 @@
  * and system variables.
  */
 
-import {
-  type FileContents,
-  type GtidSet,
-  type SessionFunctions,
-  type SourcePositionWait,
-  sqlErrors,
-  type TypedValue,
-} from '../../../engine/index.ts';
+import type { FileContents, GtidSet, SessionFunctions, SourcePositionWait, TypedValue } from '../../../engine/index.ts';
 import { loadFile } from '../../execution/files/server-files.ts';
 import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { INTERNAL_ACCOUNT } from '../../schema/privilege/account-access.ts';
@@ -105,15 +98,8 @@ export class SessionFunctionsView implements SessionFunctions {
     this.#session.state.userVariables.set(name, value);
   }
 
-  /** Throws 1193 (unknown) and 1238 (asked for in a scope it does not have). */
   systemVariable(scope: 'session' | 'global' | undefined, name: string): TypedValue {
-    const definition = requireVariable(name);
-    if (scope === 'global' && !definition.hasGlobal) {
-      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'SESSION');
-    }
-    if (scope === 'session' && !definition.hasSession) {
-      throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
-    }
+    const definition = requireVariable(name, scope);
     this.#requireBinlogCaughtUp(definition.name);
     const value =
       scope === 'global' ? this.#session.server.globals.get(definition) : this.#session.state.variables.get(definition);

@@ -67,10 +67,16 @@ export function findVariable(name: string): VariableDefinition | undefined {
   return byName.get(name) ?? byName.get(ALIASES.get(name.toLowerCase()) ?? name.toLowerCase());
 }
 
-/** Throws 1193. */
-export function requireVariable(name: string): VariableDefinition {
+/** Throws 1193 if the variable is unknown, and 1238 if it does not have the scope. */
+export function requireVariable(name: string, scope?: 'session' | 'global'): VariableDefinition {
   const definition = findVariable(name);
   if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
+  if (scope === 'global' && !definition.hasGlobal) {
+    throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'SESSION');
+  }
+  if (scope === 'session' && !definition.hasSession) {
+    throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
+  }
   return definition;
 }
 
