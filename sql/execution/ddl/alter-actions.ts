@@ -13,6 +13,7 @@ import {
   findCharset,
   type IndexInfo,
   sqlErrors,
+  valueFormatterOf,
   withVectorFormat,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
@@ -242,6 +243,11 @@ function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>):
     const { type } = column;
     if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
     const charset = findCharset(collation.charset) ?? type.charset;
+    const value = column.default.kind === 'value' ? column.default.value : null;
+    // Earlier versions have accepted and logged such a change.
+    const isReplayed = draft.context.statement.replicatedStep !== undefined;
+    if (value !== null && !isReplayed && !charset.canEncode(valueFormatterOf(type)(value)))
+      throw sqlErrors.invalidDefault(column.name);
     const own = columnCollation(draft.context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
     const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(own) : undefined;
