@@ -34,7 +34,7 @@ import {
 } from './logged-global-indexes.ts';
 import { createdVectorIndex, editVectorIndexes } from './logged-vector-indexes.ts';
 import { editVectorColumns } from './logged-vectors.ts';
-import { hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
+import { hasTimestamps, mustRecomputeLeniently, mysqlCopiesRows } from './mysql-copies.ts';
 import {
   dependsOnClock,
   hasUnsafeDefault,
@@ -109,9 +109,9 @@ function nameReferencedColumns(editor: DdlTextEditor, node: TableStatement, tabl
 }
 
 /** Returns the session's sql_mode without the modes that match, or undefined if it has none of them. */
-function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | undefined {
+function sqlModeWithout({ statement }: DdlContext, ...unwanted: readonly RegExp[]): string | undefined {
   const modes = String(statement.variable('sql_mode').value).split(',');
-  const kept = modes.filter((mode) => !unwanted.test(mode));
+  const kept = modes.filter((mode) => !unwanted.some((pattern) => pattern.test(mode)));
   return kept.length < modes.length ? kept.join(',') : undefined;
 }
 
@@ -135,6 +135,7 @@ function inlinePartitionBounds(context: DdlContext, editor: DdlTextEditor, node:
 }
 
 const ZERO_DATE_MODES = /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/;
+const STRICT_MODES = /^(STRICT_\w+|TRADITIONAL)$/;
 
 /** Whenever MySQL copies a definition, it converts these defaults to the statement's time zone and back. */
 function hasZonedDefaults({ columns }: TableInfo): boolean {
@@ -278,9 +279,11 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const text = createdVectorIndex(node, name, after) ?? rewrittenAlterSql(editor, job.query, change);
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${name}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
-  const mayRefuseZeros =
-    context.statement.evaluation.sqlMode.strict && mysqlMayRejectZeroDates(context, change, mayHaveZeros);
-  const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
+  const unwantedModes = [
+    ...(mysqlMayRejectZeroDates(context, change, mayHaveZeros) ? [ZERO_DATE_MODES] : []),
+    ...(rows !== 'none' && mustRecomputeLeniently(change) ? [STRICT_MODES] : []),
+  ];
+  const sqlMode = context.statement.evaluation.sqlMode.strict ? sqlModeWithout(context, ...unwantedModes) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc =
     (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) || hasZonedDefaults(before);

@@ -88,6 +88,16 @@ export function mysqlMayCopy(context: DdlContext, before: TableInfo, after: Tabl
   );
 }
 
+/**
+ * MySQL evaluates generated columns when it rebuilds a table or an index, and in strict mode it stops at a row that was
+ * written with a warning. A column that becomes NOT NULL needs strict mode, because MySQL copies the table otherwise.
+ */
+export function mustRecomputeLeniently({ before, after }: TableChange): boolean {
+  const kept = keptColumns(before, after);
+  const needsStrictMode = kept.some(([old, { type }]) => old.type.nullable && !type.nullable);
+  return !needsStrictMode && kept.some(([, { generated }]) => generated !== undefined);
+}
+
 export function hasTimestamps({ columns }: TableInfo): boolean {
   return columns.some(({ type }) => type.name === 'timestamp');
 }

@@ -128,3 +128,11 @@ CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP NULL, a INT);
 INSERT IGNORE INTO computed (id, at) VALUES (1, 0);
 ALTER TABLE computed ADD UNIQUE KEY ((a + 1), id);
 ALTER TABLE computed ADD v INT AS (a + 2);
+
+-- MySQL evaluates an indexed virtual column again, which raises a warning for this row.
+SET sql_mode = DEFAULT;
+CREATE TABLE quarters (id INT PRIMARY KEY, c VARCHAR(9), g DOUBLE AS (c / 4), KEY (g));
+INSERT IGNORE INTO quarters (id, c) VALUES (1, 'x');
+ALTER TABLE quarters FORCE;
+CREATE INDEX both_columns ON quarters (g, id);
+ALTER TABLE quarters MODIFY id BIGINT;
