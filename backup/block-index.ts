@@ -6,10 +6,9 @@
  * of the blocks. An unchanged block is not written again: the index points into the earlier backup's file.
  */
 
-import { type Key, memoized } from '../base/index.ts';
+import { type Key, keyFromHex, memoized } from '../base/index.ts';
 import type { FileSummary } from './block-file.ts';
 import { encodeRecord, FORMAT, folderOf, type Manifest, readRecord } from './layout.ts';
-import { keyFromHex } from './plan.ts';
 import { type BackupTarget, ignoreBackupError } from './target.ts';
 
 export interface IndexedBlock {

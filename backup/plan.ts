@@ -1,19 +1,11 @@
 /** Plans a backup: divides the key space at region boundaries into ranges of similar size, one for each data file. */
 
-import { type Key, type KeyRange, keyFromBytes, keyToBytes, partitionPoint } from '../base/index.ts';
+import { type Key, type KeyRange, keyFromHex, keyToHex, partitionPoint } from '../base/index.ts';
 import type { RegionStatus } from '../tikv-lite/index.ts';
 import type { PlannedRange } from './layout.ts';
 
 /** The target size of a data file. Small regions share a file. */
 const TARGET_FILE_BYTES = 128 << 20;
-
-export function hexOf(key: Key | undefined): string {
-  return key === undefined ? '' : keyToBytes(key).toString('hex');
-}
-
-export function keyFromHex(hex: string): Key {
-  return keyFromBytes(Buffer.from(hex, 'hex'));
-}
 
 export function rangeOf({ start, end }: PlannedRange): KeyRange {
   return end === '' ? { start: keyFromHex(start) } : { start: keyFromHex(start), end: keyFromHex(end) };
@@ -61,7 +53,7 @@ export function planRanges(regions: readonly Pick<RegionStatus, 'keys' | 'statis
   }
   return starts.map((start, i) => ({
     file: `${String(i + 1).padStart(6, '0')}.data`,
-    start: hexOf(start),
-    end: hexOf(starts[i + 1]),
+    start: keyToHex(start),
+    end: keyToHex(starts[i + 1]),
   }));
 }

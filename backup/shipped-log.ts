@@ -4,10 +4,9 @@
  */
 
 import { crc32 } from 'node:zlib';
-import type { KvPair } from '../base/index.ts';
+import { type KvPair, keyFromHex, keyToHex } from '../base/index.ts';
 import type { SkewedPeriod } from '../sql/index.ts';
 import { checksumText, encodeRecord, FORMAT, readRecord } from './layout.ts';
-import { hexOf, keyFromHex } from './plan.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 /** The binlog is in the target up to this position, which includes every transaction committed until `reachedMs`. */
@@ -54,7 +53,7 @@ export function writeUploadProgress(
 
 /** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
 function encodeSettings({ atMs, pairs }: SettingsSnapshot): Buffer {
-  const encoded = pairs.map(({ key, value }) => [hexOf(key), Buffer.from(value).toString('base64')]);
+  const encoded = pairs.map(({ key, value }) => [keyToHex(key), Buffer.from(value).toString('base64')]);
   const text = JSON.stringify([atMs, encoded]);
   return Buffer.from(`${checksumText(crc32(text))} ${text}\n`);
 }

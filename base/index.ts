@@ -15,6 +15,7 @@ export {
   writeBinary,
   writeUtf8,
 } from './codec/bytes.ts';
+export { keyFromHex, keyToHex } from './codec/hex-key.ts';
 export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, rangesOverlap } from './codec/key.ts';
 export {
   type Decoded,

@@ -2,7 +2,7 @@
  * The administration API for placement rules: listing them, and reporting whether they are satisfied.
  */
 
-import { type Key, type KeyRange, keyFromBytes } from '../../base/index.ts';
+import { type Key, type KeyRange, keyFromHex } from '../../base/index.ts';
 import type { AdminResponse, HexKeyRange, PlacementState } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -39,7 +39,7 @@ function placementStateOf(view: ClusterView, info: RegionInfo): PlacementState {
 
 function keyOfHex(text: string): Key {
   if (!HEX.test(text)) throw new PdError('invalid-value', `${text} is not a hexadecimal key`);
-  return keyFromBytes(Buffer.from(text, 'hex'));
+  return keyFromHex(text);
 }
 
 export function rangeOfHex({ start, end }: HexKeyRange): KeyRange {

@@ -4,7 +4,7 @@
  * condition, so a row that was updated after the scan stays.
  */
 
-import { type KvPair, keyFromBytes, keyToBytes, nextKey } from '../../base/index.ts';
+import { type KvPair, keyFromHex, keyToHex, nextKey } from '../../base/index.ts';
 import {
   type ColumnInfo,
   DateTime,
@@ -108,7 +108,7 @@ export class TtlWorker {
   async scan(job: TtlJob, scanRows: number, deleteRows: number): Promise<readonly RowBatch[]> {
     const { storage } = this.#catalog;
     const { reader, range } = recordsInKeyOrder(storage.snapshot(await storage.currentTs()), this.#table.info);
-    const position = keyFromBytes(Buffer.from(job.position, 'hex'));
+    const position = keyFromHex(job.position);
     if (range.end !== undefined && position >= range.end) return [];
     const scanner = reader.scan(
       { ...range, start: position > range.start ? position : range.start },
@@ -136,7 +136,7 @@ export class TtlWorker {
         expired.push(literals.length === 0 ? String(decodeIntHandle(handle)) : tupleText(literals));
       }
       if (expired.length < deleteRows && at < page.length - 1) continue;
-      batches.push({ end: keyToBytes(nextKey(key)).toString('hex'), scannedRows, expired });
+      batches.push({ end: keyToHex(nextKey(key)), scannedRows, expired });
       [expired, scannedRows] = [[], 0];
     }
     return batches;

@@ -3,8 +3,7 @@
  * their lock waits. A transaction's id is its start timestamp.
  */
 
-import { chain, type Key, physicalMsOf, type Ts } from '../../base/index.ts';
-import { hex } from '../session/cluster/region-keys.ts';
+import { chain, type Key, keyToHex, physicalMsOf, type Ts } from '../../base/index.ts';
 import { lockText, tablesById } from '../session/monitoring/locks/lock-text.ts';
 import {
   coversKey,
@@ -37,7 +36,7 @@ function transactionReportProvider(
 }
 
 function lockId(transaction: string, { mode, start }: ReportedLock): string {
-  return `${transaction}:${hex(start.slice(-MAX_LOCK_ID_KEY_BYTES) as Key)}${mode === 'key' ? '' : `:${mode}`}`;
+  return `${transaction}:${keyToHex(start.slice(-MAX_LOCK_ID_KEY_BYTES) as Key)}${mode === 'key' ? '' : `:${mode}`}`;
 }
 
 function* transactions(reports: TransactionReports, context: VirtualContext): Generator<VirtualRow> {

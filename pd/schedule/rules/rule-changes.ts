@@ -4,7 +4,7 @@
  * reported as missing replicas.
  */
 
-import { keyToBytes } from '../../../base/index.ts';
+import { keyToHex } from '../../../base/index.ts';
 import { rejectPdRequest } from '../../protocol/messages.ts';
 import type { StoreDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView } from '../cluster-view.ts';
@@ -122,7 +122,7 @@ function checkCombinedRules({ ranges }: PlacementRuleIndex): void {
     const countOf = (role: PlacementRule['role']): number =>
       rules.reduce((sum, rule) => (rule.role === role ? sum + rule.count : sum), 0);
     const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ');
-    const where = `the rules that hold from key ${keyToBytes(start).toString('hex') || "''"} on (${names})`;
+    const where = `the rules that hold from key ${keyToHex(start) || "''"} on (${names})`;
     if (countOf('leader') > 1) rejectPdRequest(`${where} ask for ${countOf('leader')} leaders`);
     if (countOf('leader') + countOf('voter') === 0)
       rejectPdRequest(`${where} allow no replica to lead: add a voter or a leader`);

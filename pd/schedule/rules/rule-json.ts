@@ -1,6 +1,6 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
-import { type Key, keyFromBytes, keyToBytes, memoized, tryOr } from '../../../base/index.ts';
+import { type Key, keyFromHex, keyToHex, memoized, tryOr } from '../../../base/index.ts';
 import { rejectPdRequest } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
@@ -56,18 +56,14 @@ export function ruleJson(rule: PlacementRule): RuleJson {
     id,
     ...(index === 0 ? {} : { index }),
     ...(override ? { override } : {}),
-    start_key: hexOf(start),
-    end_key: end === undefined ? '' : hexOf(end),
+    start_key: keyToHex(start),
+    end_key: keyToHex(end),
     role,
     count,
     ...(labels.length === 0 ? {} : { label_constraints: labels }),
     ...(locationLabels === undefined ? {} : { location_labels: locationLabels }),
     ...(isolationLevel === undefined ? {} : { isolation_level: isolationLevel }),
   };
-}
-
-function hexOf(key: Key): string {
-  return keyToBytes(key).toString('hex');
 }
 
 /** Parses a rule group. Throws PdError 'invalid-value' with a description of the problem. */
@@ -196,6 +192,6 @@ function integerField(fields: Fields, name: string, least: number, most: number,
 
 function hexKeyField(fields: Fields, name: string, about: string): Key {
   const value = fields[name] ?? '';
-  if (typeof value === 'string' && HEX.test(value)) return keyFromBytes(Buffer.from(value, 'hex'));
+  if (typeof value === 'string' && HEX.test(value)) return keyFromHex(value);
   rejectPdRequest(`${about}: its ${name} must be a key in hexadecimal, not ${formatForError(value)}`);
 }

@@ -1,7 +1,7 @@
 /** Online ADD INDEX, and DROP INDEX that does not wait for writers. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
+import { type Key, keyFromHex, keyToHex } from '../../../base/index.ts';
 import {
   hasEntryPerRow,
   type IndexInfo,
@@ -55,9 +55,9 @@ export function addIndexChange(context: DdlContext, { database, before, after }:
         // A resumed job adds to the count that was reported with its position, so that count covers whole windows only.
         if (key === undefined) return hasPosition ? undefined : report({ rowCount, work });
         hasPosition = true;
-        return report({ rowCount, work: { ...work, position: keyToBytes(key).toString('hex') } });
+        return report({ rowCount, work: { ...work, position: keyToHex(key) } });
       };
-      const from = position === undefined ? undefined : keyFromBytes(Buffer.from(position, 'hex'));
+      const from = position === undefined ? undefined : keyFromHex(position);
       const load = { storage: context.catalog.storage, evaluation };
       const table = during('write-only');
       let hasSeveralWindows = from !== undefined;

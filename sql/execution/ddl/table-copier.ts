@@ -16,8 +16,8 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
-  keyFromBytes,
-  keyToBytes,
+  keyFromHex,
+  keyToHex,
   MIN_KEY,
   nextKey,
   type TableId,
@@ -119,7 +119,7 @@ export class TableCopier {
   /** Continues the work of an earlier copier from the last position that it reported, if any. */
   async resumeAt(position = ''): Promise<void> {
     this.#isResumed = true;
-    this.#nextKeyToCopy = keyFromBytes(Buffer.from(position, 'hex'));
+    this.#nextKeyToCopy = keyFromHex(position);
     const { codec, table } = this.#target;
     // Row ids that are kept may have shard bits, and their counter is carried over.
     if (this.#source.hasRowId || !codec.hasRowId) return;
@@ -144,7 +144,7 @@ export class TableCopier {
           await yieldOrInterrupt(this.#evaluation);
           if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
           await this.#awaitCommits();
-          await reached(keyToBytes(this.#nextKeyToCopy).toString('hex'), this.rows);
+          await reached(keyToHex(this.#nextKeyToCopy), this.rows);
         }
       }
       this.#nextKeyToCopy = undefined;

@@ -8,8 +8,8 @@ import {
   earlierTs,
   type Key,
   type KeyRange,
-  keyFromBytes,
-  keyToBytes,
+  keyFromHex,
+  keyToHex,
   physicalMsOf,
   reportIfBug,
   type Ts,
@@ -37,8 +37,8 @@ interface DiscardedRangeJson {
 
 export function recordDiscarded(transaction: Transaction, id: number, range: KeyRange): void {
   const record: DiscardedRangeJson = {
-    start: keyToBytes(range.start).toString('hex'),
-    end: range.end === undefined ? null : keyToBytes(range.end).toString('hex'),
+    start: keyToHex(range.start),
+    end: range.end === undefined ? null : keyToHex(range.end),
     atMs: physicalMsOf(transaction.startTs),
   };
   transaction.put(discardedRangeKey(id), encodeRecord(record));
@@ -87,8 +87,7 @@ export class DiscardedRanges {
   }
 
   async #destroyRange(key: Key, { start, end }: DiscardedRangeJson): Promise<void> {
-    const keyOf = (hex: string): Key => keyFromBytes(Buffer.from(hex, 'hex'));
-    const range = { start: keyOf(start), ...(end === null ? {} : { end: keyOf(end) }) };
+    const range = { start: keyFromHex(start), ...(end === null ? {} : { end: keyFromHex(end) }) };
     // DROP INDEX does not wait for writers, and an entry of the index may be the primary lock of a prepared transaction.
     if (await isLockedByXa(this.#storage, range)) return;
     await this.#storage.destroyRange(range);

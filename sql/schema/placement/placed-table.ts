@@ -1,6 +1,6 @@
 /** Derives PD placement rules from the placement policies of a table and its partitions. */
 
-import { type KeyRange, keyToBytes, type TableId } from '../../../base/index.ts';
+import { keyToHex, type TableId } from '../../../base/index.ts';
 import { isGlobalIndex, partitionLeaves, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { HexKeyRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
 import { regionRangeOf } from '../../../tikv-lite/index.ts';
@@ -74,8 +74,8 @@ export function placementRuleGroupOf(table: TableInfo, policies: Policies): Rule
     return parts.map(({ role, count, constraints }, at) => ({
       group_id: groupId,
       id: `table_rule_${first}_${at}`,
-      start_key: hex(range.start),
-      end_key: hex(range.end),
+      start_key: keyToHex(range.start),
+      end_key: keyToHex(range.end),
       role,
       count,
       ...(constraints.length === 0 ? {} : { label_constraints: constraints }),
@@ -86,12 +86,8 @@ export function placementRuleGroupOf(table: TableInfo, policies: Policies): Rule
   return { group_id: groupId, group_index: RULE_GROUP_INDEX, group_override: true, rules };
 }
 
-export function hex(key: KeyRange['end']): string {
-  return key === undefined ? '' : keyToBytes(key).toString('hex');
-}
-
 /** Returns the region keys of a table or partition. */
 export function hexRangeOf(id: TableId): HexKeyRange {
   const { start, end } = regionRangeOf(tableRange(id));
-  return { start: hex(start), end: hex(end) };
+  return { start: keyToHex(start), end: keyToHex(end) };
 }

@@ -1,6 +1,6 @@
 /** Describes a lock in InnoDB's terms: its table, index and mode, and the values of its key or range. */
 
-import { type Key, keyToBytes, reportIfDecoderBug } from '../../../../base/index.ts';
+import { type Key, keyToHex, reportIfDecoderBug } from '../../../../base/index.ts';
 import {
   decodeIntHandle,
   decodeKeyPart,
@@ -58,7 +58,7 @@ export function lockText(lock: ReportedLock, tables: ReadonlyMap<number, NamedTa
 }
 
 function hexText(bytes: string): string {
-  return `0x${keyToBytes(bytes as Key).toString('hex')}`;
+  return `0x${keyToHex(bytes as Key)}`;
 }
 
 function modeText({ mode, end }: ReportedLock): string {
