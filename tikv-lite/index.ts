@@ -78,7 +78,6 @@ export {
   settingsIdOf,
   statementNumberOf,
 } from './mvcc/statement-order.ts';
-export { dumpSegment } from './raftstore/log/dump.ts';
 export { type LockedDirectory, lockStoreDirectory, openStore, readStoreIdentity } from './raftstore/open-store.ts';
 export { regionRangeOf } from './raftstore/region-keys.ts';
 export type { RegionAdmin, RegionKv, RegionObserver, RegionSplit } from './raftstore/region-kv.ts';

@@ -6,8 +6,6 @@ import { keyOf, type PeerId, type RegionId, realEnv } from '../../../base/index.
 import type { Entry } from '../../../raft/index.ts';
 import { StoreError } from '../../../tikv-lite/index.ts';
 import { checkpointItems } from '../../../tikv-lite/raftstore/checkpoint.ts';
-import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
-import { dumpSegment } from '../../../tikv-lite/raftstore/log/dump.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog, readRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
@@ -239,29 +237,6 @@ test('a write larger than a segment is spread over several segments', async () =
   assert.equal(again.region(ONE).lastIndex, 9);
   assert.deepEqual(again.region(ONE).slice(9, 10), entries(1, 9, 9, 60_000));
   await again.close();
-  await directory.remove();
-});
-
-test('dumpSegment prints the records of a segment as readable text', async () => {
-  const directory = await temporaryDirectory();
-  const log = await open(directory.path);
-  const data = encodeWrite(1, [
-    { kind: 'put', key: keyOf('d\x01x'), value: Buffer.from('abc') },
-    { kind: 'delete', key: keyOf('ly') },
-  ]);
-  await log.write([
-    { kind: 'hard-state', regionId: ONE, hardState: { term: 1, vote: 3, commit: 0 } },
-    { kind: 'entries', regionId: ONE, entries: [{ type: 'EntryNormal', term: 1, index: 1, data }] },
-  ]);
-  await log.close();
-  const lines = [...dumpSegment(await readFile(await onlySegmentWithRecords(directory.path)))];
-  assert.deepEqual(lines, [
-    'segment 1, format 2, 262144 bytes',
-    '32: group 2, 29 bytes',
-    '  region 1 hard state: term 1, vote 3, commit 0',
-    '  region 1 entry 1 term 1: put d\\x01x (3 bytes), delete ly',
-    '88: end',
-  ]);
   await directory.remove();
 });
 
