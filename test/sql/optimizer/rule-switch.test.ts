@@ -23,6 +23,16 @@ describe('shoal_disabled_optimizer_rules', () => {
     assert.deepEqual((await sql.query(query)).rows, [['2']]);
   });
 
+  it('a subquery over a range scan can be unnested without column pruning', async () => {
+    const rows = Array.from({ length: 200 }, (_, i) => `(${i + 1}, ${(i + 1) % 7})`);
+    await sql.query('CREATE TABLE p (id INT PRIMARY KEY, v INT)');
+    await sql.query(`INSERT INTO p VALUES ${rows.join()}`);
+    await sql.query('ANALYZE TABLE p');
+    await sql.query("SET shoal_disabled_optimizer_rules = 'column_pruning'");
+    const query = 'SELECT SUM((SELECT COUNT(*) FROM p b WHERE b.v > a.v)) FROM p a WHERE a.id > 100';
+    assert.deepEqual((await sql.query(query)).rows, [['8513']]);
+  });
+
   it('disabling an unknown optimizer rule fails', async () => {
     await assert.rejects(sql.query("SET shoal_disabled_optimizer_rules = 'decorrelate,pushdown'"), { errno: 1231 });
   });

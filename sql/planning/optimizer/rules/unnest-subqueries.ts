@@ -49,10 +49,15 @@ const ALL_ROWS: FractionOfRowsRead = () => 1;
 export function unnestSubqueries(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (!hasUnnestCandidate(plan)) return plan;
   // Pruning removes the subqueries that nothing reads, which it could not do with their joins.
-  const pruned = pruneColumns(plan);
+  const pruned = withAllColumnsRead(pruneColumns(plan));
   const unnester = new Unnester(pruned, context);
   const unnested = unnester.visit(pruned, ALL_ROWS);
   return unnester.hasChanged ? pushDownPredicates(unnested) : plan;
+}
+
+/** The joins that replace a subquery pass on all columns of their input, so no scan may omit one yet. */
+function withAllColumnsRead(plan: LogicalPlan): LogicalPlan {
+  return plan.kind === 'data-source' ? { ...plan, onlyTested: undefined } : mapChildren(plan, withAllColumnsRead);
 }
 
 function hasUnnestCandidate(plan: LogicalPlan): boolean {
