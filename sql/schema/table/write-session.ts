@@ -103,6 +103,9 @@ export class WriteSession {
     if (this.statement.outermost?.lockedTables !== undefined) return;
     const about = this.#statementMetadata ?? note.statement;
     const ids = offsets === undefined ? 'all' : Array.from(offsets, (offset) => table.columns[offset]?.id ?? 0);
+    // A MySQL replica has a BLOB in place of a vector, so its implicit default is empty and not a vector of zeros.
+    if (inserts && ids !== 'all')
+      for (const { id, type } of table.columns) if (type.vector !== undefined && !type.nullable) ids.push(id);
     this.#statementMetadata = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };
   }
 

@@ -32,3 +32,11 @@ COMMIT;
 CREATE TABLE c SELECT * FROM t;
 ALTER TABLE t ALTER f SET VECTOR FORMAT BINARY, ADD n INT;
 ALTER TABLE t ALTER e SET VECTOR FORMAT TEXT;
+
+-- A partial row image includes the implicit default of a vector.
+CREATE TABLE t (id INT PRIMARY KEY, e VECTOR(2) NOT NULL);
+SET binlog_row_image = NOBLOB;
+INSERT IGNORE INTO t (id) VALUES (1);
+SET binlog_row_image = MINIMAL;
+INSERT IGNORE INTO t (id) VALUES (2);
+SET binlog_row_image = FULL;
