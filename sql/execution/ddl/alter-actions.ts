@@ -61,6 +61,7 @@ export function applyActions(draft: TableDraft, actions: readonly ddl.AlterTable
     }
   }
   checkColumnDependents(draft);
+  if (actions.some(({ kind }) => kind === 'convert-charset')) checkConvertedDefaults(draft);
   draft.updateIndexParts();
   draft.columns = draft.columns.map((column) =>
     column.isIndexExpression === true ? refreshHiddenColumnType(draft.context, column, draft.columns) : column,
@@ -243,17 +244,22 @@ function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>):
     const { type } = column;
     if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
     const charset = findCharset(collation.charset) ?? type.charset;
-    const value = column.default.kind === 'value' ? column.default.value : null;
-    // Earlier versions have accepted and logged such a change.
-    const isReplayed = draft.context.statement.replicatedStep !== undefined;
-    if (value !== null && !isReplayed && !charset.canEncode(valueFormatterOf(type)(value)))
-      throw sqlErrors.invalidDefault(column.name);
     const own = columnCollation(draft.context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
     const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(own) : undefined;
     const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
     return { ...column, type: { ...type, ...size, collation: own, charset } };
   });
+}
+
+/** Throws 1067 for a default that the column's new character set cannot hold. */
+function checkConvertedDefaults({ context, columns }: TableDraft): void {
+  // Earlier versions have accepted and logged such a change.
+  if (context.statement.replicatedStep !== undefined) return;
+  for (const { name, type, default: given } of columns) {
+    if (given.kind !== 'value' || given.value === null || !['string', 'enum', 'set'].includes(type.class)) continue;
+    if (!type.charset.canEncode(valueFormatterOf(type)(given.value))) throw sqlErrors.invalidDefault(name);
+  }
 }
 
 /** The next larger TEXT type, used when the new character set needs more bytes per character. */
