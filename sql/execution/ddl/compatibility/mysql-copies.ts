@@ -93,6 +93,8 @@ export function mysqlMayCopy(context: DdlContext, before: TableInfo, after: Tabl
  * written with a warning. A column that becomes NOT NULL needs strict mode, because MySQL copies the table otherwise.
  */
 export function mustRecomputeLeniently({ before, after }: TableChange): boolean {
+  // Adding a virtual column in place leaves the existing ones alone.
+  if (addedColumns(before, after).some(isVirtual) && !isCopyInMysql(before, after)) return false;
   const kept = keptColumns(before, after);
   const needsStrictMode = kept.some(([old, { type }]) => old.type.nullable && !type.nullable);
   return !needsStrictMode && kept.some(([, { generated }]) => generated !== undefined);
