@@ -36,6 +36,7 @@ export class DeliveredVersions {
 
   /** Adds up to `limit` further versions to the index, and returns whether it is complete. */
   extendIndex(limit = Infinity): boolean {
+    if (this.#keys.length === 0) return true;
     if (this.index === undefined) this.#indexedCount = 0;
     this.index ??= new Set();
     const end = Math.min(this.#keys.length, this.#indexedCount + limit);
