@@ -43,20 +43,65 @@ export interface Transaction {
 /** The writer of the initial versions. */
 export const SETUP = 0;
 
+/**
+ * A history is conflict serializable if its dependency graph has no cycle. It is view serializable if running its
+ * transactions one at a time gives the same results and versions. The two differ when a row enters a range that a
+ * transaction has read and leaves it again before that transaction commits, which only a gap lock prevents.
+ */
+export type Serializability = 'conflict' | 'view';
+
 /** `versions` lists the versions of each key in commit order. Returns the number of committed transactions. */
 export function checkSerializable(
   transactions: readonly Transaction[],
   versions: ReadonlyMap<number, readonly Version[]>,
+  required: Serializability,
 ): number {
   const history = new History(transactions, versions);
   const committed = transactions.filter((transaction) => history.hasCommitted(transaction));
   for (const transaction of committed) history.addReads(transaction);
   const cycle = findCycle(history.edges);
-  check(cycle === undefined, () => {
+  check(cycle === undefined || (required === 'view' && hasSerialOrder(committed, versions)), () => {
     const members = (cycle ?? []).flatMap((id) => transactions.filter((transaction) => transaction.id === id));
     return `these transactions form a dependency cycle: ${members.map(describe).join(' -> ')}`;
   });
   return committed.length;
+}
+
+/** Searches for a serial execution that respects real time and reproduces every result and every row's versions. */
+function hasSerialOrder(committed: readonly Transaction[], versions: ReadonlyMap<number, readonly Version[]>): boolean {
+  // The remaining transactions determine the current rows, so each such set is searched only once.
+  const visited = new Set<string>();
+  const search = (remaining: readonly Transaction[], histories: RowHistories): boolean => {
+    if (remaining.length === 0) return true;
+    const ids = remaining.map(({ id }) => id).join();
+    if (visited.has(ids)) return false;
+    visited.add(ids);
+    const firstCommitAt = Math.min(...remaining.map(({ committedAt }) => committedAt ?? Number.POSITIVE_INFINITY));
+    return remaining.some((next) => {
+      if (next.statements.some(({ startedAt }) => startedAt > firstCommitAt)) return false;
+      const after = replay(next, histories);
+      const others = remaining.filter((other) => other !== next);
+      return after !== undefined && search(others, after);
+    });
+  };
+  const afterSetup = (list: readonly Version[]): Version[] =>
+    list.slice(list.findLastIndex(({ writer }) => writer === SETUP));
+  return search(committed, new Map([...versions].map(([key, list]) => [key, afterSetup(list)])));
+}
+
+/** For each key, its current version followed by the versions that are still to be written. */
+type RowHistories = ReadonlyMap<number, readonly Version[]>;
+
+/** Runs a transaction alone. Returns undefined if a statement would have another result or write out of order. */
+function replay({ statements }: Transaction, before: RowHistories): RowHistories | undefined {
+  const histories = new Map(before);
+  for (const statement of statements)
+    for (const [key, list] of histories) {
+      const written = list.findIndex(({ writer }) => writer === statement.id);
+      if (written > 1 || !statement.allows(key, list[0]?.row, written === 1)) return undefined;
+      if (written === 1) histories.set(key, list.slice(1));
+    }
+  return histories;
 }
 
 function describe({ id, statements }: Transaction): string {

@@ -10,6 +10,7 @@ import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { GatewayClients } from '../binlog/gateway-clients.ts';
 import { type GatewayLife, GatewayProcess } from '../binlog/gateway-process.ts';
 import { query } from '../binlog/tables.ts';
+import type { Serializability } from '../check/serializability.ts';
 import { Churn, shapeOf } from '../cluster/churn.ts';
 import { clusterOf } from '../cluster/cluster-of.ts';
 import { type ClusterFaultKind, ClusterFaults, planCluster } from '../cluster/faults.ts';
@@ -71,9 +72,12 @@ class LocksRun {
   readonly #clients: GatewayClients;
   readonly #workload: LockingWorkload;
   readonly #races: ParentRaces | undefined;
+  readonly #serializability: Serializability;
 
   constructor(plan: RunPlan, { components, longestPauseMs, raceShare = 0, storage, ...shape }: LocksOptions) {
     this.#plan = plan;
+    // TiKV has no gap locks, so a commit compares the contents of its ranges instead.
+    this.#serializability = shape.isTikvOnly === true ? 'view' : 'conflict';
     const cluster = clusterOf(plan, components, shape);
     this.cluster = cluster;
     this.#workload = new LockingWorkload(cluster.trace, longestPauseMs ?? PAUSES_MS[plan.seed % PAUSES_MS.length] ?? 1);
@@ -160,7 +164,7 @@ class LocksRun {
     await retry(cluster, 'the history cannot be read', async () => {
       const session = this.#clients.open(this.#gateway);
       try {
-        await this.#workload.verify(session);
+        await this.#workload.verify(session, this.#serializability);
         await this.#races?.verify(session);
         return true;
       } finally {

@@ -8,7 +8,13 @@ import { SqlError } from '../../../engine/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
 import type { ClientContext } from '../binlog/gateway-clients.ts';
 import { query } from '../binlog/tables.ts';
-import { checkSerializable, SETUP, type Transaction, type Version } from '../check/serializability.ts';
+import {
+  checkSerializable,
+  SETUP,
+  type Serializability,
+  type Transaction,
+  type Version,
+} from '../check/serializability.ts';
 import { check } from '../support/outcome.ts';
 import type { Trace } from '../support/trace.ts';
 import { KEYS, type PlannedStatement, readOf, SLOTS, writeOf } from './statements.ts';
@@ -113,7 +119,7 @@ export class LockingWorkload {
   }
 
   /** Checks the history after all clients have stopped. Throws CheckFailed. */
-  async verify(session: ClientSession): Promise<void> {
+  async verify(session: ClientSession, required: Serializability): Promise<void> {
     await query(session, 'USE d');
     await query(session, 'BEGIN');
     // This waits for the locks of dead gateways, which must go away.
@@ -122,7 +128,7 @@ export class LockingWorkload {
     const items = (await query(session, 'SELECT id, slot, writer FROM items')).resultRows;
     const orphans = await query(session, 'SELECT id FROM children WHERE item NOT IN (SELECT id FROM items)');
     const versions = new Map(lists.map(([key, list]) => [Number(key), String(list).split(' ').map(versionOf)]));
-    const committed = checkSerializable(this.#transactions, versions);
+    const committed = checkSerializable(this.#transactions, versions, required);
     const expected = [...versions].flatMap(([key, list]) => {
       const row = list.at(-1)?.row;
       return row === undefined ? [] : [[key, row.slot, row.writer]];
