@@ -51,10 +51,11 @@ export class KeyList {
   page(start: Key, end: Key, limit: number, isHeld: (key: Key) => boolean): Key[] {
     const found = newKeyTree<true>();
     let below = end;
+    const isCandidate = (key: Key): boolean => key < below && key >= start;
     for (const chunk of this.#chunks.toSorted((a, b) => (a.least < b.least ? -1 : 1))) {
-      if (chunk.least >= below || chunk.greatest < start) continue;
+      if (chunk.least >= below || chunk.greatest < start || !chunk.keys.some(isCandidate)) continue;
       chunk.keys = chunk.keys.filter((key) => {
-        if (key >= below || key < start) return true;
+        if (!isCandidate(key)) return true;
         if (!isHeld(key)) return false;
         found.set(key, true);
         if (found.size > limit) {
