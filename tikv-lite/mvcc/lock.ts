@@ -135,6 +135,7 @@ export function withKind(record: Uint8Array, kind: LockKind): Uint8Array {
   return record;
 }
 
+/** The value is a view of the record. A buffer for each of millions of locks would stall the memory allocator. */
 export function decodeLock(record: Uint8Array): Lock {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
   const flags = bytes[1]!;
@@ -171,7 +172,7 @@ export function decodeLock(record: Uint8Array): Lock {
     order,
     lockedWithConflict: (flags & LOCKED_WITH_CONFLICT) !== 0 || undefined,
     isPersisted: kind === 'pessimistic' || undefined,
-    value: kind === 'put' ? Uint8Array.prototype.slice.call(record, at) : undefined,
+    value: kind === 'put' ? partOf(record, at, record.length) : undefined,
   };
 }
 

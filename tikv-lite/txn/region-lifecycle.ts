@@ -193,7 +193,9 @@ export class RegionLifecycle {
     for (let range: KeyRange | undefined = familyRange(LOCK_FAMILY, this.#context.range); range !== undefined; ) {
       const page = await this.#context.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
       if (load !== this.#lockLoadSequence) return;
-      for (const { key, value } of page) this.#context.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
+      // The lock table outlives the page, so it gets copies.
+      for (const { key, value } of page)
+        this.#context.locks.apply({ key: plainUserKey(key), lock: decodeLock(Buffer.from(value)) });
       range = rangeAfterPage(range, page, LOCK_LOAD_PAGE_SIZE);
       // Millions of locks take seconds to load, and a leader that sends no heartbeats for that long is replaced.
       if (range !== undefined) await yieldNow(this.#context.timers);
