@@ -10,7 +10,8 @@ import { pathToFileURL } from 'node:url';
 
 const root = join(import.meta.dirname, '..');
 const tests = join(root, 'dist', 'test');
-const shared = join(root, 'dist', 'test-processes');
+/** Each run has its own folder of generated entry files, because suites run concurrently. */
+const entries = join(root, 'dist', 'test-processes', String(process.pid));
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
 const failOnBugs = pathToFileURL(join(import.meta.dirname, 'fail-on-bugs.mjs')).href;
 /**
@@ -90,14 +91,13 @@ function processes() {
 function entryOf(list, number) {
   const [first] = list;
   if (list.length === 1) return join('dist', 'test', first);
-  const path = join(shared, `${number}-${folderOf(first)}.test.js`);
-  const suites = list.map((name) => `describe('${name}', async () => void (await import('../test/${name}')));\n`);
+  const path = join(entries, `${number}-${folderOf(first)}.test.js`);
+  const suites = list.map((name) => `describe('${name}', async () => void (await import('../../test/${name}')));\n`);
   writeFileSync(path, `import { describe } from 'node:test';\n${suites.join('')}`);
   return path;
 }
 
-rmSync(shared, { recursive: true, force: true });
-mkdirSync(shared, { recursive: true });
+mkdirSync(entries, { recursive: true });
 const result = spawnSync(
   process.execPath,
   [
@@ -113,4 +113,5 @@ const result = spawnSync(
   ],
   { cwd: root, stdio: 'inherit' },
 );
+rmSync(entries, { recursive: true, force: true });
 process.exit(result.status ?? 1);
