@@ -15,6 +15,7 @@ import { connect, copyAsColumns, DATABASE, load, readFrom } from '../../../bench
 import { QUERIES, queryAt } from '../../../bench/tpch/queries.ts';
 import { type Side, serverSide } from '../../../bench/tpch/sides.ts';
 import { type PlaygroundPart, PlaygroundProcess } from '../../support/playground-process.ts';
+import { waitUntil } from '../migrate/servers.ts';
 
 const SCALE = 0.01;
 const KILLED = 'columnar-2';
@@ -43,19 +44,24 @@ async function compare(cluster: Cluster, when: string): Promise<number> {
 }
 
 interface NodeFigures {
-  readonly columnar: { readonly tables: readonly { readonly memoryBytes: number }[] };
+  readonly columnar: { readonly tables: readonly { readonly diskBytes: number }[] };
 }
 
-/** No node has much more than its half. */
+async function savedBytesOfTables({ host, statusPort }: PlaygroundPart): Promise<number[]> {
+  const response = await fetch(`http://${host}:${statusPort}/status`);
+  const { columnar } = (await response.json()) as NodeFigures;
+  return columnar.tables.map(({ diskBytes }) => diskBytes);
+}
+
+/**
+ * Checks that no node holds much more than half of the data. It compares the sizes on disk, because the memory of a new
+ * replica shrinks by more than half when it is saved, and each node does that at its own time.
+ */
 async function checkShares(playground: PlaygroundProcess): Promise<void> {
   const nodes = playground.parts.filter(({ role }) => role === 'columnar');
-  const sizes = await Promise.all(
-    nodes.map(async ({ host, statusPort }) => {
-      const response = await fetch(`http://${host}:${statusPort}/status`);
-      const { columnar } = (await response.json()) as NodeFigures;
-      return columnar.tables.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-    }),
-  );
+  const savedBytes = (): Promise<number[][]> => Promise.all(nodes.map(savedBytesOfTables));
+  await waitUntil('every columnar replica is saved', async () => !(await savedBytes()).flat().includes(0));
+  const sizes = (await savedBytes()).map((tables) => tables.reduce((sum, bytes) => sum + bytes));
   const all = sizes.reduce((sum, size) => sum + size, 0);
   if (sizes.some((size) => size > all * 0.6)) throw new Error(`the nodes hold ${sizes.join(' and ')} bytes`);
 }
