@@ -78,7 +78,19 @@ class FusedQuery implements Operator {
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#fallback !== undefined) return this.#fallback.next();
+    while (this.#fallback === undefined) {
+      const batch = await this.#nextFromAttempt();
+      if (batch !== undefined) return batch;
+      await this.open();
+    }
+    return this.#fallback.next();
+  }
+
+  /**
+   * Returns undefined if the query has to start again. The caller does that, because the failed attempt and its error
+   * retain the attempt's buffers until this method returns.
+   */
+  async #nextFromAttempt(): Promise<Batch | null | undefined> {
     if (this.#runningAttempt === undefined) {
       const attempt = new FusedExecutionAttempt(this.#statement);
       this.#runningAttempt = { attempt, batches: this.#run(attempt) };
@@ -94,10 +106,7 @@ class FusedQuery implements Operator {
       if (!(error instanceof Unsupported || (isOutOfMemory(error) && !this.#hasReturnedRows))) throw error;
       noteFallback(this.#statement, this.#plan, error);
       resetOperatorStatistics(this.#statement, this.#plan);
-      if (!this.#hasReturnedRows) {
-        await this.open();
-        return this.next();
-      }
+      if (!this.#hasReturnedRows) return undefined;
       const instead = await this.#fallBack();
       // After rows were returned, only a real error gets here, such as a DOUBLE out of range. The ordinary operators
       // raise the proper SQL error.
