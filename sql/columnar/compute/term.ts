@@ -30,7 +30,6 @@ import {
   type TermContext,
 } from './terms/term-code.ts';
 import { compileStringCall } from './terms/texts.ts';
-import { canUseTextBuilder } from './text/built-texts.ts';
 import { TextConstant } from './text/joined-texts.ts';
 import { dateArithmeticCall } from './time/date-arithmetic.ts';
 import { datePartCall } from './time/date-parts.ts';
@@ -183,8 +182,9 @@ export class TermWriter implements TermContext {
     return condition(this, expression, wanted);
   }
 
+  /** Computed strings are stored as bytes outside the heap, where the memory quota counts their real size. */
   encodingOf(expression: Expression): Form {
-    if (canUseTextBuilder(this, expression)) {
+    if (expression.type.class === 'string' || expression.type.class === 'bytes') {
       const values = this.sharedState(
         expression,
         'texts',

@@ -59,7 +59,7 @@ export function interpretedTerm(context: TermContext, expression: Expression, fo
     form.kind === 'id' ? isPassing || hasMemoTable(context, expression) : form.kind === 'real' || form.kind === 'date';
   if (!isSure) context.writer.state.mayFallBack = true;
   const convert = (): ((value: Datum) => number) => {
-    if (form.kind === 'id' && form.values instanceof TextClasses) return stringInternerFor(form.values);
+    if (form.kind === 'id' && form.values instanceof TextClasses) return stringInternerFor(form.values, expression);
     const numberOf = valueEncoderFor(form);
     if (most === undefined) return numberOf;
     return (value) => {
@@ -78,9 +78,9 @@ export function interpretedTerm(context: TermContext, expression: Expression, fo
   return { code, form, nullable: true, ...(most === undefined ? UNBOUNDED_RANGE : { least: -most, greatest: most }) };
 }
 
-function stringInternerFor(texts: TextClasses): (value: Datum) => number {
-  const run = StringChunk.of('');
-  return (value) => (value === null ? NO_ID : texts.copyOf(run.setSingleString(value as string)));
+function stringInternerFor(texts: TextClasses, { type }: Expression): (value: Datum) => number {
+  const run = StringChunk.of(type.class === 'bytes' ? new Uint8Array(0) : '');
+  return (value) => (value === null ? NO_ID : texts.copyOf(run.setSingleString(value as string | Uint8Array)));
 }
 
 /** Returns any integer, decimal or time as limbs. */

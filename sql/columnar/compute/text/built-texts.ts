@@ -30,10 +30,6 @@ const TRIMMED_SIDES: Readonly<Record<string, string>> = {
   rtrim: 'false, true',
 };
 
-export function canUseTextBuilder(context: TermContext, expression: Expression): boolean {
-  return new TextCompiler(context, expression).append(expression) !== undefined;
-}
-
 /** Returns code for the value of an expression in `form`. Strings need a list that can look up their bytes. */
 export function textBuilderValueCode(context: TermContext, expression: Expression, form: Form): string | undefined {
   if (expression.kind !== 'call') return undefined;
