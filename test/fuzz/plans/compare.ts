@@ -65,7 +65,7 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   for (const [kind, count] of [...findings].sort(([, a], [, b]) => b - a)) console.log(`${kind}: ${count}`);
   console.log(`Seed ${seed}: ${compared} statements compared, ${skipped} skipped as too costly on MySQL`);
   console.log(`${found} examined over ${MAX_RATIO} times MySQL's rows, and ${fewer} under 1/${MAX_RATIO} of them`);
-  console.log(`${compared - wrong} correct results, ${wrong} wrong`);
+  console.log(`${compared - wrong} passed, ${wrong} failed`);
   return wrong === 0 && found * FAILING_INTERVAL < compared;
 }
 

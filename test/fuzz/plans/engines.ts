@@ -36,7 +36,7 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
     return server.run(sql);
   };
   const generator = new Statements(new Choices(seed));
-  let [wrong, found, onReplicas] = [0, 0, 0];
+  let [compared, wrong, found, onReplicas] = [0, 0, 0, 0];
   for (let i = 0; i < statements; i++) {
     const { sql, isOrdered } = generator.nextQuery();
     const analyze = `EXPLAIN ANALYZE ${sql}`;
@@ -52,6 +52,7 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
     if (!Number.isFinite(chosen.work + other.work)) continue;
     const answers = [await on('tikv,tiflash', sql), await on(otherEngine, sql)] as const;
     if (answers.some(({ error }) => TIMED_OUT.test(error ?? ''))) continue;
+    compared++;
     const [difference] = differences(...answers, isOrdered);
     if (difference === undefined) continue;
     wrong++;
@@ -62,7 +63,8 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
   await succeed(server, 'SET tidb_isolation_read_engines = DEFAULT');
   await succeed(server, 'ALTER DATABASE SET TIFLASH REPLICA 0');
   console.log(`Seed ${seed}: ${statements} queries, of which ${onReplicas} chose columnar replicas`);
-  console.log(`${found} did over ${MAX_RATIO} times the work of the other engine, and ${wrong} had another result`);
+  console.log(`${found} did over ${MAX_RATIO} times the work of the other engine`);
+  console.log(`${compared - wrong} passed, ${wrong} failed`);
   return wrong === 0 && found * FAILING_INTERVAL < statements;
 }
 
