@@ -116,10 +116,10 @@ export class Interpreter {
     }
     this.#progressIndicator.isCanceling = true;
     this.#output.warn('^C -- canceling the statement');
-    const killed = this.#session.killQuery().catch(({ message }: Error) => {
+    const abandoned = new Promise<void>((resolve) => (this.#abandonCanceling = resolve));
+    this.#canceling = Promise.race([this.#session.killQuery(), abandoned]).catch(({ message }: Error) => {
       this.#output.warn(`The statement cannot be canceled (${message}). Press Ctrl-C again to disconnect.`);
     });
-    this.#canceling = Promise.race([killed, new Promise<void>((resolve) => (this.#abandonCanceling = resolve))]);
   }
 
   #newSplitter(): ScriptSplitter {
