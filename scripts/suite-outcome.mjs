@@ -2,6 +2,8 @@
 
 const EXCERPT_LINES = 80;
 const FAILURE_LINE = /(^|[^a-z])(not ok|✖|FAIL|failed:|different:|Error:)/;
+/** Test titles, and the warnings that servers log while a test injects faults, also mention errors. */
+const HARMLESS_LINE = /^\s*(ok|# Subtest|✔|# \{"level":40,)/;
 
 /** Returns the counts of a line `N passed, N failed`, of Node's test runner, or of `go test -v`. */
 function printedCounts(output) {
@@ -28,7 +30,7 @@ export function excerptOf(output) {
   const lines = output.split('\n');
   let remaining = 0;
   const reported = lines.filter((line) => {
-    remaining = FAILURE_LINE.test(line) && !/^\s*(ok|# Subtest|✔)/.test(line) ? 25 : remaining - 1;
+    remaining = FAILURE_LINE.test(line) && !HARMLESS_LINE.test(line) ? 25 : remaining - 1;
     return remaining > 0;
   });
   return [...reported.slice(0, EXCERPT_LINES), '…', ...lines.slice(-20)].map((line) => line.slice(0, 400)).join('\n');
