@@ -225,18 +225,18 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
   for (const [code, own] of weights.entries()) if (own.length === 1) standInOf.set(own[0]!, code);
   for (const [code, own] of weights.entries()) if (own.length === 1) standIns[code] = standInOf.get(own[0]!)!;
   const fold = (text: string, from: number): string | undefined => {
-    if (text.length > SCRATCH_BYTES) return undefined;
+    const bytes = text.length > SCRATCH_BYTES ? Buffer.allocUnsafe(text.length) : scratch;
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
       if (i < from) {
-        scratch[i] = code;
+        bytes[i] = code;
         continue;
       }
       const standIn = code > 127 ? -1 : (standIns[code] as number);
       if (standIn < 0) return undefined;
-      scratch[i] = standIn;
+      bytes[i] = standIn;
     }
-    return scratch.toString('latin1', 0, text.length);
+    return bytes.toString('latin1', 0, text.length);
   };
 
   const ascii = (text: string): string | undefined => {

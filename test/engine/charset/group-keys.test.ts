@@ -30,6 +30,7 @@ test('the case-insensitive GROUP BY key of an ASCII string is its lower-case for
   const collation = findCollation('utf8mb4_0900_ai_ci') as Collation;
   assert.equal(collation.asciiGroupKey('sea-gull 42'), 'sea-gull 42');
   assert.equal(collation.asciiGroupKey('Sea-GULL 42'), 'sea-gull 42');
+  assert.equal(collation.asciiGroupKey('sea-GULL'.repeat(1000)), 'sea-gull'.repeat(1000));
   assert.equal(collation.asciiGroupKey('é'), undefined);
   assert.equal(collation.groupKey('É'), 'e');
 });
