@@ -14,7 +14,7 @@ import { arrayExpressionText } from '../../schema/table/array-index.ts';
 import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
-import { columnOf, conjuncts } from '../plan/expressions.ts';
+import { columnOf, conjuncts, uidsOf } from '../plan/expressions.ts';
 import {
   type CteDefinition,
   type DataSource,
@@ -24,6 +24,7 @@ import {
   type PlanColumn,
 } from '../plan/logical-plan.ts';
 import { applyPending, join, lateralJoin, oneRow, type PendingApply, project, select } from '../plan/plan-builders.ts';
+import { refersTo } from '../plan/plan-walk.ts';
 import { type BindContext, privilegeTargetOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { equivalentExpressions } from './bind-indexed-expression.ts';
@@ -67,11 +68,19 @@ export function bindFrom(
 
 function crossJoin(left: BoundFrom, reference: ast.TableReference, right: BoundFrom): BoundFrom {
   const scope = left.scope.join(right.scope);
-  if (!isLateral(reference)) return { plan: join('inner', left.plan, right.plan, []), scope };
-  return { plan: lateralJoin(left.plan, right.plan, false), scope };
+  if (!isLateral(reference, left.plan, right.plan)) return { plan: join('inner', left.plan, right.plan, []), scope };
+  return { plan: lateralCrossJoin(left.plan, right.plan), scope };
 }
 
-function isLateral(reference: ast.TableReference): boolean {
+/** Rewrites `a, (j JOIN b)` to `(a, j) JOIN b` if b does not depend on a, so that b is not read for each row of a. */
+function lateralCrossJoin(left: LogicalPlan, right: LogicalPlan): LogicalPlan {
+  if (right.kind !== 'join' || refersTo(right.right, uidsOf(left.columns))) return lateralJoin(left, right, false);
+  return { ...right, left: lateralCrossJoin(left, right.left), columns: [...left.columns, ...right.columns] };
+}
+
+/** A join is lateral if one of its tables reads a table before it, as in `a, JSON_TABLE(a.list, …) AS j JOIN b`. */
+function isLateral(reference: ast.TableReference, left: LogicalPlan, right: LogicalPlan): boolean {
+  if (reference.kind === 'join') return refersTo(right, uidsOf(left.columns));
   return (reference.kind === 'derived-table' && reference.lateral) || reference.kind === 'json-table';
 }
 
@@ -426,9 +435,11 @@ function joinPlans(
   const { type } = reference;
   if (type === 'full') return fullOuterJoin(context, left, right, conditions, applies);
   if (type === 'right') return outerJoin(context, right, left, conditions, applies);
-  if (type === 'left' && isLateral(reference.right)) return lateralOuterJoin(left, right, conditions, applies);
+  if (type === 'left' && isLateral(reference.right, left, right))
+    return lateralOuterJoin(left, right, conditions, applies);
   if (type === 'left') return outerJoin(context, left, right, conditions, applies);
-  if (isLateral(reference.right)) return select(applyPending(lateralJoin(left, right, false), applies), conditions);
+  if (isLateral(reference.right, left, right))
+    return select(applyPending(lateralJoin(left, right, false), applies), conditions);
   if (applies.length > 0) return select(applyPending(join('inner', left, right, []), applies), conditions);
   return join('inner', left, right, conditions, type === 'straight');
 }
