@@ -165,7 +165,7 @@ export { insertArrayElement, mergePatch, putJson, removeJson } from './expressio
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
-export { mayTakeLong } from './expression/long-calls.ts';
+export { maxBatchRowsFor, mayTakeLong } from './expression/long-calls.ts';
 export { printExpression } from './expression/print.ts';
 export { callsFunction, findFunction, functionNames, functionTraits } from './expression/registry.ts';
 export { resolveFunction } from './expression/resolve.ts';
@@ -210,7 +210,7 @@ export { compileJsonTable, JsonTable, type JsonTablePathClause } from './operato
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
-export { oneRowAtATime, TimeSlicer, timeSliced } from './operator/pace.ts';
+export { inBatchesOf, TimeSlicer, timeSliced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drainBatches, forEachSequentially } from './operator/pull.ts';
 export { RecursiveUnion } from './operator/recursive-union.ts';
@@ -311,6 +311,7 @@ export { doubleCastText, doubleText, fixedPointText, floatCastText, floatText } 
 export { MAX_TIME_MICROS, parseTime, timeFromNumber, timeText } from './types/time-value.ts';
 export { findTimeZone, type TimeZone, UTC } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';
+export { RetainedSizeEstimator } from './vector/retained-size.ts';
 export {
   batchBytes,
   batchOf,
@@ -324,4 +325,5 @@ export {
   RowStore,
   rowAt,
   sliceBatch,
+  TARGET_BATCH_BYTES,
 } from './vector/row-store.ts';

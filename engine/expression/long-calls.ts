@@ -1,6 +1,7 @@
-/** Detects expressions that may be so slow for each row that a whole batch cannot be evaluated without yielding. */
+/** Detects expressions that may be too slow, or whose results may be too large, to evaluate for a whole batch at once. */
 
 import type { FieldType } from '../types/field-type.ts';
+import { TARGET_BATCH_BYTES } from '../vector/row-store.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
 
@@ -8,6 +9,8 @@ import { functionTraits } from './registry.ts';
 const SLOW_OPERAND_COUNT = 1000;
 /** The length in characters from which a value is slow to process. */
 const SLOW_VALUE_LENGTH = 16_383;
+/** A batch is never split for results of up to this many characters per row. */
+const SHORT_RESULT_LENGTH = 256;
 
 /** Constant subexpressions are computed only once, so they do not count. */
 export function mayTakeLong(expression: Expression): boolean {
@@ -29,6 +32,22 @@ export function mayTakeLong(expression: Expression): boolean {
   };
   readsRow(expression);
   return isSlow;
+}
+
+/** Returns the number of rows for which the results fill a batch, or undefined if any batch is small enough. */
+export function maxBatchRowsFor(expressions: readonly Expression[]): number | undefined {
+  const length = expressions.reduce((sum, expression) => sum + resultLength(expression), 0);
+  return length <= SHORT_RESULT_LENGTH ? undefined : Math.ceil(TARGET_BATCH_BYTES / length);
+}
+
+/** Estimates the length of a computed value. Column values do not count, because the input batch already holds them. */
+function resultLength(expression: Expression): number {
+  if (expression.kind !== 'call') return 0;
+  const { type, args } = expression;
+  if (!allowsLongValues(type)) return type.class === 'string' || type.class === 'bytes' ? type.length : 0;
+  // The declared length of TEXT or JSON says little about the values.
+  if (expandsToLongValue(expression)) return SLOW_VALUE_LENGTH;
+  return args.reduce((sum, arg) => sum + resultLength(arg), 0);
 }
 
 /** Returns true for functions like REPEAT, which turn a batch of short values into one of long values. */

@@ -21,7 +21,8 @@ import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluati
 import { withNullable } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, MAX_BATCH_ROWS } from '../vector/row-store.ts';
+import { RetainedSizeEstimator } from '../vector/retained-size.ts';
+import { MAX_BATCH_ROWS } from '../vector/row-store.ts';
 import { ChunkedJoin } from './chunked-join.ts';
 import { HashSpill } from './hash-spill.ts';
 import { isNullAware, JoinHashTable } from './join-table.ts';
@@ -56,6 +57,7 @@ export class HashJoin implements Operator {
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
   readonly #spillLevel: number;
+  readonly #sizeEstimator = new RetainedSizeEstimator();
   #table: JoinHashTable | undefined;
   #isBuilt = false;
   #spilledPartitions: HashSpill | undefined;
@@ -97,7 +99,7 @@ export class HashJoin implements Operator {
 
   #addBuildRows(batch: Batch, table: JoinHashTable): ValueOrPromise<void> {
     if (this.#spilledPartitions !== undefined) return this.#spilledPartitions.inputs[RIGHT]!.add(batch);
-    const bytes = batchBytes(batch);
+    const bytes = this.#sizeEstimator.addedBytes(batch);
     if (this.#context.spill?.shouldSpill('join', table.bytes, bytes) !== true) {
       table.add(batch, bytes);
       return;

@@ -62,12 +62,9 @@ export function timeSliced(input: Operator, context: EvaluationContext): Operato
   return new SlicingOperator(input, new TimeSlicer(context));
 }
 
-/**
- * Returns one row at a time, so that the parents finish each row before the next one is read. This is needed when a
- * condition sets a user variable that the select list reads.
- */
-export function oneRowAtATime(input: Operator): Operator {
-  return new SlicingOperator(input, { nextBatchSize: () => 1, pause: () => undefined });
+/** Splits the input into batches of at most `maxRows` rows. */
+export function inBatchesOf(input: Operator, maxRows: number): Operator {
+  return new SlicingOperator(input, { nextBatchSize: () => maxRows, pause: () => undefined });
 }
 
 type Slicer = Pick<TimeSlicer, 'nextBatchSize' | 'pause'>;

@@ -3,20 +3,20 @@
  * like the whole input. Each level of recursion uses a different hash seed.
  */
 
-import type { SpillBlock, ValueOrPromise } from '../../base/index.ts';
+import { SPILL_BLOCK_BYTES, type SpillBlock, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { gatherBatch, RowStore } from '../vector/row-store.ts';
+import { batchBytes, gatherBatch, gatherValues, RowStore, valuesBytes } from '../vector/row-store.ts';
 import { BlockReader } from './block-reader.ts';
 import type { BatchSpillFile } from './spill-file.ts';
 
 export const PARTITION_COUNT = 16;
 
-/** The number of rows that a partition buffers before it writes them. */
+/** A partition writes its buffer at this number of rows, or earlier if they fill a block. */
 const BUFFERED_ROWS = 512;
 
 /** The column types of some rows, and the keys by which they are partitioned. Without keys, there is one partition. */
@@ -33,6 +33,8 @@ export class SpillPartitions {
   readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
   readonly #seed: number;
   readonly #buffers: RowStore[];
+  /** The size of each buffer's rows, plus that of the keys that will be computed from them when they are read back. */
+  readonly #bufferedBytes = new Array<number>(PARTITION_COUNT).fill(0);
   readonly #blocksByPartition: SpillBlock[][];
 
   /** `level` is the recursion depth, which is 0 for the original input. */
@@ -53,13 +55,18 @@ export class SpillPartitions {
       return this.#file.whenWritten();
     }
     const keys = this.#keys.map((key) => key.evaluate(batch, this.#context).values);
+    const computedKeys = keys.filter((_, k) => this.#keys[k]!.plainColumn === undefined);
     const rows: number[][] = Array.from({ length: PARTITION_COUNT }, () => []);
     for (let i = 0; i < batch.length; i++) rows[this.#partitionOf(keys, i)]!.push(i);
     for (let part = 0; part < PARTITION_COUNT; part++) {
       if (rows[part]!.length === 0) continue;
       const buffer = this.#buffers[part]!;
-      buffer.append(gatherBatch(batch, rows[part]!));
-      if (buffer.length >= BUFFERED_ROWS) this.#flushPartition(part);
+      const added = gatherBatch(batch, rows[part]!);
+      buffer.append(added);
+      let bytes = this.#bufferedBytes[part]! + batchBytes(added);
+      for (const values of computedKeys) bytes += valuesBytes(gatherValues(values, rows[part]!));
+      this.#bufferedBytes[part] = bytes;
+      if (buffer.length >= BUFFERED_ROWS || bytes >= SPILL_BLOCK_BYTES) this.#flushPartition(part);
     }
     return this.#file.whenWritten();
   }
@@ -77,6 +84,7 @@ export class SpillPartitions {
     const buffer = this.#buffers[part]!;
     this.#file.write(buffer.view(), this.#blocksByPartition[part]!);
     this.#buffers[part] = new RowStore(this.#types);
+    this.#bufferedBytes[part] = 0;
   }
 
   /** Returns a reader for each partition. No rows may be added afterwards. */

@@ -10,13 +10,11 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, plainVector, rowAt, sliceBatch } from '../vector/row-store.ts';
+import { batchBytes, plainVector, rowAt, sliceBatch, TARGET_BATCH_BYTES } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 
 type Project = (batch: Batch, expressions: readonly CompiledExpression[], context: EvaluationContext) => Batch;
 
-/** The target size of an output batch with long values. */
-const TARGET_OUTPUT_BATCH_BYTES = 1024 * 1024;
 /** The size of the first batch, before the length of the values is known. */
 const FIRST_SLICE_ROWS = 1;
 
@@ -62,7 +60,7 @@ export class Projection implements Operator {
     const end = Math.min(start + this.#sliceRows, batch.length);
     const rows = start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
     const slice = this.#project(rows, this.#expressions, this.#context);
-    this.#sliceRows = Math.max(1, Math.floor((TARGET_OUTPUT_BATCH_BYTES * slice.length) / batchBytes(slice)));
+    this.#sliceRows = Math.max(1, Math.floor((TARGET_BATCH_BYTES * slice.length) / batchBytes(slice)));
     this.#nextRowIndex = end;
     this.#unfinishedBatch = end < batch.length ? batch : null;
     return slice;

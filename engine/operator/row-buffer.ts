@@ -7,7 +7,8 @@ import { chain, type SpillBlock, type ValueOrPromise } from '../../base/index.ts
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, sliceBatch } from '../vector/row-store.ts';
+import { RetainedSizeEstimator } from '../vector/retained-size.ts';
+import { sliceBatch } from '../vector/row-store.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
 import { BatchSpillFile } from './spill-file.ts';
@@ -18,6 +19,7 @@ export class SpillableRowBuffer {
   readonly types: readonly FieldType[];
   readonly #context: BufferContext;
   readonly #onClose: (() => void) | undefined;
+  readonly #sizeEstimator = new RetainedSizeEstimator();
   #batches: Batch[] = [];
   readonly #blocks: SpillBlock[] = [];
   #file: BatchSpillFile | undefined;
@@ -38,7 +40,7 @@ export class SpillableRowBuffer {
   append(batch: Batch): ValueOrPromise<void> {
     this.#length += batch.length;
     if (this.#file !== undefined) return this.#write(this.#file, batch);
-    const bytes = batchBytes(batch);
+    const bytes = this.#sizeEstimator.addedBytes(batch);
     const { memory, spill } = this.#context;
     if (spill?.shouldSpill('table', this.#chargedBytes, bytes) === true) {
       this.#file = new BatchSpillFile(spill);

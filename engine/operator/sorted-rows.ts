@@ -11,7 +11,8 @@ import type { CompiledExpression } from '../expression/compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
+import { RetainedSizeEstimator } from '../vector/retained-size.ts';
+import { MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
 import { KeyOrder, MAX_ROWS_PER_SORT } from './key-order.ts';
 import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';
 import { BatchSpillFile } from './spill-file.ts';
@@ -60,6 +61,7 @@ export class SortedRows {
   readonly #sortKeyAppender: SortKeyAppender;
   readonly #context: EvaluationContext;
   readonly #outputTypes: readonly FieldType[];
+  readonly #sizeEstimator = new RetainedSizeEstimator();
   #store: RowStore;
   #runs: SortedRun[] = [];
   #externalSort: ExternalSort<Batch, BatchSpillFile> | undefined;
@@ -75,10 +77,16 @@ export class SortedRows {
 
   /** Adds rows that `SortKeyAppender.with` has extended with their keys. */
   add(batch: Batch): ValueOrPromise<void> {
-    const bytes = batchBytes(batch) + batch.length * SORT_BYTES_PER_ROW;
+    return this.#addSlice(batch, this.#sizeEstimator.addedBytes(batch) + batch.length * SORT_BYTES_PER_ROW);
+  }
+
+  #addSlice(batch: Batch, bytes: number): ValueOrPromise<void> {
     if (bytes > MAX_INPUT_SLICE_BYTES && batch.length > 1) {
       const middle = batch.length >> 1;
-      return chain(this.add(sliceBatch(batch, 0, middle)), () => this.add(sliceBatch(batch, middle, batch.length)));
+      const firstBytes = Math.floor((bytes * middle) / batch.length);
+      return chain(this.#addSlice(sliceBatch(batch, 0, middle), firstBytes), () =>
+        this.#addSlice(sliceBatch(batch, middle, batch.length), bytes - firstBytes),
+      );
     }
     if (this.#chargedBytes > 0 && this.#context.spill?.shouldSpill('sort', this.#chargedBytes, bytes) === true) {
       return this.#spill().then(() => this.#bufferBatch(batch, bytes));

@@ -7,7 +7,8 @@
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, gatherBatch, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
+import { RetainedSizeEstimator } from '../vector/retained-size.ts';
+import { gatherBatch, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
 import { MAX_ROWS_PER_SORT } from './key-order.ts';
 import type { FoundRows } from './limit.ts';
@@ -123,6 +124,7 @@ class TopRowsBuffer {
   readonly #trimThresholdRows: number;
   readonly #context: EvaluationContext;
   readonly #sharedCutoff: TopNCutoff | undefined;
+  readonly #sizeEstimator = new RetainedSizeEstimator();
   #store: RowStore;
   /** The last row currently kept, as a batch of one row. */
   #cutoff: { readonly row: Batch; readonly head: number } | undefined;
@@ -143,7 +145,7 @@ class TopRowsBuffer {
   add(batch: Batch): boolean {
     const rows = this.#cutoff === undefined ? batch : this.#rowsBeforeCutoff(batch, this.#cutoff);
     if (rows.length === 0) return true;
-    const bytes = batchBytes(rows);
+    const bytes = this.#sizeEstimator.addedBytes(rows);
     if (this.#context.spill?.shouldSpill('sort', this.#chargedBytes, bytes) === true) {
       this.#trimToLimit();
       if (this.#context.spill.shouldSpill('sort', this.#chargedBytes, bytes)) return false;

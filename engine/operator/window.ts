@@ -9,7 +9,8 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Frame } from '../expression/window/window-function.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
+import { RetainedSizeEstimator } from '../vector/retained-size.ts';
+import { MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 import { forEachSequentially, pullNextBatch } from './pull.ts';
 import { GroupBoundaries, isStreamableWindow, RunningWindow } from './running-window.ts';
@@ -33,6 +34,7 @@ export class Window implements Operator {
   readonly #options: WindowOptions;
   readonly #context: EvaluationContext;
   readonly #boundaries: GroupBoundaries;
+  readonly #sizeEstimator = new RetainedSizeEstimator();
   /** The rows of the current partition. */
   #store: RowStore;
   /** The results of completed partitions. */
@@ -63,7 +65,7 @@ export class Window implements Operator {
   }
 
   #bufferPartitionRows(batch: Batch): ValueOrPromise<void> {
-    const bytes = batchBytes(batch);
+    const bytes = this.#sizeEstimator.addedBytes(batch);
     this.#context.memory.consume(bytes);
     this.#chargedBytes += bytes;
     const changes = this.#boundaries.changes(batch);
@@ -110,7 +112,8 @@ export class Window implements Operator {
 
   /** Releases the memory of the rows already returned. Only the start of the next partition remains. */
   #releaseEmittedBatches(): void {
-    const kept = this.#store.length === 0 ? 0 : batchBytes(this.#store.view());
+    const remaining = this.#store.length === 0 ? 0 : new RetainedSizeEstimator().addedBytes(this.#store.view());
+    const kept = Math.min(this.#chargedBytes, remaining);
     this.#context.memory.release(this.#chargedBytes - kept);
     this.#chargedBytes = kept;
   }

@@ -53,6 +53,8 @@ export const MAX_JSON_DEPTH = 100;
 
 export class Json {
   readonly root: JsonNode;
+  #heapBytes = 0;
+
   constructor(root: JsonNode) {
     this.root = root;
   }
@@ -60,6 +62,12 @@ export class Json {
   static readonly null = new Json(null);
   static readonly true = new Json(true);
   static readonly false = new Json(false);
+
+  /** The estimated heap size of the document, which is often ten times the length of its text. */
+  get heapBytes(): number {
+    this.#heapBytes ||= OBJECT_BYTES + heapBytesOf(this.root);
+    return this.#heapBytes;
+  }
 
   /** MySQL's text: `{"a": 1, "b": [1, 2]}`. */
   toString(): string {
@@ -73,6 +81,22 @@ export function isJsonArray(node: JsonNode | undefined): node is JsonArray {
 
 export function isJsonObject(node: JsonNode | undefined): node is JsonObject {
   return node instanceof Map;
+}
+
+/** Estimated heap sizes, without the characters of strings and the contents of containers. */
+const SCALAR_BYTES = 32;
+const OBJECT_BYTES = 56;
+const MAP_BYTES = 128;
+const MEMBER_BYTES = 48;
+
+function heapBytesOf(node: JsonNode): number {
+  if (typeof node === 'string') return SCALAR_BYTES + node.length;
+  if (typeof node !== 'object' || node === null) return SCALAR_BYTES;
+  if (isJsonArray(node)) return node.reduce<number>((sum, item) => sum + heapBytesOf(item), OBJECT_BYTES);
+  if (!isJsonObject(node)) return OBJECT_BYTES + ('bytes' in node ? node.bytes.length : 0);
+  let bytes = MAP_BYTES;
+  for (const [key, value] of node) bytes += MEMBER_BYTES + key.length + heapBytesOf(value);
+  return bytes;
 }
 
 interface MemberWithKeyLength {

@@ -5,9 +5,12 @@
 
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import { Json } from '../types/json.ts';
 import type { Batch, Vector } from './batch.ts';
 
 export const MAX_BATCH_ROWS = 1024;
+/** Operators that create long values end a batch at about this size, because memory is checked only between batches. */
+export const TARGET_BATCH_BYTES = 1024 * 1024;
 
 export class RowStore {
   readonly types: readonly FieldType[];
@@ -166,6 +169,7 @@ export function datumBytes(value: Datum): number {
       return 24;
     default:
       if (value === null) return 8;
+      if (value instanceof Json) return value.heapBytes;
       return value instanceof Uint8Array ? 96 + value.length : 56;
   }
 }

@@ -12,6 +12,7 @@ import {
   type EvaluationContext,
   nullRow,
   type Operator,
+  RetainedSizeEstimator,
   SpillableRowBuffer,
 } from '../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
@@ -100,8 +101,9 @@ export function withBufferedRows<T>(
 /** Returns all rows of an operator, and charges their memory to the statement. */
 export function allRows(operator: Operator, evaluation: EvaluationContext): ValueOrPromise<Row[]> {
   const all: Row[] = [];
+  const sizeEstimator = new RetainedSizeEstimator();
   const done = eachBatch(operator, evaluation, (batch) => {
-    if (batch.length >= MIN_ROWS_TO_YIELD) evaluation.memory.consume(batchBytes(batch));
+    if (batch.length >= MIN_ROWS_TO_YIELD) evaluation.memory.consume(sizeEstimator.addedBytes(batch));
     for (const row of rowsOf(batch)) all.push(row);
   });
   return chain(done, () => all);

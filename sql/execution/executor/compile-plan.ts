@@ -18,12 +18,12 @@ import {
   Filter,
   type FoundRows,
   HashAggregation,
+  inBatchesOf,
   JsonTable,
   Limit,
   limitValue,
   NO_ROW,
   type Operator,
-  oneRowAtATime,
   Projection,
   RecursiveUnion,
   SetOperation,
@@ -149,7 +149,8 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       if (!predicate.sequential) {
         return (context) => new Filter(child(context), predicate, context.evaluation);
       }
-      return (context) => new Filter(oneRowAtATime(child(context)), predicate, context.evaluation);
+      // The condition may set a user variable that the select list reads, so the parents must finish each row first.
+      return (context) => new Filter(inBatchesOf(child(context), 1), predicate, context.evaluation);
     }
     case 'project': {
       const child = yieldingIfExpensive(plan, compilePlan(plan.child, goal));

@@ -1,16 +1,19 @@
 /**
  * Finds the plan nodes that call functions which may be slow even for a single row. Such nodes get their input in
- * smaller batches, so that the statement can yield to the event loop more often (`Pace`).
+ * smaller batches, so that the statement can yield to the event loop more often. So do nodes that compute long
+ * strings, so that they can spill before the heap is full.
  */
 
-import { type Expression, mayTakeLong, timeSliced } from '../../../engine/index.ts';
+import { type Expression, inBatchesOf, maxBatchRowsFor, mayTakeLong, timeSliced } from '../../../engine/index.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { aggregationExpressions } from '../../planning/plan/plan-walk.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
 /** `input` is one of the inputs of `plan`. */
 export function yieldingIfExpensive(plan: PhysicalPlan, input: OperatorFactory): OperatorFactory {
-  return hasExpensiveCall(plan) ? withYielding(input) : input;
+  if (hasExpensiveCall(plan)) return withYielding(input);
+  const maxRows = maxBatchRowsFor(inputExpressions(plan));
+  return maxRows === undefined ? input : (context) => inBatchesOf(input(context), maxRows);
 }
 
 export function withYielding(input: OperatorFactory): OperatorFactory {

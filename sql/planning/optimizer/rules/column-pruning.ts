@@ -2,6 +2,7 @@
 
 import { columnUidsOfAll, uidsOf } from '../../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, VirtualSource } from '../../plan/logical-plan.ts';
+import { keepColumns } from '../../plan/plan-builders.ts';
 import { expressionsOf, freeColumnUids, mapChildren } from '../../plan/plan-walk.ts';
 
 export function pruneColumns(plan: LogicalPlan): LogicalPlan {
@@ -52,9 +53,24 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
     case 'set-operation':
     case 'recursive-cte':
       return mapChildren(plan, pruneColumns);
+    case 'join':
+    case 'window': {
+      const below = neededBelow(plan, needed);
+      return mapChildren(plan, (child) => withoutExpandedDocuments(prune(child, below), below));
+    }
     default:
       return mapChildren(plan, (child) => prune(child, neededBelow(plan, needed)));
   }
+}
+
+/**
+ * Each row of JSON_TABLE comes with the document that it was taken from. An operator that buffers these rows would keep
+ * all documents in memory, or spill a copy for each row, so the documents are dropped unless they are needed.
+ */
+function withoutExpandedDocuments(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
+  if ((plan.kind === 'selection' ? plan.child : plan).kind !== 'apply') return plan;
+  const kept = plan.columns.filter(({ uid, type }) => type.class !== 'json' || needed.has(uid));
+  return kept.length === plan.columns.length ? plan : keepColumns(plan, kept);
 }
 
 function pruneSource<T extends DataSource | VirtualSource>(source: T, needed: ReadonlySet<number>): T {
