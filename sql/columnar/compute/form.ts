@@ -130,6 +130,11 @@ function atScale(value: Decimal, scale: number): Decimal {
 
 /** The maximum number of values in a `ValueList`. */
 const MAX_VALUE_LIST_SIZE = 4_000_000;
+/**
+ * Unlike the other buffers of a loop, a list is on the heap and cannot spill. It is charged twice, so that the loop
+ * gives up while the heap still has room for the row operators that take over.
+ */
+export const HEAP_CHARGE_FACTOR = 2;
 
 /** A growing list of values. Equal strings share a position, unless the list is transient (`isPassing`). */
 export class ValueList implements ValuePool {
@@ -155,7 +160,7 @@ export class ValueList implements ValuePool {
     if (known !== undefined) return known;
     const id = this.#values.length;
     if (id >= MAX_VALUE_LIST_SIZE) throw new Unsupported('too many values');
-    this.#memory?.consume(datumBytes(value));
+    this.#memory?.consume(HEAP_CHARGE_FACTOR * datumBytes(value));
     this.#values.push(value);
     if (isShared) this.#idsByString.set(value, id);
     return id;

@@ -146,6 +146,7 @@ class FusedQuery implements Operator {
     }
     const stream = await builder.stream(plan, { isOutput: true });
     const state = new KernelState(attempt.memory);
+    state.isStreaming = true;
     const output = new RowsSink(newNumericRowBuffer, new ScopedMemoryTracker(NO_OP_MEMORY_TRACKER, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
     try {

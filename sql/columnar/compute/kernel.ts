@@ -12,6 +12,8 @@ export class KernelState {
   readonly slots: unknown[] = [];
   /** Transient lists, which must be cleared whenever the current rows have been output. */
   readonly passing: { clear(): void }[] = [];
+  /** Set if the transient lists are cleared after each call of a loop. Otherwise they are charged like other lists. */
+  isStreaming = false;
   /** A loop may throw Unsupported for some rows, such as for a computed value that has no numeric encoding. */
   mayFallBack = false;
   readonly #slotsByOwner = new Map<unknown, Map<string, number>>();

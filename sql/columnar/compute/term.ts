@@ -198,7 +198,7 @@ export class TermWriter implements TermContext {
   valueListFor(owner: unknown, isPassing = false): ValueList {
     const { state } = this.writer;
     return this.sharedState(owner, `list ${isPassing}`, () => {
-      const list = new ValueList(isPassing, isPassing ? undefined : state.memory);
+      const list = new ValueList(isPassing, isPassing && state.isStreaming ? undefined : state.memory);
       if (isPassing) state.passing.push(list);
       return list;
     });

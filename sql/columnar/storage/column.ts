@@ -360,3 +360,15 @@ export function valuesIn(part: ColumnChunk, rows: Int32Array | undefined, from: 
     }
   }
 }
+
+/** A decoded JSON document is about this many times as large as its binary encoding. */
+const JSON_EXPANSION = 8;
+
+/** Estimates the heap size of a row's string or JSON document without decoding it. Returns 0 for other values. */
+export function decodedBytesAt(part: ColumnChunk, row: number): number {
+  if (part.kind !== 'codes' && part.kind !== 'texts') return 0;
+  const code = part.codes[row]!;
+  if (code === NO_TEXT) return 0;
+  const { ends } = part.kind === 'codes' ? part.dictionary.entries : part;
+  return (ends[code + 1]! - ends[code]!) * (part.kind === 'texts' && part.isJson === true ? JSON_EXPANSION : 1);
+}

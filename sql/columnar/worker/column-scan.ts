@@ -3,7 +3,7 @@
  * each column is decoded only for the rows that passed the earlier conditions.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import type { ColumnId, ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
   type ColumnInfo,
@@ -14,13 +14,14 @@ import {
   type FieldType,
   gatherValues,
   type Operator,
+  TARGET_BATCH_BYTES,
   type TimeZone,
   timestampFromUtc,
   type Vector,
 } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { valuesIn } from '../storage/column.ts';
+import { decodedBytesAt, valuesIn } from '../storage/column.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
 import type { ScanViewLookup } from './scanned-tables.ts';
 
@@ -30,6 +31,8 @@ interface CompiledScan {
   readonly output: readonly FieldType[];
   readonly batchRows: number;
   readonly columns: readonly ReadValues[];
+  /** The ids of the columns whose values can be so long that they limit the rows of a batch. */
+  readonly longColumnIds: readonly ColumnId[];
   readonly steps: readonly CompiledPredicate[];
 }
 
@@ -40,9 +43,19 @@ export function compileColumnScan(plan: PhysicalScan, viewOf: ScanViewLookup, ba
     output: plan.columns.map(({ type }) => type),
     batchRows,
     columns: plan.offsets.map((offset) => readerOf(plan.table.columns[offset])),
+    longColumnIds: plan.offsets.flatMap((offset) => {
+      const column = plan.table.columns[offset];
+      return column !== undefined && mayBeLong(column.type) ? [column.id] : [];
+    }),
     steps: plan.conditions.length === 0 ? [] : compileConjunction(plan.conditions).steps,
   };
   return (context) => new ColumnScan(scan, () => viewOf(plan, context.evaluation), context);
+}
+
+const SHORT_STRING_LENGTH = 64;
+
+function mayBeLong({ class: kind, length }: FieldType): boolean {
+  return kind === 'json' || kind === 'bytes' || (kind === 'string' && (length < 0 || length > SHORT_STRING_LENGTH));
 }
 
 /** An undefined `column` stands for the hidden row id. */
@@ -101,7 +114,7 @@ class ColumnScan implements Operator {
     if (from === 0) this.#visibleRows = block.rows;
     const rows = this.#visibleRows;
     const count = rows?.length ?? block.length;
-    const to = Math.min(from + this.#scan.batchRows, count);
+    const to = this.#endOfBatch(block, from, Math.min(from + this.#scan.batchRows, count));
     this.#positionInBlock = to;
     if (to === count) {
       this.#blockIndex++;
@@ -111,6 +124,17 @@ class ColumnScan implements Operator {
     const selection = new Int32Array(to - from);
     for (let i = 0; i < selection.length; i++) selection[i] = from + i;
     return selection;
+  }
+
+  /** Returns `limit`, or the earlier position at which the values fill a batch. */
+  #endOfBatch(block: BlockView, from: number, limit: number): number {
+    const parts = this.#scan.longColumnIds.flatMap((id) => block.part(id) ?? []);
+    if (parts.length === 0) return limit;
+    let to = from;
+    for (let bytes = 0; to < limit && bytes < TARGET_BATCH_BYTES; to++) {
+      for (const part of parts) bytes += decodedBytesAt(part, this.#visibleRows?.[to] ?? to);
+    }
+    return to;
   }
 
   #read(block: BlockView, all: Int32Array): Batch {

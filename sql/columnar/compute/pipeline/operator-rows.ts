@@ -1,7 +1,15 @@
 /** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
 
 import { assert } from '../../../../base/index.ts';
-import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
+import {
+  type Batch,
+  type Datum,
+  datumBytes,
+  type FieldType,
+  type MemoryTracker,
+  type Operator,
+  TARGET_BATCH_BYTES,
+} from '../../../../engine/index.ts';
 import { batchesOf } from '../../../execution/executor/generator-operator.ts';
 import { encodingOfType, type Form, hasEncoding, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
 import { type ColumnShape, idShape, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
@@ -58,18 +66,30 @@ function convertToValueList(
   return idOf;
 }
 
-/** Decodes the rows as batches of at most `batchRows` rows. */
+/** Decodes the rows as batches of at most `batchRows` rows, or fewer if their values are long. */
 export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], batchRows: number): Generator<Batch> {
   assert(rows.count === 0 || rows.columns.length === types.length, 'a pipeline returns the columns of its plan');
   const boxes = rows.shapes.map(({ form }) => valueDecoderFor(form));
-  for (let from = 0; from < rows.count; from += batchRows) {
-    const length = Math.min(batchRows, rows.count - from);
-    const columns = rows.columns.map((numbers, c) => {
-      const toValue = boxes[c]!;
-      const values = new Array<Datum>(length);
+  // Only values from a pool can be long, so those columns are decoded first and determine the length of a batch.
+  const pooled = rows.shapes.flatMap(({ form }, c) => (form.kind === 'id' ? [c] : []));
+  for (let from = 0; from < rows.count; ) {
+    const maxLength = Math.min(batchRows, rows.count - from);
+    const columns = types.map((type) => ({ kind: 'plain', type, values: new Array<Datum>(maxLength) }) as const);
+    let length = 0;
+    for (let bytes = 0; length < maxLength && bytes < TARGET_BATCH_BYTES; length++) {
+      for (const c of pooled) {
+        const value = boxes[c]!(rows.columns[c]![from + length]!);
+        columns[c]!.values[length] = value;
+        bytes += datumBytes(value);
+      }
+    }
+    for (const [c, { values }] of columns.entries()) {
+      values.length = length;
+      if (rows.shapes[c]!.form.kind === 'id') continue;
+      const [toValue, numbers] = [boxes[c]!, rows.columns[c]!];
       for (let i = 0; i < length; i++) values[i] = toValue(numbers[from + i]!);
-      return { kind: 'plain', type: types[c]!, values } as const;
-    });
+    }
+    from += length;
     yield { length, columns };
   }
 }

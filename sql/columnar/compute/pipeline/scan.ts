@@ -1,6 +1,6 @@
 /** The pipelines of scans, filters and projections. */
 
-import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
+import { type ColumnInfo, type EvaluationContext, type Expression, maxBatchRowsFor } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
 import type { TableView } from '../../storage/table-view.ts';
 import { type ColumnPredicate, columnAt, type RangeEndpoint, scanPredicatesOf } from '../column-predicates.ts';
@@ -125,5 +125,8 @@ export const projectStream: OperatorStream<'project'> = async (builder, plan, de
   const cutoff =
     column === undefined ? undefined : pushableTopNCutoff({ ...demand.cutoff!, column }, expressions, evaluation);
   const input = await builder.stream(plan.child, { wanted, filters, cutoff, isSortedAgain: demand.isSortedAgain });
-  return withStep(input, projectStep(expressions, evaluation, demand.isOutput));
+  const stream = withStep(input, projectStep(expressions, evaluation, demand.isOutput));
+  // The output values of one call of a loop stay on the heap, and are not charged to the statement.
+  const maxRows = demand.isOutput === true ? maxBatchRowsFor(expressions) : undefined;
+  return maxRows === undefined ? stream : { ...stream, maxBatchRows: Math.min(maxRows, input.maxBatchRows ?? maxRows) };
 };

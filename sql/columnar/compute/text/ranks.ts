@@ -1,9 +1,9 @@
 /** The sort order of values that loops refer to by id: strings, wide numbers, and anything else. */
 
 import { lowerBound } from '../../../../base/index.ts';
-import { type FieldType, type MemoryTracker, sortComparatorOf } from '../../../../engine/index.ts';
+import { datumBytes, type FieldType, type MemoryTracker, sortComparatorOf } from '../../../../engine/index.ts';
 import type { TextEntries } from '../../storage/dictionary.ts';
-import { NO_ID, type ValuePool } from '../form.ts';
+import { HEAP_CHARGE_FACTOR, NO_ID, ValueList, type ValuePool } from '../form.ts';
 import { copierOf } from '../value-copier.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { TextColumn } from './text-column.ts';
@@ -108,7 +108,12 @@ function copyingComparator(ids: Int32Array, values: ValuePool, type: FieldType, 
     return idComparator(list, type);
   }
   const compare = sortComparatorOf(type);
-  const copies = Array.from(ids, (id) => values.at(id));
+  const copies = Array.from(ids, (id) => {
+    const copy = values.at(id);
+    // A list was charged for its values when they were added.
+    if (!(values instanceof ValueList)) memory.consume(HEAP_CHARGE_FACTOR * datumBytes(copy));
+    return copy;
+  });
   return (one, other) => compare(copies[one]!, copies[other]!);
 }
 
