@@ -16,7 +16,16 @@ export {
   writeUtf8,
 } from './codec/bytes.ts';
 export { keyFromHex, keyToHex } from './codec/hex-key.ts';
-export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, rangesOverlap } from './codec/key.ts';
+export {
+  commonPrefixLength,
+  keyFromBytes,
+  keyOf,
+  keyToBytes,
+  nextKey,
+  prefixNextKey,
+  prefixRange,
+  rangesOverlap,
+} from './codec/key.ts';
 export {
   type Decoded,
   decodeBytes,
@@ -33,12 +42,13 @@ export {
   readWord,
   skipBytes,
 } from './codec/memcomparable.ts';
-export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
+export { lengthPrefixedSize, readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { memoized } from './collections/memoized.ts';
 export { appendTo, groupBy } from './collections/multimap.ts';
+export { sum } from './collections/sum.ts';
 export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
 export { formatCount } from './counted.ts';

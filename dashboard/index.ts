@@ -13,5 +13,4 @@ export {
   SAMPLE_INTERVAL_MS,
   SAMPLED_GAUGES,
   type Sample,
-  sum,
 } from './reports/samples.ts';

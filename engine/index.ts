@@ -74,7 +74,7 @@ export {
   tableRanges,
   withTablePrefix,
 } from './encoding/table-ranges.ts';
-export { binaryStringOf } from './encoding/text-bytes.ts';
+export { binaryStringOf, binaryToText, bytesOfBinaryString, textToBinary } from './encoding/text-bytes.ts';
 export {
   instantOf,
   isInDstGap,
@@ -91,6 +91,7 @@ export { Concatenation, concatOrderOf } from './expression/aggregate/concatenati
 export {
   type AggregateDescriptor,
   type AggregateOptions,
+  type OrderByItem,
   resolveAggregate,
   splitAggregate,
 } from './expression/aggregate/descriptor.ts';
@@ -103,7 +104,7 @@ export {
 } from './expression/assignment/assign.ts';
 export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
-export { converter } from './expression/cast/cast.ts';
+export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { isPlaceholder } from './expression/cast/operand-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
@@ -138,15 +139,15 @@ export type {
   TypedValue,
 } from './expression/evaluation-context.ts';
 export { yieldOrInterrupt } from './expression/evaluation-context.ts';
-export type {
-  CallExpression,
-  Coercibility,
-  ColumnExpression,
-  ConstantExpression,
-  Expression,
-  ParameterExpression,
+export {
+  type CallExpression,
+  type Coercibility,
+  type ColumnExpression,
+  type ConstantExpression,
+  type Expression,
+  operandsOf,
+  type ParameterExpression,
 } from './expression/expression.ts';
-export { operandsOf } from './expression/expression.ts';
 export { evaluateIfWarningFree } from './expression/fold.ts';
 export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, resolveTimeZoneName } from './expression/functions/date-convert.ts';
@@ -184,6 +185,7 @@ export {
   withNullable,
   yearType,
 } from './expression/result-types.ts';
+export { twoDigits } from './expression/temporal/format.ts';
 export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
 export { aggregateTypes, castToResultColumn, padToCommonScale } from './expression/type-aggregation.ts';
@@ -245,6 +247,7 @@ export {
   hasEntryPerRow,
   type IndexColumn,
   type IndexInfo,
+  isCascading,
   isClusteredKey,
   isGlobalIndex,
   isOrderedIndex,
@@ -276,6 +279,7 @@ export {
   declaredName,
   type FieldType,
   isBitString,
+  isStringOrBytes,
   isTextVector,
   type TypeClass,
   type TypeName,

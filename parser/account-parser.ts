@@ -1,5 +1,6 @@
 /** Parses account management statements: users, roles and privileges. */
 
+import { bytesOfBinaryString } from '../engine/index.ts';
 import type { AccountName } from './ast-ddl.ts';
 import type {
   AlterUser,
@@ -19,7 +20,6 @@ import type {
 } from './ast-utility.ts';
 import { DdlParser } from './ddl-parser.ts';
 import type { Keyword } from './keywords.ts';
-import { sourceBytes } from './source.ts';
 import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -141,7 +141,7 @@ export abstract class AccountParser extends DdlParser {
     }
     if (!this.accept('BY')) return;
     if (this.acceptAll('RANDOM', 'PASSWORD')) user.randomPassword = true;
-    else if (this.accept('PASSWORD')) user.authenticationString = sourceBytes(this.stringText());
+    else if (this.accept('PASSWORD')) user.authenticationString = bytesOfBinaryString(this.stringText());
     else user.password = this.stringText();
   }
 

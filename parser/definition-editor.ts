@@ -3,9 +3,10 @@
  * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is taken out by default.
  */
 
+import { binaryToText } from '../engine/index.ts';
 import { type Clause, type ClauseKey, isInTidbComment } from './definition-parser.ts';
 import { tokenize } from './lexer.ts';
-import { decodeSource, sourceOf } from './source.ts';
+import { sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import type { Statement } from './statement.ts';
 import { StatementParser } from './statement-parser.ts';
@@ -116,7 +117,7 @@ export class DdlTextEditor {
       from = end;
     }
     write(source.slice(from));
-    return decodeSource(text).trim();
+    return binaryToText(text).trim();
   }
 
   #find(key: ClauseKey): readonly Clause[] {

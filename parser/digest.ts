@@ -4,9 +4,10 @@
  * same digest. Hints are kept as written, except in the variant by which plan bindings match statements.
  */
 
+import { binaryToText } from '../engine/index.ts';
 import { tokenize } from './lexer.ts';
 import { unquoteName } from './quoting.ts';
-import { decodeSource, sourceOf } from './source.ts';
+import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
@@ -121,7 +122,7 @@ class Digest {
   }
 
   #textOf(at: number): string {
-    return decodeSource(this.#tokens.source.slice(this.#tokens.starts[at], this.#tokens.ends[at]));
+    return binaryToText(this.#tokens.source.slice(this.#tokens.starts[at], this.#tokens.ends[at]));
   }
 
   #appendToken(at: number, type: number): void {

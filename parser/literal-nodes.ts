@@ -3,10 +3,10 @@
  * with parameters (see `normalize.ts`), or −1 if it has no such number.
  */
 
-import { sqlErrors } from '../engine/index.ts';
+import { binaryToText, bytesOfBinaryString, sqlErrors } from '../engine/index.ts';
 import type { BytesLiteral, Literal, StringLiteral } from './ast.ts';
 import { digitBytes, integerValue } from './literal-text.ts';
-import { decodeSource, isWellFormed, sourceBytes } from './source.ts';
+import { isWellFormed } from './source.ts';
 import { TOKEN } from './tokens.ts';
 
 /** Creates a numeric literal. `type` is its token type. Throws error 1367 if the value overflows a double. */
@@ -29,9 +29,9 @@ export function stringLiteral(
   start: number,
   end: number,
 ): StringLiteral {
-  const value = decodeSource(raw);
+  const value = binaryToText(raw);
   const keepBytes = charset !== undefined || !isWellFormed(raw, value);
-  const bytes = keepBytes ? sourceBytes(raw) : undefined;
+  const bytes = keepBytes ? bytesOfBinaryString(raw) : undefined;
   return { kind: 'string', value, national, charset, bytes, slot, start, end };
 }
 

@@ -1,6 +1,6 @@
 /** Parses literals, `?` placeholders and variables. */
 
-import { sqlErrors } from '../engine/index.ts';
+import { binaryToText, sqlErrors } from '../engine/index.ts';
 import {
   type BytesLiteral,
   type Expression,
@@ -18,7 +18,6 @@ import { isCharacterSetName } from './charset-names.ts';
 import { MAX_PARAMETERS } from './limits.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { unquoteString, variableName } from './literal-text.ts';
-import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
@@ -146,7 +145,7 @@ export class LiteralParser extends TokenReader {
     if (this.type !== TOKEN.userVariable) throw this.unexpected();
     const end = this.tokens.ends[this.index]!;
     this.index++;
-    const name = decodeSource(variableName(this.source, start, end, this.mode));
+    const name = binaryToText(variableName(this.source, start, end, this.mode));
     return { kind: 'user-variable', name, start, end };
   }
 

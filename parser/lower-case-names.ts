@@ -1,8 +1,9 @@
 /** Folds the names in a statement that MySQL stores and compares in lower case under lower_case_table_names = 1. */
 
+import { binaryToText } from '../engine/index.ts';
 import type { Clause } from './definition-parser.ts';
 import { tokenize } from './lexer.ts';
-import { decodeSource, sourceOf } from './source.ts';
+import { sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { StatementParser } from './statement-parser.ts';
 import { treeNodes } from './walk.ts';
@@ -22,7 +23,7 @@ export function withLowerCaseTableNames(text: Buffer, mode: ParserMode): Buffer 
   for (const { from, to } of clauses.filter(({ key }) => names.has(key))) {
     const [start = 0, end = 0] = [starts[from], ends[to - 1]];
     // MySQL maps each character by itself, and to one character.
-    const lower = Array.from(decodeSource(source.slice(start, end)), (character) => [...character.toLowerCase()][0]);
+    const lower = Array.from(binaryToText(source.slice(start, end)), (character) => [...character.toLowerCase()][0]);
     folded += source.slice(done, start) + sourceOf(lower.join(''));
     done = end;
   }

@@ -16,8 +16,9 @@
  * into a parameter, the plan depends on that literal, and the statement must not be cached.
  */
 
+import { binaryToText } from '../engine/index.ts';
 import { integerValue, unquoteString } from './literal-text.ts';
-import { decodeSource, isWellFormed } from './source.ts';
+import { isWellFormed } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 
 /** Longer statements are not cached, because bulk loads would evict everything else. */
@@ -183,7 +184,7 @@ export class Normalizer implements NormalizedStatement, ExtractedLiterals {
     if (kind === LITERAL_KIND.decimal) return text;
     if (kind === LITERAL_KIND.float) return Number.isFinite(Number(text)) ? Number(text) : undefined;
     const raw = unquoteString(text, 0, text.length, this.#mode!);
-    const decoded = decodeSource(raw);
+    const decoded = binaryToText(raw);
     return isWellFormed(raw, decoded) ? decoded : undefined;
   }
 

@@ -6,10 +6,11 @@
  * never all in memory. At the first row that contains anything else, even a comment, the normal parser takes over.
  */
 
+import { binaryToText } from '../engine/index.ts';
 import type { Expression, TemporalLiteral } from './ast.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { endOfQuoted, unquoteString } from './literal-text.ts';
-import { codeAt, decodeSource, isAscii } from './source.ts';
+import { codeAt, isAscii } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -282,7 +283,7 @@ class RowReader {
     into?.push({
       kind: 'temporal',
       type,
-      value: decodeSource(unquoteString(source, open, end, this.#mode)),
+      value: binaryToText(unquoteString(source, open, end, this.#mode)),
       start,
       end,
     });

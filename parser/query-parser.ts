@@ -1,6 +1,6 @@
 /** Parses queries: SELECT, set operations, WITH, VALUES, TABLE, table references and windows. */
 
-import { sqlErrors } from '../engine/index.ts';
+import { binaryToText, sqlErrors } from '../engine/index.ts';
 import type {
   BaseTable,
   CommonTableExpression,
@@ -38,7 +38,6 @@ import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } fro
 import { JoinChain, type JoinOperator, joinOf } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
 import { nameOfAlias, resultColumnName } from './result-name.ts';
-import { decodeSource } from './source.ts';
 import { misplacedInto, nestingTooDeep, repeatedInto } from './syntax-error.ts';
 import type { Mutable, TokenSymbol } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
@@ -239,7 +238,7 @@ export class QueryParser extends ExpressionParser {
 
   protected hints(): Hint[] {
     if (this.type !== TOKEN.hint) return [];
-    const text = decodeSource(this.source.slice(this.start + 3, this.tokens.ends[this.index]! - 2));
+    const text = binaryToText(this.source.slice(this.start + 3, this.tokens.ends[this.index]! - 2));
     this.index++;
     return parseHints(text);
   }

@@ -1,8 +1,8 @@
 /** Parses the statements that control a replica: CHANGE REPLICATION, and START, STOP and RESET REPLICA. */
 
+import { binaryToText } from '../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from './ast-utility.ts';
 import { PlacementParser } from './placement-parser.ts';
-import { decodeSource } from './source.ts';
 import { TOKEN } from './tokens.ts';
 
 type ValueKind = 'text' | 'integer' | 'number' | 'integers' | 'word';
@@ -72,7 +72,7 @@ export abstract class ReplicationParser extends PlacementParser {
   /** Returns the current token in upper case and in its newer spelling, or '' if it is not a word. */
   #peekWord(): string {
     if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) return '';
-    return decodeSource(this.tokenText).toUpperCase().replace('MASTER_', 'SOURCE_');
+    return binaryToText(this.tokenText).toUpperCase().replace('MASTER_', 'SOURCE_');
   }
 
   #parseThreadType(): string {
@@ -93,7 +93,7 @@ export abstract class ReplicationParser extends PlacementParser {
     if (kind === 'integers') return this.listInParentheses(() => this.integer(), 'may be empty');
     if (kind === 'word') return this.#parseWordValue();
     if (kind === 'integer' || (this.type !== TOKEN.decimal && this.type !== TOKEN.float)) return this.integer();
-    const value = Number(decodeSource(this.tokenText));
+    const value = Number(binaryToText(this.tokenText));
     this.index++;
     return value;
   }

@@ -1,8 +1,8 @@
 /** Computes the names of result columns by MySQL's rules. */
 
+import { binaryToText } from '../engine/index.ts';
 import type { Expression } from './ast.ts';
 import { unquoteString } from './literal-text.ts';
-import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
@@ -44,7 +44,7 @@ function firstStringText(tokens: TokenList, first: number, mode: ParserMode): st
   let index = first;
   while (types[index] !== TOKEN.string && types[index] !== TOKEN.nationalString) index++;
   const open = starts[index]! + (types[index] === TOKEN.nationalString ? 1 : 0);
-  return decodeSource(unquoteString(source, open, ends[index]!, mode));
+  return binaryToText(unquoteString(source, open, ends[index]!, mode));
 }
 
 /** Under IGNORE_SPACE, MySQL's lexer includes the white space after a bare word, and it appears in the column name. */

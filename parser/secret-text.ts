@@ -3,8 +3,9 @@
  * kept, every other value becomes `<secret>` as in MySQL, and its comments are dropped.
  */
 
+import { binaryToText } from '../engine/index.ts';
 import { tokenize } from './lexer.ts';
-import { decodeSource, sourceOf } from './source.ts';
+import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
@@ -58,7 +59,7 @@ function redactLiterals(tokens: TokenList): string {
 }
 
 function textOf({ source, starts, ends }: TokenList, at: number): string {
-  return decodeSource(source.slice(starts[at], ends[at]));
+  return binaryToText(source.slice(starts[at], ends[at]));
 }
 
 function shouldRedactToken(tokens: TokenList, at: number): boolean {

@@ -4,34 +4,17 @@
  * created.
  */
 
-const NON_ASCII = /[\x80-\xff]/;
+import { binaryStringOf, textToBinary } from '../engine/index.ts';
 
 /**
  * Converts UTF-8 text to a binary string. A session with another character_set_client converts its text to UTF-8 first.
  */
 export function sourceOf(text: Uint8Array | string): string {
-  if (typeof text !== 'string') return latin1(text);
-  for (let i = 0; i < text.length; i++) {
-    if (text.charCodeAt(i) >= 0x80) return Buffer.from(text, 'utf8').toString('latin1');
-  }
-  return text;
-}
-
-function latin1(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
-}
-
-/** Decodes part of a binary string. Invalid sequences become U+FFFD. */
-export function decodeSource(source: string): string {
-  return NON_ASCII.test(source) ? Buffer.from(source, 'latin1').toString('utf8') : source;
+  return typeof text === 'string' ? textToBinary(text) : binaryStringOf(text);
 }
 
 export function isAscii(source: string): boolean {
   return Buffer.byteLength(source) === source.length;
-}
-
-export function sourceBytes(source: string): Uint8Array {
-  return Buffer.from(source, 'latin1');
 }
 
 /** Returns whether `source`, which decodes to `decoded`, is well-formed UTF-8. */

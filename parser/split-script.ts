@@ -6,9 +6,9 @@
  */
 
 import { ExpectedError, textFileBytes } from '../base/index.ts';
-import { SqlError } from '../engine/index.ts';
+import { bytesOfBinaryString, SqlError } from '../engine/index.ts';
 import { parse } from './parse.ts';
-import { sourceBytes, sourceOf } from './source.ts';
+import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, MAX_VERSION_ID } from './sql-mode.ts';
 
 export interface ScriptItem {
@@ -162,7 +162,8 @@ export class ScriptSplitter {
     const length = this.#options.commandAt?.(line.slice(at), this.#delimiter) ?? 0;
     if (length > 0) {
       this.#statementText = '';
-      yield { kind: 'command', sql: sourceBytes(line.slice(at, at + length)), line: this.#line, isVertical: false };
+      const sql = bytesOfBinaryString(line.slice(at, at + length));
+      yield { kind: 'command', sql, line: this.#line, isVertical: false };
     } else this.#statementStart = { offset: this.#statementText.length, line: this.#line };
     return at + length;
   }
@@ -209,7 +210,7 @@ export class ScriptSplitter {
     const sqlMode = { ...DEFAULT_PARSER_MODE, noBackslashEscapes: this.#options.noBackslashEscapes?.() === true };
     const errorOf = (source: string): string | undefined => {
       try {
-        parse(sourceBytes(source), { sqlMode });
+        parse(bytesOfBinaryString(source), { sqlMode });
         return undefined;
       } catch (error) {
         if (error instanceof SqlError) return error.message;
@@ -227,7 +228,7 @@ export class ScriptSplitter {
     this.#quoteOrCommentEnd = undefined;
     this.#programBodySemicolonOffset = 0;
     if (start === undefined || start.offset === text.length || mark === '\\c') return;
-    yield { kind: 'statement', sql: sourceBytes(text), line: start.line, isVertical: mark === '\\G' };
+    yield { kind: 'statement', sql: bytesOfBinaryString(text), line: start.line, isVertical: mark === '\\G' };
   }
 }
 

@@ -1,9 +1,10 @@
 /** Extracts the text of one statement from a longer source, so that it can be parsed again on its own. */
 
+import { binaryToText, bytesOfBinaryString } from '../engine/index.ts';
 import type { SourceSpan } from './ast.ts';
 import { tokenize, tokenizeNextStatement } from './lexer.ts';
 import { unquoteString } from './literal-text.ts';
-import { decodeSource, isWellFormed, sourceBytes, sourceOf } from './source.ts';
+import { isWellFormed, sourceOf } from './source.ts';
 import { DEFAULT_VERSION_ID, MAX_VERSION_ID, type ParserMode } from './sql-mode.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
@@ -50,7 +51,7 @@ function resolveVersionComments(source: string, mode: ParserMode): string {
 export function withResolvedComments(text: Buffer, mode: ParserMode, haveRun: boolean): Buffer {
   const source = sourceOf(text);
   const decided = resolveVersionComments(source, { ...mode, versionId: haveRun ? MAX_VERSION_ID : DEFAULT_VERSION_ID });
-  return decided === source ? text : Buffer.from(sourceBytes(decided));
+  return decided === source ? text : Buffer.from(bytesOfBinaryString(decided));
 }
 
 /** Returns `text` with the content of its versioned comments as ordinary SQL. */
@@ -63,9 +64,9 @@ export function withoutVersionedComments(text: string, mode: ParserMode): string
 const KEYWORDS_BEFORE_VALUE = /^(DEFAULT|SELECT|RETURN|CASE|WHEN|THEN|ELSE|LIKE|BETWEEN|AND|BINARY|SEPARATOR)$/;
 const TEXT_OPTIONS = /^(COMMENT|CONNECTION|DIRECTORY|PASSWORD)$/;
 
-/** Like `decodeSource`, but writes string literals that are not valid UTF-8 in hexadecimal, so that they keep their bytes. */
+/** Like `binaryToText`, but writes string literals that are not valid UTF-8 in hexadecimal, so that they keep their bytes. */
 export function decodeWithHexLiterals(source: string, mode: ParserMode): string {
-  const decoded = decodeSource(source);
+  const decoded = binaryToText(source);
   if (isWellFormed(source, decoded)) return decoded;
   const { types, starts, ends, symbols } = allTokens(source, mode);
   let text = '';
@@ -80,9 +81,9 @@ export function decodeWithHexLiterals(source: string, mode: ParserMode): string 
     // Adjacent strings form one literal.
     let value = '';
     for (; types[i] === TOKEN.string; i++) value += unquoteString(source, starts[i]!, ends[i]!, mode);
-    if (!isValue || isWellFormed(value, decodeSource(value))) continue;
-    text += `${source.slice(done, starts[first])} X'${Buffer.from(sourceBytes(value)).toString('hex').toUpperCase()}'`;
+    if (!isValue || isWellFormed(value, binaryToText(value))) continue;
+    text += `${source.slice(done, starts[first])} X'${Buffer.from(bytesOfBinaryString(value)).toString('hex').toUpperCase()}'`;
     done = ends[i - 1]!;
   }
-  return decodeSource(text + source.slice(done));
+  return binaryToText(text + source.slice(done));
 }

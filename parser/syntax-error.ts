@@ -1,7 +1,6 @@
 /** The errors that the parser raises, with MySQL's numbers and wording. */
 
-import { SqlError } from '../engine/index.ts';
-import { decodeSource } from './source.ts';
+import { binaryToText, SqlError } from '../engine/index.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
 const MAX_NEAR_TEXT_LENGTH = 80;
@@ -26,7 +25,7 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   while (end > at && /[;\s]/.test(source.charAt(end - 1))) end--;
   // Secrets are masked before the text is cut, because what follows a secret may be what identifies it.
   const rest = withoutSecrets(source.slice(at, end), source);
-  const near = decodeSource(rest.slice(0, MAX_NEAR_TEXT_LENGTH)).replace(/\ufffd$/, '');
+  const near = binaryToText(rest.slice(0, MAX_NEAR_TEXT_LENGTH)).replace(/\ufffd$/, '');
   if (problem !== undefined) return new SqlError(1064, '42000', `${problem} near '${near}' at line ${line}`);
   const manual = 'check the manual that corresponds to your MySQL server version';
   const message = `You have an error in your SQL syntax; ${manual} for the right syntax to use near '${near}' at line ${line}`;

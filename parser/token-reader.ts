@@ -4,12 +4,11 @@
  * token.
  */
 
-import { type SqlError, sqlErrors } from '../engine/index.ts';
+import { binaryToText, type SqlError, sqlErrors } from '../engine/index.ts';
 import type { Identifier, SourceSpan, TableName } from './ast.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_NESTING, MAX_TREE_HEIGHT } from './limits.ts';
 import { unquoteIdentifier, unquoteString } from './literal-text.ts';
-import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { decodeWithHexLiterals } from './statement-source.ts';
 import { nestingTooDeep, syntaxError } from './syntax-error.ts';
@@ -232,7 +231,7 @@ export class TokenReader {
   protected lowerCaseTextFrom(first: number): string {
     const { starts, ends } = this.tokens;
     const words = starts.slice(first, this.index).map((start, i) => this.source.slice(start, ends[first + i]));
-    return decodeSource(words.join(' ')).toLowerCase();
+    return binaryToText(words.join(' ')).toLowerCase();
   }
 
   protected skipToEnd(): void {
@@ -259,7 +258,7 @@ export class TokenReader {
     const end = ends[this.index]!;
     this.index++;
     const raw = quoted ? unquoteIdentifier(this.source, start, end) : this.source.slice(start, end);
-    return { name: decodeSource(raw), quoted };
+    return { name: binaryToText(raw), quoted };
   }
 
   protected identifierList(): Identifier[] {
@@ -326,7 +325,7 @@ export class TokenReader {
     if (this.type !== TOKEN.string) throw this.unexpected();
     const text = unquoteString(this.source, this.start, this.tokens.ends[this.index]!, this.mode);
     this.index++;
-    return decodeSource(text);
+    return binaryToText(text);
   }
 
   /** Parses an optional [AS] name. */

@@ -1,7 +1,7 @@
 /** Token types and the token list of one statement, as parallel arrays. */
 
+import { binaryToText } from '../engine/index.ts';
 import type { LiteralInsertRows } from './plain-rows.ts';
-import { decodeSource } from './source.ts';
 
 /** The token types. `TokenList.symbols` distinguishes individual keywords and operators. */
 export const TOKEN = {
@@ -64,7 +64,7 @@ export interface TokenList {
 }
 
 /** Returns the source between two offsets, without the markers of versioned comments. */
-export function sourceText(tokens: TokenList, start: number, end: number, decode = decodeSource): string {
+export function sourceText(tokens: TokenList, start: number, end: number, decode = binaryToText): string {
   const { source, removed } = tokens;
   if (removed.length === 0) return decode(source.slice(start, end));
   let text = '';

@@ -22,6 +22,7 @@ export type { PdClient } from './client/pd-client.ts';
 export type { StoreBalanceScores, TikvPdStats, TikvRegionStats, TikvStoreStats } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
+export { ZERO_TRAFFIC } from './cluster/hot-regions.ts';
 export { isJoint } from './cluster/region-info.ts';
 export { CLOCK_SLEW_FRACTION, TimestampState, TSO_SAVE_WINDOW_MS } from './cluster/tso.ts';
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';

@@ -66,6 +66,7 @@ export {
   type FeedStall,
   type FeedSubscription,
 } from './feed/change-feed.ts';
+export { leastResolvedTs } from './feed/subscribed-range.ts';
 export { clipRange, endOf, type KeyTree, newKeyTree, rangeContains } from './kv/key-tree.ts';
 export type { KvEngine, KvReader, WriteOperation } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';

@@ -39,3 +39,10 @@ export function prefixRange(prefix: Key): KeyRange {
 export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
   return (a.end === undefined || b.start < a.end) && (b.end === undefined || a.start < b.end);
 }
+
+/** Returns the number of characters, or of bytes for keys, with which two strings begin alike. */
+export function commonPrefixLength(left: string, right: string): number {
+  let at = 0;
+  while (at < left.length && at < right.length && left.charCodeAt(at) === right.charCodeAt(at)) at++;
+  return at;
+}

@@ -33,3 +33,8 @@ export function readUvarint(bytes: Uint8Array, at: number): number {
   }
   throw new RangeError(`invalid varint at offset ${at}`);
 }
+
+/** Returns `length` plus the size of its varint prefix. */
+export function lengthPrefixedSize(length: number): number {
+  return uvarintLength(length) + length;
+}

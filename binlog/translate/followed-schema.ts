@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { groupBy } from '../../base/index.ts';
-import { type ForeignKeyInfo, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
+import { type ForeignKeyInfo, isCascading, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
   decodeDatabase,
@@ -133,11 +133,6 @@ const NON_TRANSACTIONAL_ENGINES: ReadonlySet<string> = new Set(['myisam', 'memor
 /** Returns whether the table's declared storage engine is transactional in MySQL. */
 export function hasTransactionalEngine({ options }: Pick<TableInfo, 'options'>): boolean {
   return !NON_TRANSACTIONAL_ENGINES.has((options['engine'] ?? '').toLowerCase());
-}
-
-/** Returns whether a foreign key action changes the referencing rows. */
-export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
-  return action === 'CASCADE' || action === 'SET NULL';
 }
 
 const TABLE_MAP_ID_BYTES = 6;

@@ -4,11 +4,11 @@
  * a commit in those formats.
  */
 
-import type { Datum } from '../../engine/index.ts';
+import { type Datum, isCascading } from '../../engine/index.ts';
 import type { EventBuffer } from '../format/event-buffer.ts';
 import { ROWS_FLAG, ROWS_FLAGS_OFFSET } from '../format/event-types.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type ChildForeignKey, isCascading, type TrackedTable } from './followed-schema.ts';
+import type { ChildForeignKey, TrackedTable } from './followed-schema.ts';
 import { actionOf } from './reached-tables.ts';
 import type { StoredChange } from './transaction-events.ts';
 

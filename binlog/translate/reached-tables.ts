@@ -1,8 +1,8 @@
 /** Lists the tables that a statement may reach through foreign key actions. MySQL logs a TABLE_MAP event for each. */
 
-import type { ForeignKeyInfo } from '../../engine/index.ts';
+import { type ForeignKeyInfo, isCascading } from '../../engine/index.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type ChildForeignKey, isCascading, type TrackedTable } from './followed-schema.ts';
+import type { ChildForeignKey, TrackedTable } from './followed-schema.ts';
 
 export function actionOf({ foreignKey }: ChildForeignKey, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
   return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;

@@ -3,7 +3,7 @@
  * process only when a dashboard asks for them.
  */
 
-import { type Env, type Metrics, type MetricValue, PeriodicTask } from '../../base/index.ts';
+import { type Env, type Metrics, type MetricValue, PeriodicTask, sum } from '../../base/index.ts';
 import {
   type GaugeName,
   HISTORY_RETENTION_MS,
@@ -12,7 +12,6 @@ import {
   SAMPLE_INTERVAL_MS,
   SAMPLED_GAUGES,
   type Sample,
-  sum,
 } from '../../dashboard/index.ts';
 import type { RegionFault } from '../../pd/index.ts';
 import type { MetricName } from './metric-definitions.ts';

@@ -6,10 +6,10 @@
  * the bins of different rounds and stores nest exactly.
  */
 
-import { type Clock, decodeInt64, type Key } from '../../base/index.ts';
+import { type Clock, decodeInt64, type Key, sum } from '../../base/index.ts';
 import { HANDLE_START, INDEX_VALUES_START, indexIdOfKey, isIndexKey, tableIdOfKey } from '../../engine/index.ts';
 import type { FlowListener } from '../../tikv-lite/index.ts';
-import { HISTORY_RETENTION_MS, SAMPLE_INTERVAL_MS, sum } from './samples.ts';
+import { HISTORY_RETENTION_MS, SAMPLE_INTERVAL_MS } from './samples.ts';
 
 const MAX_BINS = 32;
 /** The busiest tables and indexes of a round. The others are counted together. */

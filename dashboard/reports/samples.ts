@@ -56,9 +56,3 @@ export interface MetricReport {
   /** The stores that this gateway needs and cannot connect to. */
   readonly unreachableStores?: readonly number[] | undefined;
 }
-
-export function sum(values: Iterable<number>): number {
-  let total = 0;
-  for (const value of values) total += value;
-  return total;
-}

@@ -1,8 +1,9 @@
 /** Combines the samples of all members into the series of the dashboard's graphs. */
 
+import { sum } from '../../base/index.ts';
 import { QueryStatistics } from '../../sql/index.ts';
 import type { History, Load, Series } from '../reports/api.ts';
-import { type GaugeName, SAMPLE_INTERVAL_MS, type Sample, sum } from '../reports/samples.ts';
+import { type GaugeName, SAMPLE_INTERVAL_MS, type Sample } from '../reports/samples.ts';
 
 /** The newest point is shown only when every member has had this long to record it. */
 const NEWEST_SAMPLE_DELAY_MS = 1500;

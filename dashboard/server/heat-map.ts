@@ -1,6 +1,6 @@
 /** Combines the key statistics of all stores into a heat map, with a row for each key range and a column for each period. */
 
-import { appendTo } from '../../base/index.ts';
+import { appendTo, sum } from '../../base/index.ts';
 import { partitionLeaves, type TableInfo } from '../../engine/index.ts';
 import type { tablesById } from '../../sql/index.ts';
 import type { HeatGroup, HeatMap } from '../reports/api.ts';
@@ -14,7 +14,7 @@ import {
   type TableOrIndexHeat,
   tableOrIndexKey,
 } from '../reports/heat-history.ts';
-import { SAMPLE_INTERVAL_MS, sum } from '../reports/samples.ts';
+import { SAMPLE_INTERVAL_MS } from '../reports/samples.ts';
 
 const MAX_COLUMNS = 90;
 const MAX_ROW_GROUPS = 24;

@@ -5,7 +5,7 @@
  * numbers if it exceeds 64 KiB. Small scalars are inlined in their value entries.
  */
 
-import { uvarintLength, writeUvarint } from '../../base/index.ts';
+import { lengthPrefixedSize, writeUvarint } from '../../base/index.ts';
 import { DateTime, packTime } from '../types/date-time.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
 import {
@@ -102,15 +102,10 @@ function leafTypeCode(node: Leaf): number {
 
 function leafSize(node: Leaf): number {
   if (node === null || typeof node === 'boolean') return 1;
-  if (typeof node === 'string') return sizeWithLengthPrefix(Buffer.byteLength(node));
-  if (typeof node === 'object') return 1 + sizeWithLengthPrefix(opaqueOf(node).bytes.length);
+  if (typeof node === 'string') return lengthPrefixedSize(Buffer.byteLength(node));
+  if (typeof node === 'object') return 1 + lengthPrefixedSize(opaqueOf(node).bytes.length);
   const code = leafTypeCode(node);
   return code === TYPE_INT16 ? 2 : code === TYPE_INT32 ? 4 : 8;
-}
-
-/** Returns `bytes` plus the size of its varint length prefix. */
-function sizeWithLengthPrefix(bytes: number): number {
-  return uvarintLength(bytes) + bytes;
 }
 
 /** Returns the number that encodes a value that can be inlined. */

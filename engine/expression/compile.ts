@@ -113,3 +113,8 @@ function selectTrue(values: readonly Datum[], truth: (value: Datum) => number | 
   }
   return selection;
 }
+
+export interface SortItem {
+  readonly expression: CompiledExpression;
+  readonly descending: boolean;
+}

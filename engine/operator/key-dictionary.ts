@@ -49,10 +49,6 @@ export class KeyDictionary {
     this.#abbreviatedKeyIndex = headOf && { headOf, heads: new NumberHashTable(), texts: [] };
   }
 
-  get count(): number {
-    return this.#count;
-  }
-
   get bytes(): number {
     return this.#memoryBytes + this.#idByNumericKey.bytes;
   }

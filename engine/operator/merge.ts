@@ -1,6 +1,6 @@
 /** Adapts batches of rows to the k-way merge of `base`. */
 
-import { type BatchSource, type GatherRows, KWayMerge, type RowOrder } from '../../base/index.ts';
+import { type BatchSource, commonPrefixLength, type GatherRows, KWayMerge, type RowOrder } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
@@ -26,7 +26,8 @@ export function mergeRuns(
     return slicesOf({ length, columns: columns.length === output.length ? columns : columns.slice(0, output.length) });
   }
   const sources = runs.map(({ rows }) => slicesOf(rows));
-  const sharedLength = commonPrefixLength(runs.map(({ prefix }) => prefix));
+  const prefix = first?.prefix ?? '';
+  const sharedLength = Math.min(prefix.length, ...runs.map((run) => commonPrefixLength(prefix, run.prefix)));
   return new KWayMerge(rowOrder(order, sharedLength), sources).batches(gatherColumns(output), MAX_BATCH_ROWS);
 }
 
@@ -59,14 +60,4 @@ function slicesOf(rows: Batch): BatchSource<Batch> {
     return end - start === rows.length ? rows : sliceBatch(rows, start, end);
   };
   return { next };
-}
-
-function commonPrefixLength([first = '', ...others]: readonly string[]): number {
-  let length = first.length;
-  for (const other of others) {
-    let at = 0;
-    while (at < length && other.charCodeAt(at) === first.charCodeAt(at)) at++;
-    length = at;
-  }
-  return length;
 }

@@ -1,12 +1,13 @@
 /** The Sort operator, a stable sort that spills to disk when memory is short (`sorted-rows.ts`). */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
+import type { SortItem } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Batch } from '../vector/batch.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
 import type { Operator } from './operator.ts';
 import { drainBatches } from './pull.ts';
-import { SortedRows, type SortItem, SortKeyAppender } from './sorted-rows.ts';
+import { SortedRows, SortKeyAppender } from './sorted-rows.ts';
 
 export class Sort extends ForwardingOperator {
   readonly #items: readonly SortItem[];

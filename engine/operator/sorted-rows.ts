@@ -7,7 +7,7 @@
 
 import { type BatchSource, chain, ExternalSort, type ValueOrPromise } from '../../base/index.ts';
 import { decodeBatch } from '../encoding/batch-codec.ts';
-import type { CompiledExpression } from '../expression/compile.ts';
+import type { CompiledExpression, SortItem } from '../expression/compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
@@ -25,11 +25,6 @@ const MAX_INPUT_SLICE_BYTES = 4 * 1024 * 1024;
 
 /** The estimated heap overhead of sorting one row. */
 const SORT_BYTES_PER_ROW = 20;
-
-export interface SortItem {
-  readonly expression: CompiledExpression;
-  readonly descending: boolean;
-}
 
 /** Appends the computed sort keys to rows as additional columns. */
 export class SortKeyAppender {

@@ -5,6 +5,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
+import type { SortItem } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Batch } from '../vector/batch.ts';
 import { RetainedSizeEstimator } from '../vector/retained-size.ts';
@@ -15,7 +16,7 @@ import type { FoundRows } from './limit.ts';
 import type { Operator } from './operator.ts';
 import { drainBatches } from './pull.ts';
 import type { TopNCutoff } from './row-bound.ts';
-import { SortedRows, type SortItem, SortKeyAppender } from './sorted-rows.ts';
+import { SortedRows, SortKeyAppender } from './sorted-rows.ts';
 
 /** A larger limit uses a full sort. */
 const MAX_KEPT_ROWS = MAX_ROWS_PER_SORT / 4;

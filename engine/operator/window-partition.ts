@@ -8,7 +8,7 @@ import { sqlErrors } from '../errors/sql-errors.ts';
 import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import { type CompiledAggregate, compileAggregate } from '../expression/aggregate/compile-aggregate.ts';
 import { comparatorOf, nullsFirst } from '../expression/compare.ts';
-import { type CompiledExpression, compileExpression } from '../expression/compile.ts';
+import { type CompiledExpression, compileExpression, type SortItem } from '../expression/compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../expression/evaluation-context.ts';
 import type { Frame, FrameBound, WindowDescriptor } from '../expression/window/window-function.ts';
 import type { Datum } from '../types/datum.ts';
@@ -16,7 +16,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { rowAt, sliceBatch } from '../vector/row-store.ts';
 import { zeroGroupIds } from './hash-aggregation.ts';
-import { type SortItem, SortKeyAppender } from './sorted-rows.ts';
+import { SortKeyAppender } from './sorted-rows.ts';
 
 export interface CompiledWindowFunction {
   readonly name: string;

@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import type { CompiledExpression } from '../expression/compile.ts';
+import type { CompiledExpression, SortItem } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Frame } from '../expression/window/window-function.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -14,7 +14,6 @@ import { MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row
 import type { Operator } from './operator.ts';
 import { forEachSequentially, pullNextBatch } from './pull.ts';
 import { GroupBoundaries, isStreamableWindow, RunningWindow } from './running-window.ts';
-import type { SortItem } from './sorted-rows.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
 
 export interface WindowOptions {

@@ -240,3 +240,8 @@ export function lacksSpatialEntries({ kind, spatialFormat }: IndexInfo): boolean
 export function isVectorIndex(index: IndexInfo): index is IndexInfo & { readonly metric: IndexMetric } {
   return index.kind === 'vector';
 }
+
+/** Returns whether a foreign key action changes the referencing rows. */
+export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
+  return action === 'CASCADE' || action === 'SET NULL';
+}

@@ -121,3 +121,7 @@ export function withoutComputedScale(type: FieldType): FieldType {
   const { computedScale: _, ...declared } = type;
   return declared;
 }
+
+export function isStringOrBytes({ class: typeClass }: FieldType): boolean {
+  return typeClass === 'string' || typeClass === 'bytes';
+}

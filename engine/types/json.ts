@@ -61,7 +61,6 @@ export class Json {
 
   static readonly null = new Json(null);
   static readonly true = new Json(true);
-  static readonly false = new Json(false);
 
   /** The estimated heap size of the document, which is often ten times the length of its text. */
   get heapBytes(): number {

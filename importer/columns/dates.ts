@@ -1,5 +1,7 @@
 /** Parses dates and times as people write them. */
 
+import { twoDigits } from '../../engine/index.ts';
+
 export type DateOrder = 'dmy' | 'mdy' | 'ymd';
 
 export interface ParsedDateCell {
@@ -30,10 +32,6 @@ function isDate(year: number, month: number, day: number): boolean {
   if (year < 1 || month < 1 || month > 12 || day < 1) return false;
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
   return day <= (month === 2 ? (isLeap ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31);
-}
-
-function twoDigits(value: number): string {
-  return String(value).padStart(2, '0');
 }
 
 /** Returns whether the text starts with three numbers whose order is not evident from a four-digit year in front. */

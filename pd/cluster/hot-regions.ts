@@ -59,7 +59,7 @@ const HOT_THRESHOLDS: Readonly<Record<FlowKind, FlowRate>> = {
   write: { bytes: 1024, keys: 32, requests: 32 },
 };
 const ZERO_RATE: HotRegionRate = { bytes: 0, keys: 0, requests: 0, degree: 0 };
-const ZERO_TRAFFIC: Omit<RegionTraffic, 'regionId'> = {
+export const ZERO_TRAFFIC: Omit<RegionTraffic, 'regionId'> = {
   bytesRead: 0,
   keysRead: 0,
   readRequests: 0,

@@ -15,11 +15,6 @@ import {
 } from './limits.ts';
 import type { ReplicaSize } from './replica-frames.ts';
 
-export interface ReplicaSizeBudget {
-  readonly memoryBytes: number;
-  readonly diskBytes: number;
-}
-
 interface TableUsage {
   /** The number of rows that queries have read, with exponential decay (`READ_COUNT_HALF_LIFE_MS`). */
   read: number;
@@ -37,10 +32,10 @@ export interface LargeRead {
 }
 
 export class AutomaticReplicaPolicy {
-  readonly #budget: ReplicaSizeBudget;
+  readonly #budget: ReplicaSize;
   readonly #usageByTable = new Map<number, TableUsage>();
 
-  constructor(budget: ReplicaSizeBudget) {
+  constructor(budget: ReplicaSize) {
     this.#budget = budget;
   }
 

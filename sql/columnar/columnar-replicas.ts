@@ -25,7 +25,7 @@ import { allTables } from '../schema/catalog/catalog-snapshot.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
-import { AutomaticReplicaPolicy, type ReplicaSizeBudget } from './automatic-tables.ts';
+import { AutomaticReplicaPolicy } from './automatic-tables.ts';
 import {
   BACKOFF_RESET_MS,
   EVICTION_CHECK_INTERVAL_MS,
@@ -37,7 +37,13 @@ import {
 } from './limits.ts';
 import type { NodeTableStatus } from './nodes/node-status.ts';
 import { type KeepFilesPredicate, ReplicaFeeder } from './replica-feeder.ts';
-import { decodeReplicaAck, IN_MEMORY, type ReplicaAck, tableIdOfDirectory } from './replica-frames.ts';
+import {
+  decodeReplicaAck,
+  IN_MEMORY,
+  type ReplicaAck,
+  type ReplicaSize,
+  tableIdOfDirectory,
+} from './replica-frames.ts';
 import { type Shard, shardText } from './shard.ts';
 
 export interface ColumnarSettings {
@@ -65,7 +71,7 @@ export interface ColumnarSettings {
    */
   readonly temporaryFiles?: TemporaryFiles | undefined;
   /** Enables automatic replicas for frequently scanned tables, and limits their total size. */
-  readonly automatic?: ReplicaSizeBudget | undefined;
+  readonly automatic?: ReplicaSize | undefined;
   /** Called when an automatic replica is created or dropped. */
   readonly onAutomatic?: ((table: string, hasReplica: boolean, reason: string) => void) | undefined;
   /** Called when a replica fails. The replica is then rebuilt. */

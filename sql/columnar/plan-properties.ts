@@ -1,11 +1,7 @@
 /** Properties of physical plans that operator fusion and the exchange planner share. */
 
-import type { Expression, FieldType } from '../../engine/index.ts';
+import type { Expression } from '../../engine/index.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../planning/plan/physical-plan.ts';
-
-export function typesOf(plan: { readonly columns: readonly { readonly type: FieldType }[] }): readonly FieldType[] {
-  return plan.columns.map(({ type }) => type);
-}
 
 export function columnOf(expression: Expression | undefined): number | undefined {
   return expression?.kind === 'column' ? expression.index : undefined;

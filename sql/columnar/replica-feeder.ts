@@ -17,12 +17,12 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import { physicalIds, recordRange, type TableInfo } from '../../engine/index.ts';
-import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
+import { type ChangeFeed, leastResolvedTs, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
 import { encodedPairCount, encodePairs, encodeRows } from '../offload/pairs.ts';
 import { INITIAL_LOAD_PAGE_ROWS, MIN_COLUMNAR_ROWS } from './limits.ts';
 import { PhysicalReplica, type ReplicaChannel, TableReplicaGroup } from './physical-replica.ts';
 import { encodeResolvedTsBroadcast, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
-import { minResolvedTs, ReplicaSubscription } from './replica-subscription.ts';
+import { ReplicaSubscription } from './replica-subscription.ts';
 
 export interface ReplicaFeederOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
@@ -118,7 +118,7 @@ export class ReplicaFeeder {
     for (const replica of mayResume ? replicas : []) if (await replica.resume(this.#table)) resumed.add(replica);
     this.hasResumed ||= resumed.size > 0;
     const baseTs = await storage.currentTs();
-    const release = storage.snapshot(minResolvedTs([...resumed, { resolvedTs: baseTs }])).hold();
+    const release = storage.snapshot(leastResolvedTs([...resumed, { resolvedTs: baseTs }])).hold();
     try {
       const snapshot = storage.snapshot(baseTs);
       for (const replica of replicas) {
@@ -220,7 +220,7 @@ export class ReplicaFeeder {
   }
 
   get reachedTs(): Ts | undefined {
-    return this.#subscriptions.size === 0 ? undefined : minResolvedTs([...this.#subscriptions]);
+    return this.#subscriptions.size === 0 ? undefined : leastResolvedTs([...this.#subscriptions]);
   }
 
   /** Resolves when every commit up to `ts` has been sent to the replica. Rejects if the replica has ended. */

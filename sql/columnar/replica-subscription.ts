@@ -3,17 +3,15 @@
  * have thousands of partitions, so only those that have changed are sent every resolved timestamp.
  */
 
-import {
-  appendTo,
-  type Clock,
-  type KeyRange,
-  MAX_TS,
-  type TableId,
-  type TemporaryFiles,
-  type Ts,
-} from '../../base/index.ts';
+import { appendTo, type Clock, type KeyRange, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
-import { type ChangeFeed, type CommittedChange, type FeedSubscription, isOrderRecord } from '../../tikv-lite/index.ts';
+import {
+  type ChangeFeed,
+  type CommittedChange,
+  type FeedSubscription,
+  isOrderRecord,
+  leastResolvedTs,
+} from '../../tikv-lite/index.ts';
 import { IDLE_RESOLVED_TS_INTERVAL_MS, INDEX_BUILD_POLL_MS } from './limits.ts';
 import type { PhysicalReplica, TableReplicaGroup } from './physical-replica.ts';
 import { encodeChanges } from './storage/change-batch.ts';
@@ -46,7 +44,7 @@ export class ReplicaSubscription {
     this.#options = options;
     this.#feed = feed.subscribe({
       ranges: rangesOf([...this.replicas.keys()]),
-      after: minResolvedTs(replicas),
+      after: leastResolvedTs(replicas),
       withoutIndexes: true,
       ...(temporaryFiles && { temporaryFiles }),
       listener: { changes: (changes) => this.#route(changes), resolved: (ts) => this.#advanceResolvedTs(ts) },
@@ -106,10 +104,6 @@ export class ReplicaSubscription {
   close(): void {
     this.#feed.close();
   }
-}
-
-export function minResolvedTs(parts: readonly { readonly resolvedTs: Ts }[]): Ts {
-  return parts.reduce((oldest, { resolvedTs }) => (resolvedTs < oldest ? resolvedTs : oldest), MAX_TS);
 }
 
 /** Consecutive ids share a range, which is registered once per region instead of once per partition. */

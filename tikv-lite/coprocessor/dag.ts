@@ -6,7 +6,14 @@
  * executions of a plan; values that differ between executions are passed as parameters.
  */
 
-import type { AggregateDescriptor, Expression, FieldType, IndexInfo, TableInfo } from '../../engine/index.ts';
+import type {
+  AggregateDescriptor,
+  Expression,
+  FieldType,
+  IndexInfo,
+  OrderByItem,
+  TableInfo,
+} from '../../engine/index.ts';
 
 export interface DagRequest {
   readonly scan: DagScan;
@@ -49,15 +56,10 @@ export interface DagAggregation {
   readonly aggregates: readonly AggregateDescriptor[];
 }
 
-export interface DagSortItem {
-  readonly expression: Expression;
-  readonly descending: boolean;
-}
-
 /** The first `count` + `offset` rows of each response in this order. The sort is stable. */
 export interface DagTopN extends Omit<DagLimit, 'kind'> {
   readonly kind: 'top-n';
-  readonly items: readonly DagSortItem[];
+  readonly items: readonly OrderByItem[];
 }
 
 /** At most `count` + `offset` rows of each reply. */

@@ -228,6 +228,6 @@ export function joinedRange(parts: readonly SubscribedRange[]): KeyRange {
   return { start: parts[0]!.range.start, end: parts.at(-1)!.range.end };
 }
 
-export function leastResolvedTs(parts: readonly SubscribedRange[]): Ts {
+export function leastResolvedTs(parts: readonly { readonly resolvedTs: Ts }[]): Ts {
   return parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
 }

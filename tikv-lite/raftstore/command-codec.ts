@@ -12,6 +12,7 @@ import {
   bufferOver,
   type Key,
   type KeyRange,
+  lengthPrefixedSize,
   uvarintLength,
   writeBinary,
   writeUvarint,
@@ -58,10 +59,6 @@ function putBytes(buffer: Buffer, at: number, bytes: Uint8Array): number {
   const start = writeUvarint(buffer, at, bytes.length);
   buffer.set(bytes, start);
   return start + bytes.length;
-}
-
-function lengthPrefixedSize(length: number): number {
-  return uvarintLength(length) + length;
 }
 
 /** A sorted batch is encoded as individual puts. */

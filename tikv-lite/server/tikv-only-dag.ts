@@ -9,7 +9,7 @@
  */
 
 import { tipb } from '../../base/rpc/index.ts';
-import { type FieldType, fieldTypes } from '../../engine/index.ts';
+import { type FieldType, fieldTypes, isStringOrBytes } from '../../engine/index.ts';
 import { functionOf } from '../coprocessor/signatures.ts';
 import { TIKV_SIGNATURES } from '../coprocessor/tikv/expression.ts';
 import { collationNamed } from '../coprocessor/tikv/types.ts';
@@ -96,10 +96,6 @@ function typeOf({ fieldType }: tipb.Expr): FieldType {
   return fieldTypeFromProto(fieldType);
 }
 
-function isString({ class: typeClass }: FieldType): boolean {
-  return typeClass === 'string' || typeClass === 'bytes';
-}
-
 function unaryCallExpr(sig: number, child: tipb.Expr, type: FieldType): tipb.Expr {
   return { tp: ExprType.ScalarFunc, sig, children: [child], fieldType: fieldTypeToProto(type), orderBy: [] };
 }
@@ -111,7 +107,7 @@ function translateExpression(expr: tipb.Expr): tipb.Expr {
   const { sig = 0 } = expr;
   const name = isFunction ? functionOf(sig) : undefined;
   if (name === 'cast' && !SHOAL_SIGNATURES.has(sig)) throw new WireError(`cast ${sig} is not imitated`);
-  const classes = new Set(expr.children.map(typeOf).map((each) => (isString(each) ? 'string' : each.class)));
+  const classes = new Set(expr.children.map(typeOf).map((each) => (isStringOrBytes(each) ? 'string' : each.class)));
   if (name !== undefined && OPERATORS.has(name) && classes.size > 1) throw new WireError(`Invalid ${name} signature`);
   const text = type.charset.name === 'binary' ? fieldTypes.longblob() : fieldTypes.longtext(type.collation);
   const children = expr.children.map((child) => {
@@ -119,7 +115,7 @@ function translateExpression(expr: tipb.Expr): tipb.Expr {
     // An integer has the signedness of the type that it is read as.
     if (name === 'coalesce' && own.class === 'int')
       return unaryCallExpr(INT_CAST_SIGNATURE, translateExpression(child), type);
-    if (!isString(own)) return translateExpression(child);
+    if (!isStringOrBytes(own)) return translateExpression(child);
     const collated = unaryCallExpr(STRING_CAST_SIGNATURE, translateExpression(child), text);
     return name !== undefined && OPERATORS.has(name) ? withoutTrailingSpaces(collated) : collated;
   });

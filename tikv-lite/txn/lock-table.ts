@@ -14,7 +14,7 @@ import { type Lock, type LockedKey, type LockInfo, lockInfo } from '../mvcc/lock
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
 import type { LockGroup } from '../mvcc/sorted-batches.ts';
-import { OnePhaseLocks } from './one-phase-locks.ts';
+import { type InFlightCommitLocks, OnePhaseLocks } from './one-phase-locks.ts';
 import { PessimisticLocks } from './pessimistic-locks.ts';
 import { StoredLocks } from './stored-locks.ts';
 
@@ -28,12 +28,8 @@ export class LockTable implements LockView {
   readonly #onePhase = new OnePhaseLocks();
   readonly #pessimistic = new PessimisticLocks();
   /** The prewrites of large transactions that are not applied yet, and so are not in `stored`. */
-  readonly #largePrewrites = new Set<LargePrewrite>();
-  readonly stored: StoredLocks;
-
-  constructor(stored = new StoredLocks()) {
-    this.stored = stored;
-  }
+  readonly #largePrewrites = new Set<InFlightCommitLocks>();
+  readonly stored = new StoredLocks();
 
   /** A large transaction counts once. */
   get size(): number {
@@ -137,7 +133,7 @@ export class LockTable implements LockView {
   }
 
   /** Makes the keys of a large transaction's prewrite visible to range locks until the returned function is called. */
-  trackLargePrewrite(prewrite: LargePrewrite): () => void {
+  trackLargePrewrite(prewrite: InFlightCommitLocks): () => void {
     this.#largePrewrites.add(prewrite);
     return () => this.#largePrewrites.delete(prewrite);
   }
@@ -225,10 +221,4 @@ export class LockTable implements LockView {
     this.clearPessimistic();
     this.clearPersisted();
   }
-}
-
-export interface LargePrewrite {
-  readonly keys: readonly Key[];
-  /** One of its locks. */
-  readonly lock: Lock;
 }

@@ -10,7 +10,7 @@ import type { Lock, LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
-interface InFlightCommitLocks {
+export interface InFlightCommitLocks {
   readonly lock: Lock;
   /** In order, never empty. */
   readonly keys: readonly Key[];

@@ -13,17 +13,8 @@ const MAX_PENDING_WRITE_BYTES = 100 << 20;
 const BACK_OFF_MS = 200;
 
 export class WriteQuota {
-  readonly #maxBytes: number;
   readonly #byRegion = new Map<RegionId, number>();
   #bytes = 0;
-
-  constructor(maxBytes = MAX_PENDING_WRITE_BYTES) {
-    this.#maxBytes = maxBytes;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
 
   /**
    * Runs `write`, which holds `bytes` of the quota until it ends. Rejects with RegionError 'server-is-busy' if the
@@ -31,7 +22,7 @@ export class WriteQuota {
    */
   async run<T>(regionId: RegionId, bytes: number, write: () => T | Promise<T>): Promise<T> {
     const own = this.#byRegion.get(regionId) ?? 0;
-    const free = this.#maxBytes - this.#bytes;
+    const free = MAX_PENDING_WRITE_BYTES - this.#bytes;
     if (this.#bytes > 0 && (bytes > free || (own > 0 && own + bytes > free))) {
       const message = `scheduler is busy: ${this.#bytes} bytes of writes are pending, ${own} of them in this region`;
       throw new RegionError('server-is-busy', regionId, message, { backOffMs: BACK_OFF_MS });

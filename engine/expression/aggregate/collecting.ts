@@ -13,7 +13,7 @@ import { datumBytes } from '../../vector/row-store.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
-import type { CompiledExpression } from '../compile.ts';
+import type { CompiledExpression, SortItem } from '../compile.ts';
 import { type EvaluationContext, yieldOrInterrupt } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
@@ -128,15 +128,10 @@ const CONCAT_ITEM_BYTES = 80;
 /** Pieces beyond group_concat_max_len are discarded once they exceed the limit by about this many characters. */
 const MAX_SPARE_CHARACTERS = 65_536;
 
-export interface CompiledOrder {
-  readonly expression: CompiledExpression;
-  readonly descending: boolean;
-}
-
 export class GroupConcat implements Accumulator {
   readonly #args: readonly CompiledExpression[];
   readonly #separator: string;
-  readonly #order: readonly CompiledOrder[];
+  readonly #order: readonly SortItem[];
   readonly #concatenation: Concatenation;
   readonly #comparators: readonly Comparator[];
   readonly #groups: ConcatGroup[] = [];
@@ -144,7 +139,7 @@ export class GroupConcat implements Accumulator {
 
   constructor(
     args: readonly CompiledExpression[],
-    options: { readonly separator: string; readonly order: readonly CompiledOrder[]; readonly type: FieldType },
+    options: { readonly separator: string; readonly order: readonly SortItem[]; readonly type: FieldType },
   ) {
     this.#args = args;
     this.#separator = options.separator;

@@ -7,12 +7,12 @@ import type { FieldType } from '../../types/field-type.ts';
 import { valueFormatterOf } from '../cast/text-of.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import type { AggregateDescriptor, AggregateOrder } from './descriptor.ts';
+import type { AggregateDescriptor, OrderByItem } from './descriptor.ts';
 
 const DEFAULT_MAX_LENGTH = 1024;
 
 /** Without ORDER BY, DISTINCT values are sorted. Among equal keys the last row comes first, as in MySQL. */
-export function concatOrderOf({ args, distinct, orderBy }: AggregateDescriptor): readonly AggregateOrder[] {
+export function concatOrderOf({ args, distinct, orderBy }: AggregateDescriptor): readonly OrderByItem[] {
   return distinct && orderBy.length === 0 ? args.map((expression) => ({ expression, descending: false })) : orderBy;
 }
 

@@ -29,7 +29,7 @@ import {
 import { geometryType } from '../spatial/arguments.ts';
 import { refuseGeometries, requiresNumericArguments } from '../spatial/refuse-geometries.ts';
 
-export interface AggregateOrder {
+export interface OrderByItem {
   readonly expression: Expression;
   readonly descending: boolean;
 }
@@ -38,7 +38,7 @@ export interface AggregateOptions {
   readonly distinct?: boolean;
   /** GROUP_CONCAT only. */
   readonly separator?: string;
-  readonly orderBy?: readonly AggregateOrder[];
+  readonly orderBy?: readonly OrderByItem[];
 }
 
 export interface AggregateDescriptor {
@@ -46,7 +46,7 @@ export interface AggregateDescriptor {
   readonly args: readonly Expression[];
   readonly distinct: boolean;
   readonly separator: string;
-  readonly orderBy: readonly AggregateOrder[];
+  readonly orderBy: readonly OrderByItem[];
   readonly type: FieldType;
 }
 

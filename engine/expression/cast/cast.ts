@@ -77,7 +77,7 @@ export function converter(source: Expression, to: FieldType): Converter {
 }
 
 /** The functions that return one of their arguments. */
-const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
+export const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
   'if',
   'case',
   'ifnull',

@@ -7,7 +7,7 @@ import { weekFlags, weekOf, yearWeekFlags } from './week.ts';
 
 type Locale = Pick<EvaluationContext, 'timeLocale'>;
 
-function twoDigits(value: number): string {
+export function twoDigits(value: number): string {
   return String(value).padStart(2, '0');
 }
 

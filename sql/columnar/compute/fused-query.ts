@@ -16,7 +16,8 @@ import { compileInstrumented, currentProfiler } from '../../execution/executor/c
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import { batchesOf } from '../../execution/executor/generator-operator.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
-import { localScansOf, typesOf } from '../plan-properties.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
+import { localScansOf } from '../plan-properties.ts';
 import { Unsupported } from './form.ts';
 import { KernelState } from './kernel.ts';
 import { FusedExecutionAttempt, type FusedStatementContext } from './pipeline/attempt.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../engine/index.ts';
 import { sameExpression } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
-import { typesOf } from '../plan-properties.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import { encodingOfType, NO_ID, Unsupported, ValueList } from './form.ts';
 import { JoinKeyEncoder } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';

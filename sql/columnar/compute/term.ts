@@ -5,6 +5,7 @@
 
 import {
   type CallExpression,
+  CONDITIONAL_FUNCTIONS,
   type Datum,
   type EvaluationContext,
   type Expression,
@@ -17,7 +18,7 @@ import { encodingOfType, type Form, NO_ID, ValueList, type ValuePool } from './f
 import type { KernelWriter } from './kernel.ts';
 import { memoKeyOf } from './memo/memo-key.ts';
 import { hasMemoTable, interpretedTerm, interpretedWideNumber } from './terms/boxed.ts';
-import { CONDITIONAL_FUNCTIONS, compileConditional } from './terms/choices.ts';
+import { compileConditional } from './terms/choices.ts';
 import { comparisonValue, condition, isCondition } from './terms/conditions.ts';
 import { numericCall } from './terms/numbers.ts';
 import {

@@ -6,9 +6,6 @@ import { JsonDocumentPool } from './json/documents.ts';
 import { TextList, TextPool } from './text/text-pool.ts';
 import { WideNumberList, WidePool } from './wide/wide-pool.ts';
 
-/** The estimated size of a value that is neither a string nor a number. */
-const ESTIMATED_VALUE_BYTES = 128;
-
 /** `sample` is any id that has a value. */
 export function copierOf(
   values: ValuePool,
@@ -39,10 +36,6 @@ export function copierOf(
     };
     return { list, add };
   }
-  const list = new ValueList();
-  const add = (id: number): number => {
-    memory.consume(ESTIMATED_VALUE_BYTES);
-    return list.add(values.at(id));
-  };
-  return { list, add };
+  const list = new ValueList(false, memory);
+  return { list, add: (id) => list.add(values.at(id)) };
 }

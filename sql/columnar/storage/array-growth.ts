@@ -2,11 +2,10 @@
 
 import { BLOCK_ROWS } from './limits.ts';
 
-/** Returns the array, or a larger copy that has at least `length` elements. New elements are set to `rest`. */
+/** Returns the array, or a larger copy that has at least `length` elements. */
 export function ensureCapacity<T extends Int32Array | Float64Array | Uint32Array | Uint8Array>(
   array: T,
   length: number,
-  rest = 0,
 ): T {
   if (length <= array.length) return array;
   let size = Math.max(1, array.length);
@@ -14,7 +13,6 @@ export function ensureCapacity<T extends Int32Array | Float64Array | Uint32Array
   // A full block of strings has one more offset than rows.
   const grown = new (array.constructor as new (size: number) => T)(Math.min(size, BLOCK_ROWS + 1));
   grown.set(array);
-  if (rest !== 0) grown.fill(rest, array.length);
   return grown;
 }
 

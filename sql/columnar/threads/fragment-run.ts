@@ -7,8 +7,8 @@ import { OperatorProfiler, type OperatorStatistics } from '../../execution/execu
 import type { TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import { type TaskRunOptions, WorkerTaskExecution } from '../../offload/task-run.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import type { ScanPartitioning } from '../exchange-planner.ts';
-import { typesOf } from '../plan-properties.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { columnarCompiler, type ExecutionBatchSizes } from '../worker/plan-compiler.ts';
 import { type ScanViewLookup, scanViewLookupAt } from '../worker/scanned-tables.ts';

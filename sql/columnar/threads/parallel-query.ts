@@ -8,6 +8,7 @@ import type { OperatorProfiler } from '../../execution/executor/instrumented-ope
 import { pack } from '../../offload/packing.ts';
 import type { WorkerStatementContext } from '../../offload/task-run.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import { columnAt } from '../compute/column-predicates.ts';
 import { raisesNoWarnings } from '../compute/fixed.ts';
 import { Unsupported } from '../compute/form.ts';
@@ -15,7 +16,6 @@ import type { ParallelExecutionContext, ParallelExecutor } from '../compute/pipe
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
 import { type FragmentNode, nodesOf, type ParallelPlan } from '../exchange-planner.ts';
 import { KILL_CHECK_INTERVAL_MS } from '../limits.ts';
-import { typesOf } from '../plan-properties.ts';
 import { sharedMemory } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';

@@ -2,7 +2,7 @@
 
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalScan, VectorProbe } from '../../planning/plan/physical-plan.ts';
-import { typesOf } from '../plan-properties.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import type { Candidate } from './candidates.ts';
 import { searchIndex, type ViewAt } from './index-search.ts';
 import { argumentsOf, candidateBatch } from './search-messages.ts';

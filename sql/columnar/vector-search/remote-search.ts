@@ -11,12 +11,12 @@ import { packSubplan } from '../../offload/portable-query.ts';
 import { packedQueryFactory } from '../../offload/relay.ts';
 import { requestSearch } from '../../offload/search-request.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import { drain } from '../../session/state/result-delivery.ts';
 import type { RunningSession, StatementRun } from '../../session/state/statement-run.ts';
 import type { VectorSearchRequest } from '../../statement/statement-context.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
 import { MAX_VECTOR_LAG_WAIT_MS } from '../limits.ts';
-import { typesOf } from '../plan-properties.ts';
 import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSession } from './search-messages.ts';
 
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();

@@ -8,6 +8,7 @@ import { type Connection, defined, type Env, isPromise, TemporaryFiles } from '.
 import type { Batch, Operator } from '../../../engine/index.ts';
 import { compileWith } from '../../execution/executor/compile-plan.ts';
 import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
+import { batchesOf } from '../../execution/executor/generator-operator.ts';
 import { analyzeQuery, planTextToBatch } from '../../execution/explain/analyzed-query.ts';
 import { deserializeError, serializeError } from '../../offload/failure.ts';
 import { encodeUint32, type Frame, IpcChannel } from '../../offload/link.ts';
@@ -19,12 +20,12 @@ import { copyWarningsToSession } from '../../offload/session-image.ts';
 import type { ProxiedReadRequest, SerializableQuery, TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import { type WorkerStatementContext, WorkerTaskExecution } from '../../offload/task-run.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import type { StatementRun } from '../../session/state/statement-run.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
 import { distribute } from '../nodes/distribute.ts';
 import type { NodeCalls } from '../nodes/exchange.ts';
 import { FragmentRowSender } from '../nodes/part-rows.ts';
-import { typesOf } from '../plan-properties.ts';
 import type { ReplicaStore } from './replica-store.ts';
 
 export interface HelperOptions {
@@ -182,14 +183,9 @@ export class QueryWorker {
 }
 
 async function drain(source: Operator, rows: RowsSink<Batch>, run: StatementRun): Promise<void> {
-  try {
-    await source.open();
-    for (let batch = await source.next(); batch !== null; batch = await source.next()) {
-      await rows.take(batch);
-      run.checkInterrupted();
-    }
-    rows.flush();
-  } finally {
-    await source.close();
+  for await (const batch of batchesOf(source)) {
+    await rows.take(batch);
+    run.checkInterrupted();
   }
+  rows.flush();
 }

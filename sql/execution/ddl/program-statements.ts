@@ -53,10 +53,11 @@ function findProgram(schema: SchemaEdit, database: string, kind: ProgramKind, na
   return schema.programs(database).find((program) => programKey(program.kind, program.name) === key);
 }
 
-function notFoundError(kind: ProgramKind, database: string, name: string): SqlError {
+/** MySQL names a routine with its database, except in SHOW CREATE. */
+export function programNotFoundError(kind: ProgramKind, name: string, database?: string): SqlError {
   if (kind === 'trigger') return sqlErrors.trgDoesNotExist();
   if (kind === 'event') return sqlErrors.eventDoesNotExist(name);
-  return sqlErrors.spDoesNotExist(kind.toUpperCase(), `${database}.${name}`);
+  return sqlErrors.spDoesNotExist(kind.toUpperCase(), database === undefined ? name : `${database}.${name}`);
 }
 
 function alreadyExistsError(kind: ProgramKind, name: string): SqlError {
@@ -229,7 +230,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   await changeSchema(context, (schema) => {
     const { info } = writableDatabase(schema, context, database);
     const program = findProgram(schema, database, kind, name);
-    if (program === undefined) throw notFoundError(kind, database, name);
+    if (program === undefined) throw programNotFoundError(kind, name, database);
     if ('kind' in changes) {
       alterEvent(context, schema, info, program, node, changes);
       return;
@@ -294,7 +295,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined) writableDatabase(schema, context, database);
-      throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
+      throwOrAddNote(node.ifExists, context, programNotFoundError(kind, name, database));
       return;
     }
     // The table is known only after the trigger has been looked up.

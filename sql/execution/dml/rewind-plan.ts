@@ -11,6 +11,7 @@ import type { Key, KvPair } from '../../../base/index.ts';
 import {
   type Datum,
   type Handle,
+  isCascading,
   SpillableRowBuffer,
   sqlErrors,
   type TableInfo,
@@ -21,7 +22,7 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
-import { isCascading, type RowChanger, type RowChangers } from '../../schema/table/row-changer.ts';
+import type { RowChanger, RowChangers } from '../../schema/table/row-changer.ts';
 import { isSameRow, isSameValue, type StoredRow } from '../../schema/table/stored-row.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { type NewRow, TableWriter } from '../../schema/table/table-writer.ts';

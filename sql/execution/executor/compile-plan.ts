@@ -14,7 +14,6 @@ import {
   countWarnings,
   Distinct,
   type Expression,
-  type FieldType,
   Filter,
   type FoundRows,
   HashAggregation,
@@ -43,6 +42,7 @@ import type {
   PhysicalPlan,
   PhysicalScan,
 } from '../../planning/plan/physical-plan.ts';
+import { typesOf } from '../../planning/plan/plan-walk.ts';
 import { historicalSnapshotOf } from '../../schema/catalog/past-schema.ts';
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
@@ -254,10 +254,6 @@ function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
 function compileVectorCandidateScan(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
   const [proposed, all] = [compileScan({ ...plan, candidates: undefined }, undefined), compileStep(exact, undefined)];
   return (context) => (context.runtimeScanRanges.has(plan.givenBy!) ? proposed(context) : all(context));
-}
-
-function typesOf(plan: PhysicalPlan): readonly FieldType[] {
-  return plan.columns.map((column) => column.type);
 }
 
 function sortItems(items: readonly SortItem[]): { expression: CompiledExpression; descending: boolean }[] {

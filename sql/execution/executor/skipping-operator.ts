@@ -11,7 +11,7 @@ import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-pl
 import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { GeneratorOperator } from './generator-operator.ts';
+import { batchesOf, GeneratorOperator } from './generator-operator.ts';
 import { MERGED_RANGES_SCAN_ID } from './index-merge-operator.ts';
 import { clampRanges, DESCENDING_NULL, MIN_NOT_NULL } from './key-limits.ts';
 import { compileRanges, compileSkipScanRanges, keyPrefix } from './key-ranges.ts';
@@ -126,14 +126,9 @@ class SkipScan {
     if (ranges.length === 0) return;
     this.#context.runtimeScanRanges.set(MERGED_RANGES_SCAN_ID, ranges);
     const scan = (rows === 'last' ? this.#compiled.backward : this.#compiled.forward)(this.#context);
-    try {
-      await scan.open();
-      for (let batch = await scan.next(); batch !== null; batch = await scan.next()) {
-        yield rows === 'all' ? batch : sliceBatch(batch, 0, 1);
-        if (rows !== 'all') return;
-      }
-    } finally {
-      await scan.close();
+    for await (const batch of batchesOf(scan)) {
+      yield rows === 'all' ? batch : sliceBatch(batch, 0, 1);
+      if (rows !== 'all') return;
     }
   }
 }

@@ -3,7 +3,7 @@
  * byte.
  */
 
-import { type SqlMode, sqlErrors } from '../../../engine/index.ts';
+import { type SqlMode, sqlErrors, textToBinary } from '../../../engine/index.ts';
 import type { DelimitedFileFormat } from '../../../parser/index.ts';
 
 export interface FileFormat {
@@ -18,10 +18,6 @@ export interface FileFormat {
 
 const NON_ASCII = /[\x80-\xff]/;
 
-export function toBinaryString(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
-}
-
 /** Throws 1083. */
 export function fileFormat(
   fields: DelimitedFileFormat,
@@ -30,12 +26,12 @@ export function fileFormat(
   const { fieldsEnclosedBy: enclosure = '', fieldsEscapedBy: escapedBy = noBackslashEscapes ? '' : '\\' } = fields;
   if (enclosure.length > 1 || escapedBy.length > 1) throw sqlErrors.wrongFieldTerminators();
   return {
-    fieldTerminator: toBinaryString(fields.fieldsTerminatedBy ?? '\t'),
-    enclosure: toBinaryString(enclosure),
+    fieldTerminator: textToBinary(fields.fieldsTerminatedBy ?? '\t'),
+    enclosure: textToBinary(enclosure),
     isOptional: fields.fieldsOptionallyEnclosed,
-    escape: toBinaryString(escapedBy),
-    lineStart: toBinaryString(fields.linesStartingBy ?? ''),
-    lineTerminator: toBinaryString(fields.linesTerminatedBy ?? '\n'),
+    escape: textToBinary(escapedBy),
+    lineStart: textToBinary(fields.linesStartingBy ?? ''),
+    lineTerminator: textToBinary(fields.linesTerminatedBy ?? '\n'),
   };
 }
 

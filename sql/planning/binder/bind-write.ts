@@ -8,6 +8,7 @@ import type { Steps } from '../../../base/index.ts';
 import { type Expression, isNumeric, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
+import type { ViewCondition } from '../../schema/table/view-check.ts';
 import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { ColumnResolver } from '../optimizer/resolve.ts';
 import { argumentsOf, isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
@@ -27,7 +28,6 @@ import {
   findBaseColumn,
   type MergedView,
   tablesOf,
-  type ViewCheck,
   viewChecks,
   type WrittenColumn,
 } from './merged-view.ts';
@@ -50,7 +50,7 @@ export interface BoundTarget {
   /** The position of the hidden row id, or -1 if the primary key is the handle. */
   readonly rowIdPosition: number;
   /** The WITH CHECK OPTION conditions of the views that are written through. */
-  readonly viewChecks?: readonly ViewCheck[] | undefined;
+  readonly viewChecks?: readonly ViewCondition[] | undefined;
   /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
   readonly partitions?: readonly number[] | undefined;
 }
@@ -306,7 +306,7 @@ function viewChecksOf(
   source: WriteRowSource,
   target: DataSource,
   written: readonly WrittenColumn[],
-): readonly ViewCheck[] {
+): readonly ViewCondition[] {
   return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
     return viewChecks(view, target, dependentColumnIds(source.plan, changedColumnIds(source, written)));

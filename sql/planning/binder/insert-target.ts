@@ -3,11 +3,12 @@
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
+import type { ViewCondition } from '../../schema/table/view-check.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { type PrivilegeRequirement, requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
-import { findBaseColumn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
+import { findBaseColumn, type MergedView, viewChecks, type WrittenColumn } from './merged-view.ts';
 import { newBindContext } from './prepare-query.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 
@@ -22,7 +23,7 @@ export interface InsertTarget extends WriteTarget {
   /** The column offsets to use when the statement has no column list. */
   readonly order: readonly number[];
   /** The WITH CHECK OPTION conditions of the views that are written through. */
-  readonly viewChecks: readonly ViewCheck[];
+  readonly viewChecks: readonly ViewCondition[];
   /** The leaf partitions named in a PARTITION clause, by position. Rows must belong to one of them. */
   readonly partitions: readonly number[] | undefined;
   /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */

@@ -3,6 +3,7 @@
  */
 
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { ViewCondition } from '../../schema/table/view-check.ts';
 import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { offsetOf } from '../optimizer/access-path.ts';
 import { readsAnyColumn, readsOnlyColumns, renumberColumns, uidsOf } from '../plan/expressions.ts';
@@ -23,13 +24,6 @@ export interface MergedView {
   readonly checked: readonly Expression[];
   /** The privileges required of the definer. Writes through the view add to them. */
   readonly needs: PrivilegeRequirement[];
-}
-
-/** A WITH CHECK OPTION condition. It references base table columns by offset. */
-export interface ViewCheck {
-  readonly database: string;
-  readonly view: string;
-  readonly condition: Expression;
 }
 
 /** A base table column that a statement writes. */
@@ -83,7 +77,7 @@ export function viewChecks(
   { database, view, checked }: MergedView,
   target: DataSource,
   changing?: ReadonlySet<number>,
-): readonly ViewCheck[] {
+): readonly ViewCondition[] {
   return checked.flatMap((check) => {
     if (readsOnlyColumns(check, uidsOf(target.columns)))
       return { database, view: view.name, condition: renumberColumns(check, (uid) => offsetOf(target, uid)) };

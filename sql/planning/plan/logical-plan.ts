@@ -14,6 +14,7 @@ import type {
   FieldType,
   IndexInfo,
   JsonTablePathClause,
+  OrderByItem,
   TableInfo,
   WindowDescriptor,
 } from '../../../engine/index.ts';
@@ -253,10 +254,7 @@ export interface GroupingSetExpand extends LogicalUnary {
   readonly sets: readonly (readonly number[])[];
 }
 
-export interface SortItem {
-  readonly expression: Expression;
-  readonly descending: boolean;
-}
+export type SortItem = OrderByItem;
 
 export type FrameBound =
   | { readonly kind: 'current-row' }

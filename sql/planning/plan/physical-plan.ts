@@ -8,6 +8,7 @@ import type { TableId } from '../../../base/index.ts';
 import type { Expression, IndexInfo, IndexMetric } from '../../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../../tikv-lite/index.ts';
 import type { VirtualTable } from '../../schema/catalog/virtual-schema.ts';
+import type { ValueBound } from '../../schema/statistics/table-estimates.ts';
 import type {
   Aggregation,
   ApplyMode,
@@ -90,10 +91,7 @@ export interface PartitionAccess {
 }
 
 /** One bound of a key part, inclusive unless `open`. */
-export interface RangeBound {
-  readonly value: Expression;
-  readonly open: boolean;
-}
+export type RangeBound = ValueBound;
 
 /**
  * The ranges of a key: a list of values for each leading part, then bounds on at most one more part. Anything more

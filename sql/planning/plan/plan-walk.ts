@@ -1,6 +1,6 @@
 /** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
-import { type Expression, isPure, type WindowDescriptor } from '../../../engine/index.ts';
+import { type Expression, type FieldType, isPure, type WindowDescriptor } from '../../../engine/index.ts';
 import {
   callsWithSideEffects,
   type ExpressionMap,
@@ -331,4 +331,8 @@ export function withNewUids(plan: LogicalPlan, nextUid: () => number): LogicalPl
     return node.kind === 'window' ? { ...node, calls: node.calls.map(renumbered) } : node;
   };
   return copy(plan);
+}
+
+export function typesOf(plan: { readonly columns: readonly { readonly type: FieldType }[] }): readonly FieldType[] {
+  return plan.columns.map(({ type }) => type);
 }

@@ -3,7 +3,7 @@
  * of a key range and to choose the next probe. The relative precision is the same for adjacent and for distant keys.
  */
 
-import type { Key } from '../../../base/index.ts';
+import { commonPrefixLength, type Key } from '../../../base/index.ts';
 
 /** The precision of a distance, in bytes. */
 const SIGNIFICANT_KEY_BYTES = 6;
@@ -14,12 +14,6 @@ function byteAt(key: string, at: number): number {
 
 /** Caps the exponent so that distances do not underflow. Keys with a longer common prefix are practically adjacent. */
 const MAX_KEY_DEPTH_BYTES = 120;
-
-export function commonPrefixLength(left: string, right: string): number {
-  let at = 0;
-  while (at < left.length && at < right.length && left.charCodeAt(at) === right.charCodeAt(at)) at++;
-  return at;
-}
 
 /**
  * Subtracts the keys up to the byte `end`, which is far enough for DIGITS significant bytes. The common prefix does not

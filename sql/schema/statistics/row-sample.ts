@@ -9,6 +9,7 @@
 
 import {
   bytesOfPairs,
+  commonPrefixLength,
   compareStrings,
   type Key,
   type KeyRange,
@@ -19,7 +20,7 @@ import {
 } from '../../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../catalog/range-scans.ts';
-import { commonPrefixLength, distance, interpolateKey } from './key-space.ts';
+import { distance, interpolateKey } from './key-space.ts';
 import { EvenPageSampler, SAMPLE_BYTES, withoutLargeRows } from './spread-pages.ts';
 
 /** If the expected row count exceeds the sample size by this factor, no attempt is made to read the whole table. */

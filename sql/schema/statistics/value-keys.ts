@@ -3,10 +3,9 @@
  * values are truncated and may collide, which affects only estimates.
  */
 
-import { readBinary, writeBinary } from '../../../base/index.ts';
+import { commonPrefixLength, readBinary, writeBinary } from '../../../base/index.ts';
 import { type Datum, encodeKeyDatum, type FieldType } from '../../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
-import { commonPrefixLength } from './key-space.ts';
 
 const MAX_KEY_BYTES = 64;
 /** Enough characters to fill a key, because nearly every character has a weight of at least one byte. */

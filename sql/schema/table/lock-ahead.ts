@@ -7,12 +7,12 @@
  */
 
 import { type Key, type KeyRange, type KvPair, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
-import type { Datum, Handle } from '../../../engine/index.ts';
+import { type Datum, type Handle, isCascading } from '../../../engine/index.ts';
 import type { RangeLock } from '../../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { searchPath } from './foreign-keys.ts';
 import { LockingReader } from './locking-reader.ts';
-import { isCascading, type RowChanger } from './row-changer.ts';
+import type { RowChanger } from './row-changer.ts';
 import { inKeyOrder } from './statement-locks.ts';
 import type { StoredRow } from './stored-row.ts';
 import type { NewRow, TableWriter } from './table-writer.ts';

@@ -9,6 +9,7 @@ import {
   type Datum,
   type ForeignKeyInfo,
   type Handle,
+  isCascading,
   isGlobalIndex,
   sqlErrors,
   type TableInfo,
@@ -466,10 +467,6 @@ function keepsClusteredKey(table: TableInfo, before: readonly Datum[], after: re
 
 function firstCascadeStep(table: TableInfo, row: StoredRow, after: readonly Datum[] | undefined): CascadeStep {
   return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
-}
-
-export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
-  return action === 'CASCADE' || action === 'SET NULL';
 }
 
 function isBeingDeleted(step: CascadeStep | undefined, table: TableInfo, { handle }: StoredRow): boolean {

@@ -1,8 +1,7 @@
 /** Validates the FORMAT and WITH clauses of IMPORT INTO, and translates them to the clauses of LOAD DATA. The options are TiDB's. */
 
-import { sqlErrors } from '../../../engine/index.ts';
+import { sqlErrors, textToBinary } from '../../../engine/index.ts';
 import type { ImportClauses, LoadData } from '../../../parser/index.ts';
-import { toBinaryString } from '../../execution/files/file-format.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
 import type { Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
@@ -87,7 +86,7 @@ export function withImportOptions(session: Session, statement: LoadData): Load {
       linesTerminatedBy: text('lines_terminated_by'),
     },
     ignoreLines: Number(values.get('skip_rows') ?? 0),
-    nullField: nullText === undefined ? undefined : toBinaryString(nullText),
+    nullField: nullText === undefined ? undefined : textToBinary(nullText),
     newColumns: text('create_table'),
   };
 }

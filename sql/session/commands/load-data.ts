@@ -19,6 +19,7 @@ import {
   functionTraits,
   sqlErrors,
   type TableInfo,
+  textToBinary,
 } from '../../../engine/index.ts';
 import {
   type ColumnReference,
@@ -30,7 +31,7 @@ import {
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader } from '../../execution/files/delimited-rows.ts';
-import { fileFormat, hasNonAsciiSeparator, toBinaryString } from '../../execution/files/file-format.ts';
+import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
 import { FileFieldDecoder } from '../../execution/files/file-text.ts';
 import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
@@ -197,8 +198,8 @@ function xmlReader(statement: LoadData, targets: readonly Target[], charset: Cha
   const { rowsIdentifiedBy, fields, ignoreLines } = statement;
   // Strip the tag's first and last character, whether or not they are angle brackets.
   const rowTag = (fields.linesTerminatedBy ?? rowsIdentifiedBy ?? '<row>').slice(1, -1);
-  const names = xmlNames(statement, targets).map(toBinaryString);
-  return new XmlReader({ rowTag: toBinaryString(rowTag), names, charset }, ignoreLines);
+  const names = xmlNames(statement, targets).map(textToBinary);
+  return new XmlReader({ rowTag: textToBinary(rowTag), names, charset }, ignoreLines);
 }
 
 function readerOf(format: DelimitedFormat, targets: readonly Target[], ignoredLines: number): RowReader {

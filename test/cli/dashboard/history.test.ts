@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeInt64, type IndexId, type Key, keyOf, Metrics, type TableId } from '../../../base/index.ts';
+import { encodeInt64, type IndexId, type Key, keyOf, Metrics, sum, type TableId } from '../../../base/index.ts';
 import { exportMetric } from '../../../cli/status/metric-definitions.ts';
 import { MetricHistory } from '../../../cli/status/metric-history.ts';
-import { HISTORY_RETENTION_MS, type Sample, sum } from '../../../dashboard/index.ts';
+import { HISTORY_RETENTION_MS, type Sample } from '../../../dashboard/index.ts';
 import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
 import { historyOf } from '../../../dashboard/server/graphs.ts';
 import { heatMapOf } from '../../../dashboard/server/heat-map.ts';

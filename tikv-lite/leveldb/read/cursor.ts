@@ -1,8 +1,8 @@
 /** The inputs of a scan. Each cursor goes through the entries of a memtable or of a level, in the order of the scan. */
 
-import type { Key, KeyRange } from '../../../base/index.ts';
+import { commonPrefixLength, type Key, type KeyRange } from '../../../base/index.ts';
 import { ENTRY_OFFSETS, type KeySlice, NO_VIEW, type PackedEntries } from '../../kv/entries.ts';
-import { commonPrefixLength, keySliceOf } from './key-place.ts';
+import { keySliceOf } from './key-place.ts';
 
 /** Receives the pairs of a scan. */
 export interface PairSink {

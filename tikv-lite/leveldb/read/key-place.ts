@@ -26,10 +26,3 @@ export function scratchSliceOf(key: Key): KeySlice {
   scratchKeySlice.keyEnd = writeBinary(scratchBytes, 0, key);
   return scratchKeySlice;
 }
-
-/** Returns the length of the common prefix, which all keys between the two have as well. */
-export function commonPrefixLength(low: Key, high: Key): number {
-  let length = 0;
-  while (length < low.length && low.charCodeAt(length) === high.charCodeAt(length)) length++;
-  return length;
-}

@@ -3,7 +3,7 @@
  * after a compaction has deleted it. Methods throw DamagedTableError.
  */
 
-import { bufferOver, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
+import { bufferOver, commonPrefixLength, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
@@ -14,7 +14,6 @@ import { findCorruption, readBlock, readMetadata } from '../sstable/table-file.t
 import { TableIndex } from '../sstable/table-index.ts';
 import type { BlockCache, Slab } from './block-cache.ts';
 import { BlockDecoder } from './block-decoder.ts';
-import { commonPrefixLength } from './key-place.ts';
 
 /** What all tables of an engine share. */
 export interface TableContext {

@@ -4,21 +4,12 @@
  */
 
 import type { PeerId } from '../../../base/index.ts';
-import type { PeerDescriptor, ReadWriteTraffic } from '../../../pd/index.ts';
+import { type PeerDescriptor, type ReadWriteTraffic, ZERO_TRAFFIC } from '../../../pd/index.ts';
 import type { Status } from '../../../raft/index.ts';
 import { PEER_DOWN_AFTER_MS } from '../limits.ts';
 import type { RegionReport } from '../region-kv.ts';
 
 type ReportedFlow = Omit<RegionReport, 'downPeers' | 'pendingPeers'>;
-
-const NO_FLOW: ReadWriteTraffic = {
-  bytesRead: 0,
-  keysRead: 0,
-  readRequests: 0,
-  bytesWritten: 0,
-  keysWritten: 0,
-  writeRequests: 0,
-};
 
 export class FlowMeter {
   #approximateBytes = 0;
@@ -26,9 +17,9 @@ export class FlowMeter {
   #isSizeMeasured = false;
   #bytesSinceSplitCheck = 0;
   /** The cumulative flow. Region and store heartbeats each report the difference since their last report. */
-  readonly #flow = { ...NO_FLOW };
-  #flowAtRegionHeartbeat = NO_FLOW;
-  #flowAtStoreHeartbeat = NO_FLOW;
+  readonly #flow = { ...ZERO_TRAFFIC };
+  #flowAtRegionHeartbeat = ZERO_TRAFFIC;
+  #flowAtStoreHeartbeat = ZERO_TRAFFIC;
 
   /** As last measured by the split checker. */
   get approximateBytes(): number {

@@ -1,7 +1,7 @@
 /** The pipelines of UNION, INTERSECT, EXCEPT and DISTINCT. Duplicates are removed by grouping on all columns. */
 
 import { bigintType, withNullable } from '../../../../engine/index.ts';
-import { typesOf } from '../../plan-properties.ts';
+import { typesOf } from '../../../planning/plan/plan-walk.ts';
 import { type Stream, streamOf, withStep } from '../stream.ts';
 import type { CompiledTerm } from '../term.ts';
 import { allColumnPositions } from '../wanted-columns.ts';

@@ -3,7 +3,7 @@
 import { defined } from '../../../../base/index.ts';
 import { Spool } from '../../../../engine/index.ts';
 import { GeneratorOperator } from '../../../execution/executor/generator-operator.ts';
-import { typesOf } from '../../plan-properties.ts';
+import { typesOf } from '../../../planning/plan/plan-walk.ts';
 import type { ComputedRows } from '../source.ts';
 import { type Stream, streamOf } from '../stream.ts';
 import { FusedExecutionAttempt } from './attempt.ts';

@@ -3,6 +3,7 @@
  * in the common sink. The sink needs the same shapes from every loop, so the branches convert their columns to them.
  */
 
+import { sum } from '../../../../base/index.ts';
 import { type Form, NO_ID, Unsupported, ValueList, type ValuePool, valueDecoderFor } from '../form.ts';
 import { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, idShape } from '../number-rows.ts';
@@ -162,8 +163,4 @@ function unifyByIdRanges(shapes: readonly ColumnShape[], nullable: boolean): Uni
 
 function failTooManyValues(): never {
   throw new Unsupported('a branch of the union has too many values');
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -14,7 +14,8 @@ import {
 } from '../../../../engine/index.ts';
 import { batchesOf, GeneratorOperator } from '../../../execution/executor/generator-operator.ts';
 import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
-import { expressionsOf, typesOf } from '../../plan-properties.ts';
+import { typesOf } from '../../../planning/plan/plan-walk.ts';
+import { expressionsOf } from '../../plan-properties.ts';
 import { CompiledHashAggregation } from '../group-step.ts';
 import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';

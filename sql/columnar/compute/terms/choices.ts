@@ -16,15 +16,6 @@ import {
   withTemporaries,
 } from './term-code.ts';
 
-export const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
-  'if',
-  'case',
-  'coalesce',
-  'ifnull',
-  'nullif',
-  'greatest',
-  'least',
-]);
 const MAX_VALUE_ID = 2 ** 30;
 
 export function compileConditional(context: TermContext, call: CallExpression): CompiledTerm | undefined {

@@ -1,6 +1,6 @@
 /** Compiles the functions and conditions on strings that work on the bytes of dictionary entries. */
 
-import type { CallExpression, Expression, FieldType } from '../../../../engine/index.ts';
+import { type CallExpression, type Expression, isStringOrBytes } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import {
   COMPARISON_TRUTH_TABLE,
@@ -26,16 +26,12 @@ const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
 /** The collations of particular languages are left out. In Turkish, for example, I is not the capital of i. */
 const IGNORES_ASCII_CASE = /^utf8mb[34]_(0900_a[is]|general|unicode|unicode_520)_ci$/;
 
-function isText({ class: typeClass }: FieldType): boolean {
-  return typeClass === 'string' || typeClass === 'bytes';
-}
-
 /** Returns the term of a string whose bytes can be read. */
 function stringOperandOf(
   context: TermContext,
   value: Expression,
 ): { readonly code: string; readonly texts: TextPool; readonly nullable: boolean } | undefined {
-  const term = isText(value.type) ? context.tryTerm(value) : undefined;
+  const term = isStringOrBytes(value.type) ? context.tryTerm(value) : undefined;
   if (term?.form.kind !== 'id' || !(term.form.values instanceof TextPool)) return undefined;
   return { code: term.code, texts: term.form.values, nullable: term.nullable };
 }
@@ -43,7 +39,7 @@ function stringOperandOf(
 export function compileStringCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { name, args, type } = call;
   const [value] = args;
-  if (value === undefined || !isText(value.type)) return undefined;
+  if (value === undefined || !isStringOrBytes(value.type)) return undefined;
   if (name === 'cast') {
     // Only the collation changes, which matters to comparisons but not to the value.
     const isSame = value.type.class === 'string' && type.class === 'string' && value.type.charset === type.charset;
@@ -88,7 +84,8 @@ export function stringPredicateCode(context: TermContext, call: CallExpression):
   const { name, args } = call;
   const [left, right] = args;
   const outcomes = COMPARISON_TRUTH_TABLE[name];
-  if (args.length !== 2 || !isText(left!.type) || (outcomes === undefined && name !== 'like')) return undefined;
+  if (args.length !== 2 || !isStringOrBytes(left!.type) || (outcomes === undefined && name !== 'like'))
+    return undefined;
   if (left!.type.class !== right!.type.class || (isExecutionConstant(left!) && isExecutionConstant(right!)))
     return undefined;
   const { type } = left!;

@@ -3,6 +3,7 @@
  * Source: the reference manual, "Limits on Table Column Count and Row Size" and "InnoDB Limits", checked against a server.
  */
 
+import { sum } from '../../../../base/index.ts';
 import {
   type ColumnInfo,
   type IndexColumn,
@@ -127,10 +128,6 @@ function nonInnoDbLimitError(table: TableInfo): SqlError | undefined {
 }
 
 /* ------------------------------------------------------------------ sizes */
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
-}
 
 function storesBlobPrefixInline(table: TableInfo): boolean {
   return /^(Compact|Redundant)$/.test(rowFormatOf(table));

@@ -6,8 +6,7 @@
  */
 
 import type { SchemaElement, SchemaTree } from 'hyparquet';
-import { sqlErrors } from '../../../../engine/index.ts';
-import { toBinaryString } from '../file-format.ts';
+import { sqlErrors, textToBinary } from '../../../../engine/index.ts';
 import { parquetValueKind } from './column-values.ts';
 import { type ConversionContext, fieldConverter } from './read-values.ts';
 import { sqlTypeOf } from './sql-types.ts';
@@ -59,7 +58,7 @@ function nonRepeatedConverter({ element, children }: SchemaTree, conversion: Con
     return (value) => `{${entries(value).map(member).join()}}`;
   }
   const members = children.map(
-    (child) => [JSON.stringify(toBinaryString(child.element.name)), memberConverter(child, conversion)] as const,
+    (child) => [JSON.stringify(textToBinary(child.element.name)), memberConverter(child, conversion)] as const,
   );
   return (value) => `{${members.map(([label, json]) => `${label}:${json(value as Group)}`).join()}}`;
 }

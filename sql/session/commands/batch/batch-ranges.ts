@@ -16,6 +16,7 @@ import {
   timestampFromUtc,
   timestampToUtc,
 } from '../../../../engine/index.ts';
+import { batchesOf } from '../../../execution/executor/generator-operator.ts';
 import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
 import type { Session } from '../../state/session.ts';
 
@@ -76,15 +77,10 @@ export class BatchRanges implements ResultWriter {
   async *read(): AsyncGenerator<BatchRange> {
     if (this.#pending.length > 0) await this.#flush();
     const reader = this.#storedRanges.reader();
-    try {
-      await reader.open();
-      for (let batch = await reader.next(); batch !== null; batch = await reader.next()) {
-        const [lows, highs] = batch.columns;
-        for (let row = 0; row < batch.length; row++)
-          yield this.#range(lows?.values[row] ?? null, highs?.values[row] ?? null);
-      }
-    } finally {
-      await reader.close();
+    for await (const batch of batchesOf(reader)) {
+      const [lows, highs] = batch.columns;
+      for (let row = 0; row < batch.length; row++)
+        yield this.#range(lows?.values[row] ?? null, highs?.values[row] ?? null);
     }
   }
 

@@ -5,6 +5,7 @@
 
 import {
   type ColumnInfo,
+  isCascading,
   isClusteredKey,
   isOrderedIndex,
   type SqlError,
@@ -17,7 +18,6 @@ import { columnNamesIn } from '../../../execution/ddl/column-dependents.ts';
 import { findNamed } from '../../../execution/ddl/ddl-context.ts';
 import { parsedProgram } from '../../../planning/binder/parsed-program.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { isCascading } from '../../../schema/table/row-changer.ts';
 
 type Dml = ast.BatchStatement['statement'];
 

@@ -2,6 +2,7 @@
 
 import { DateTime, fieldTypes, findTimeZone, sqlErrors, stableTableId } from '../../../../engine/index.ts';
 import type { TableName } from '../../../../parser/index.ts';
+import { programNotFoundError } from '../../../execution/ddl/program-statements.ts';
 import { showCreateProgram } from '../../../execution/ddl/program-text.ts';
 import { mayReadRoutineBody, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
 import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
@@ -19,12 +20,6 @@ const COLUMN_TITLES: Readonly<Record<ProgramKind, readonly [name: string, text: 
   trigger: ['Trigger', 'SQL Original Statement'],
   event: ['Event', 'Create Event'],
 };
-
-function programNotFoundError(kind: ProgramKind, name: string): Error {
-  if (kind === 'trigger') return sqlErrors.trgDoesNotExist();
-  if (kind === 'event') return sqlErrors.eventDoesNotExist(name);
-  return sqlErrors.spDoesNotExist(kind.toUpperCase(), name);
-}
 
 export function showProgram(session: Session, kind: ProgramKind, named: TableName): CommandResult {
   const { state, planner } = session;

@@ -1,0 +1,7 @@
+/** Adds up numbers. */
+
+export function sum(values: Iterable<number>): number {
+  let total = 0;
+  for (const value of values) total += value;
+  return total;
+}
