@@ -1,6 +1,6 @@
 /** Detects expressions that may be too slow, or whose results may be too large, to evaluate for a whole batch at once. */
 
-import type { FieldType } from '../types/field-type.ts';
+import { type FieldType, isStringOrBytes } from '../types/field-type.ts';
 import { TARGET_BATCH_BYTES } from '../vector/row-store.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
@@ -44,7 +44,7 @@ export function maxBatchRowsFor(expressions: readonly Expression[]): number | un
 function resultLength(expression: Expression): number {
   if (expression.kind !== 'call') return 0;
   const { type, args } = expression;
-  if (!allowsLongValues(type)) return type.class === 'string' || type.class === 'bytes' ? type.length : 0;
+  if (!allowsLongValues(type)) return isStringOrBytes(type) ? type.length : 0;
   // The declared length of TEXT or JSON says little about the values.
   if (expandsToLongValue(expression)) return SLOW_VALUE_LENGTH;
   return args.reduce((sum, arg) => sum + resultLength(arg), 0);
@@ -64,5 +64,5 @@ function mayBeLongValue(expression: Expression): boolean {
 
 function allowsLongValues(type: FieldType): boolean {
   if (type.class === 'json') return true;
-  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= SLOW_VALUE_LENGTH);
+  return isStringOrBytes(type) && (type.length < 0 || type.length >= SLOW_VALUE_LENGTH);
 }
