@@ -76,6 +76,8 @@ export const FEATURES = {
   'global-indexes': 24,
   /** A VECTOR column records whether it returns text or packed floats. */
   'vector-formats': 25,
+  /** New partitioned tables compare PAD SPACE strings with their bounds as SQL does, instead of in key order. */
+  'padded-keys': 26,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
