@@ -105,7 +105,7 @@ export {
 export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
-export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
+export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { isPlaceholder } from './expression/cast/operand-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
@@ -123,7 +123,7 @@ export {
 export { NO_ROW } from './expression/compiled-node.ts';
 export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
-export type { ResolveOptions } from './expression/definition.ts';
+export type { CollationDerivation, ResolveOptions, StringChecks } from './expression/definition.ts';
 export { countWarnings, deriveEvaluation, withIgnore, withStrictMode } from './expression/derived-evaluation.ts';
 export { divisionByZero, reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
@@ -158,7 +158,7 @@ export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expr
 export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { limitValue } from './expression/functions/subquery-checks.ts';
-export { isNumeric, isTemporal } from './expression/functions/type-groups.ts';
+export { isNumeric, isTemporal, isTextual } from './expression/functions/type-groups.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';

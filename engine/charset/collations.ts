@@ -89,6 +89,16 @@ const LATIN1_GERMAN2_WEIGHTS = {
 
 export const UNICODE_CHARSETS = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
+/** The character sets that can hold every string. */
+export const COMPLETE_CHARSETS: ReadonlySet<string> = new Set([
+  'utf8mb4',
+  'utf16',
+  'utf16le',
+  'utf32',
+  'gb18030',
+  'binary',
+]);
+
 /** Returns the number of comparison levels of a collation in the 0900 family. */
 function comparisonLevelCount(name: string): number {
   return name.endsWith('_as_cs') ? 3 : name.endsWith('_as_ci') ? 2 : 1;

@@ -7,6 +7,7 @@
  * that character.
  */
 
+import { TextBuilder } from '../../base/index.ts';
 import type { Charset } from './collation.ts';
 
 export type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'> & Partial<Pick<Charset, 'decodeExactly'>>;
@@ -128,4 +129,28 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
     decodeExactly,
     canEncode: (text) => (PRIVATE_USE_CODES.test(text) ? decodeExactly(encode(text)) === text : known.canEncode(text)),
   };
+}
+
+/** The encoders of these character sets also know the codes of later extensions, which MySQL lacks. */
+const EXTENDED_ENCODERS: ReadonlySet<string> = new Set(['big5', 'gb2312', 'gbk']);
+
+function hasAllCharacters(charset: Charset, text: string): boolean {
+  if (!charset.canEncode(text)) return false;
+  if (!EXTENDED_ENCODERS.has(charset.name)) return true;
+  const [heads, tails] = DOUBLE_BYTE_RANGES[charset.name]!;
+  const bytes = charset.encode(text);
+  for (let at = 0; at < bytes.length; at++) {
+    if (bytes[at]! < 0x80) continue;
+    if (!isInRanges(heads, bytes[at]) || !isInRanges(tails, bytes[at + 1])) return false;
+    at++;
+  }
+  return true;
+}
+
+/** Replaces each character that the character set lacks with a question mark. */
+export function replaceMissingCharacters(text: string, charset: Charset): string {
+  if (hasAllCharacters(charset, text)) return text;
+  const replaced = new TextBuilder();
+  for (const character of text) replaced.add(hasAllCharacters(charset, character) ? character : '?');
+  return replaced.toString();
 }

@@ -7,20 +7,14 @@
  */
 
 import { defined } from '../../base/index.ts';
-import type { Collation } from '../charset/collation.ts';
-import { findCollation, UNICODE_CHARSETS } from '../charset/collations.ts';
+import { COMPLETE_CHARSETS, findCollation, UNICODE_CHARSETS } from '../charset/collations.ts';
 import type { SqlError } from '../errors/sql-error.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { isBitString } from '../types/field-type.ts';
-import type { ResolveOptions } from './definition.ts';
+import type { CollationDerivation, ResolveOptions } from './definition.ts';
 import type { Coercibility, Expression } from './expression.ts';
 import { isTextual } from './functions/type-groups.ts';
 import { binaryCollation, binaryCollationOf } from './result-types.ts';
-
-export interface CollationDerivation {
-  readonly collation: Collation;
-  readonly coercibility: Coercibility;
-}
 
 /** The collation of JSON values that are used as strings. */
 export const jsonCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
@@ -90,26 +84,45 @@ export function aggregateCollations(
   options: ResolveOptions,
   forComparison: boolean,
 ): CollationDerivation {
-  let result: CollationDerivation | undefined;
-  for (const arg of args) {
-    if (arg.type.class === 'null') continue;
-    const shape = derivationOf(arg, options);
-    result = result === undefined ? shape : dominantCollation(result, shape);
-    if (result === undefined) throw illegalCollationMixError(args, operation, options);
-  }
-  if (result === undefined) {
+  if (args.every(({ type }) => type.class === 'null')) {
     return args.length > 0 && !forComparison
       ? { collation: binaryCollation, coercibility: 6 }
       : { collation: options.collationConnection, coercibility: 4 };
   }
-  if (result.coercibility === 1 && forComparison) throw illegalCollationMixError(args, operation, options);
+  const { strings } = options;
+  const mixError = (): SqlError => illegalCollationMixError(args, operation, options);
+  let result = dominantOf(args, (arg) => derivationOf(arg, options));
+  if (result === undefined || result.coercibility === 1) {
+    const isIllegal = result === undefined || forComparison;
+    const fallback = dominantOf(args, (arg) => strings?.fallbackDerivation(arg) ?? derivationOf(arg, options));
+    if (fallback !== undefined && fallback.coercibility !== 1) {
+      if (isIllegal) strings?.tolerateMix(mixError(), fallback.collation);
+      result = fallback;
+    } else if (result === undefined || forComparison) throw mixError();
+  }
   const { charset } = result.collation;
-  if (forComparison && charset !== 'binary' && !UNICODE_CHARSETS.has(charset)) {
-    const mixError = (): SqlError => illegalCollationMixError(args, operation, options);
+  if (strings?.isEnabled === true && !COMPLETE_CHARSETS.has(charset)) {
+    // Only the collations of other character sets than Unicode take a missing character for a question mark.
+    const isTolerated = !forComparison || UNICODE_CHARSETS.has(charset);
     for (const arg of args)
-      if (arg.type.collation.charset !== charset) options.requireEncodable?.(arg, result.collation, mixError);
+      if (arg.type.collation.charset !== charset)
+        strings.requireEncodable(arg, result.collation, mixError, isTolerated);
   }
   return result.coercibility >= 5 ? { collation: options.collationConnection, coercibility: 4 } : result;
+}
+
+/** Returns undefined for an illegal mix. */
+function dominantOf(
+  args: readonly Expression[],
+  derive: (arg: Expression) => CollationDerivation,
+): CollationDerivation | undefined {
+  let result: CollationDerivation | undefined;
+  for (const arg of args) {
+    if (arg.type.class === 'null') continue;
+    result = result === undefined ? derive(arg) : dominantCollation(result, derive(arg));
+    if (result === undefined) break;
+  }
+  return result;
 }
 
 function illegalCollationMixError(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {

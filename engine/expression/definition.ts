@@ -8,6 +8,7 @@
  */
 
 import type { Collation } from '../charset/collation.ts';
+import type { SqlError } from '../errors/sql-error.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum, NonNullDatum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
@@ -39,10 +40,30 @@ export interface ResolveOptions {
   readonly timeLocale?: string | undefined;
   /** The default database, for the message "FUNCTION db.f does not exist". */
   readonly database: string | null;
-  /** Called for a string that is compared in a character set which may lack some of its characters. */
-  requireEncodable?(operand: Expression, collation: Collation, mixError: () => Error): void;
-  /** Whether such a string must be checked when it is computed, because `requireEncodable` cannot know its value. */
-  isCheckedWhenComputed?(operand: Expression): boolean;
+  /** Absent for expressions outside a statement. */
+  readonly strings?: StringChecks;
+}
+
+/** The checks of a statement's strings that need to know where the values come from. */
+export interface StringChecks {
+  /** False in the definitions of tables and views, which must stay usable if an earlier version accepted them. */
+  readonly isEnabled: boolean;
+  /**
+   * Checks a literal or parameter that is converted to a character set which may lack some of its characters. With
+   * `isTolerated`, the characters are kept, and only strict compatibility refuses them.
+   */
+  requireEncodable(operand: Expression, collation: Collation, mixError: () => SqlError, isTolerated: boolean): void;
+  /** Returns whether the value is unknown until it is computed, so that `requireEncodable` cannot check it. */
+  isComputed(operand: Expression): boolean;
+  /** Returns the collation that a value of a stored program takes to resolve an illegal mix. */
+  fallbackDerivation(operand: Expression): CollationDerivation | undefined;
+  /** Reports the error with which MySQL refuses a mix that `fallbackDerivation` has resolved. */
+  tolerateMix(error: SqlError, chosen: Collation): void;
+}
+
+export interface CollationDerivation {
+  readonly collation: Collation;
+  readonly coercibility: Coercibility;
 }
 
 export interface FunctionDefinition {

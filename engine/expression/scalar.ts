@@ -8,7 +8,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { castTo } from './cast/implicit-cast.ts';
 import { castToTextLossless } from './cast/lossless-cast.ts';
-import { aggregateCollations, type CollationDerivation } from './collation-aggregation.ts';
+import { aggregateCollations } from './collation-aggregation.ts';
 import {
   type CompiledNode,
   nodeFromRowFunction,
@@ -20,6 +20,7 @@ import {
 } from './compiled-node.ts';
 import type {
   ArgumentKind,
+  CollationDerivation,
   FunctionDefinition,
   ResolveOptions,
   ResultTypeRule,

@@ -48,3 +48,9 @@ export function warnOfUnreplicable(host: CompatibilityHost, cause: SqlError): vo
   const { errno, message } = sqlErrors.replicasCannotFollow(cause);
   host.warn({ level: 'Warning', errno, message });
 }
+
+/** Reports a statement that MySQL refuses with `refusal`, and that Shoal runs because existing programs may rely on it. */
+export function reportTolerated(host: CompatibilityHost, refusal: SqlError, instead: string): void {
+  if (isStrictlyCompatible(host)) throw refusal;
+  host.warn({ level: 'Warning', errno: refusal.errno, message: `${refusal.message}; ${instead}` });
+}

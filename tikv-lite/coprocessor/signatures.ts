@@ -7,6 +7,7 @@
  */
 
 import type { CallExpression, FieldType } from '../../engine/index.ts';
+import { isNarrowing } from '../../engine/index.ts';
 
 /** tipb's evaluation types. */
 export type EvalKind = 'int' | 'real' | 'decimal' | 'string' | 'time' | 'duration' | 'json';
@@ -172,7 +173,10 @@ for (const entry of SIGNATURE_FAMILIES) {
 /** The signature number of a bound call (n-ary AND and OR: that of each pair); undefined when it has none. */
 export function signatureOf(call: CallExpression): number | undefined {
   if (CASTS.has(call.name)) return castSignature(call);
-  if (call.name === 'cast as') return SIMPLE_CAST_TARGETS.has(call.type.class) ? castSignature(call) : undefined;
+  if (call.name === 'cast as') {
+    const isSimple = SIMPLE_CAST_TARGETS.has(call.type.class) && !isNarrowing(call.args[0]!.type, call.type);
+    return isSimple ? castSignature(call) : undefined;
+  }
   if (call.name === 'like') return LIKE_SIGNATURE;
   const known = byName.get(call.name);
   if (known === undefined) return undefined;

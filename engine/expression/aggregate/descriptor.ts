@@ -4,6 +4,7 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { replaceMissingCharacters } from '../../charset/unmapped-codes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { charsetOf, fieldTypes, TEXT_BYTES } from '../../types/field-types.ts';
@@ -123,7 +124,7 @@ export function resolveAggregate(
     name: canonical,
     args: converted,
     distinct,
-    separator: options.separator ?? ',',
+    separator: replaceMissingCharacters(options.separator ?? ',', type.charset),
     orderBy: options.orderBy ?? [],
     type,
   };

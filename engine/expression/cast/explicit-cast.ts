@@ -4,6 +4,8 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
+import { COMPLETE_CHARSETS } from '../../charset/collations.ts';
+import { replaceMissingCharacters } from '../../charset/unmapped-codes.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { DateTime } from '../../types/date-time.ts';
@@ -14,6 +16,7 @@ import { reportDataError, reportTruncated, tooLongForPacket } from '../diagnosti
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from '../expression.ts';
 import { isDateAddOrSub, isTemporalAddOrSub } from '../functions/arithmetic-types.ts';
+import { isTextual } from '../functions/type-groups.ts';
 import { printExpression } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
@@ -91,7 +94,15 @@ export function resolveConvertUsing(
   coercibility: Coercibility = 2,
 ): Expression {
   const type = stringType(lengthInCollation(expression.type, collation), collation);
-  return { kind: 'call', name: 'cast', args: [expression], type, coercibility };
+  // The optimizer may look through an implicit cast, because it keeps all characters.
+  const name = isNarrowing(expression.type, type) ? 'cast as' : 'cast';
+  return { kind: 'call', name, args: [expression], type, coercibility };
+}
+
+/** Returns whether a value may have characters that the character set of the string type `to` lacks. */
+export function isNarrowing(from: FieldType, to: FieldType): boolean {
+  if (to.class !== 'string' || COMPLETE_CHARSETS.has(to.charset.name)) return false;
+  return from.class === 'json' || (isTextual(from.class) && from.class !== 'bytes' && from.charset !== to.charset);
 }
 
 function lengthInCollation(type: FieldType, collation: Collation): number {
@@ -102,9 +113,11 @@ function defineExplicitCast(name: string): FunctionDefinition {
   return castDefinition(name, (call) => {
     const convert = converter(call.args[0]!, call.type);
     const finish = resultFitter(call);
+    const narrows = isNarrowing(call.args[0]!.type, call.type);
     return (context, value) => {
       const converted = convert(context, value);
-      return converted === null ? null : finish(context, converted);
+      if (converted === null) return null;
+      return finish(context, narrows ? replaceMissingCharacters(converted as string, call.type.charset) : converted);
     };
   });
 }

@@ -6,6 +6,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.t
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
+import { isNarrowing, resolveConvertUsing } from '../cast/explicit-cast.ts';
 import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, vectorizeVariadic } from '../compiled-node.ts';
@@ -86,6 +87,8 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
       rejectBinaryTextMix(spec.name, texts);
       const { collation, coercibility } = aggregateCollations(args.slice(0, 2), spec.name, options, true);
       const converted = args.map((arg, i) => castTo(arg, spec.numbers.includes(i) ? 'int' : 'text', collation));
+      if (texts[2] !== undefined && isNarrowing(texts[2].type, converted[2]!.type))
+        converted[2] = resolveConvertUsing(texts[2], collation);
       const nullable = isAnyNullable(args) || spec.name === 'regexp_substr';
       converted[0] = convertToCollation(converted[0]!, collation);
       const type = withNullable(spec.type(converted), nullable);

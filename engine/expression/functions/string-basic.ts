@@ -6,8 +6,8 @@
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum, Int } from '../../types/datum.ts';
-import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
-import { castComparedText } from '../cast/lossless-cast.ts';
+import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
+import { castComparedText, castSearchedText } from '../cast/lossless-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
@@ -275,7 +275,7 @@ function defineSubstringSearch(name: string, textAt: 0 | 1): FunctionDefinition 
       const isText = isTextual(searched.type.class);
       const { collation } = isText ? searched.type : { collation: options.collationConnection };
       const converted = args.map((arg, i) =>
-        i < 2 ? castToText(arg, collation) : castTo(arg, 'int', options.collationConnection),
+        i < 2 ? castSearchedText(arg, collation, options) : castTo(arg, 'int', options.collationConnection),
       );
       const nullable = isAnyNullable(args);
       return callOf(name, converted, withNullable(COUNT_RESULT_TYPE, nullable));
@@ -359,8 +359,8 @@ const elt = variadicWithNulls({
 });
 
 /**
- * FIELD(value, …) returns the position of the first equal argument. They are compared as strings if none is numeric,
- * and otherwise in their common numeric class.
+ * FIELD(value, …) returns the position of the first equal argument. They are compared in the collation of the first if
+ * none is numeric, and otherwise in their common numeric class.
  */
 const field: FunctionDefinition = {
   name: 'field',
@@ -370,10 +370,10 @@ const field: FunctionDefinition = {
   resolve: (args, options) => {
     const type = withNullable(LIST_POSITION_TYPE, false);
     if (!args.some((arg) => isNumeric(arg.type.class))) {
-      const { collation } = aggregateCollations(args, 'field', options, true);
+      const { collation } = aggregateCollations(args.slice(0, 1), 'field', options, true);
       return callOf(
         'field',
-        args.map((arg) => castComparedText(arg, collation, options)),
+        args.map((arg) => castSearchedText(arg, collation, options)),
         type,
       );
     }

@@ -38,10 +38,10 @@ import { ExpansionBudget } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { assignedVariables } from './ast-walk.ts';
 import type { BoundFrom, BoundQuery, QueryBlock } from './block.ts';
-import { isComputed, requireEncodable } from './comparable-strings.ts';
 import type { MergedView } from './merged-view.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
+import { StatementStringChecks } from './string-checks.ts';
 import { MAX_VIEW_DEPTH } from './updatable-view.ts';
 
 /**
@@ -146,8 +146,7 @@ export class BindContext {
   readonly warnings: SqlWarning[] = [];
   /** The slots of the literals and placeholders that were bound. */
   readonly usedSlots = new Set<number>();
-  /** The slots that hold variables of a stored program. MySQL accepts any of their characters in a comparison. */
-  readonly variableSlots = new Set<number>();
+  readonly strings: StatementStringChecks;
   /** If the statement is a query, the SELECT that may have SQL_CALC_FOUND_ROWS. */
   leadingSelect: Select | undefined;
   /** The whole statement, if it is a query. */
@@ -188,10 +187,7 @@ export class BindContext {
     this.#binderCallbacks = steps;
     this.#invokerPrivileges = environment.needs;
     this.#parameterSlotCounter = environment.parameterTypes.length;
-    const { checks, parameterTypes } = environment;
-    // Tables and views must stay usable with the definitions that earlier versions accepted.
-    const isChecked = (operand: Expression): boolean =>
-      checks !== undefined && !this.isOfTable && this.#viewDepth === 0 && !this.#readsProgramVariable(operand);
+    this.strings = new StatementStringChecks(environment, () => this.isOfTable || this.#viewDepth > 0);
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,
@@ -200,16 +196,8 @@ export class BindContext {
       hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
       ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
-      requireEncodable: (operand, collation, mixError) => {
-        if (isChecked(operand)) requireEncodable(operand, collation, mixError, parameterTypes.length, checks!);
-      },
-      isCheckedWhenComputed: (operand) => isChecked(operand) && isComputed(operand, parameterTypes.length),
+      strings: this.strings,
     };
-  }
-
-  #readsProgramVariable(operand: Expression): boolean {
-    if (operand.kind === 'parameter') return this.variableSlots.has(operand.index);
-    return operand.kind === 'call' && operand.args.some((arg) => this.#readsProgramVariable(arg));
   }
 
   get ruleSettings(): RuleSettings {

@@ -17,6 +17,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  isTextual,
   notNull,
   padToCodeUnits,
   parseDateTime,
@@ -39,8 +40,12 @@ type LiteralNode = ast.Literal | ast.ParameterMarker;
 export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
-    if (node.isVariable === true) context.variableSlots.add(node.index);
-    const type = placeholderType(context.environment.parameterTypes[node.index], context);
+    const given = context.environment.parameterTypes[node.index];
+    if (node.isVariable === true && given !== undefined && isTextual(given.class)) {
+      context.strings.variableSlots.add(node.index);
+      return { kind: 'parameter', index: node.index, type: asNullable(given), origin: 'marker', coercibility: 2 };
+    }
+    const type = placeholderType(given, context);
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
   if ('slot' in node && node.slot >= 0) {
@@ -68,7 +73,7 @@ function isParameterisable(node: LiteralNode): boolean {
   return node.kind === 'string' && node.charset === undefined && node.bytes === undefined && !node.national;
 }
 
-/** A string parameter has the connection's character set, even if it came from a variable with another one. */
+/** A string parameter has the connection's character set, even if it came from a user variable with another one. */
 function placeholderType(type: FieldType | undefined, { environment }: BindContext): FieldType {
   const { collationConnection } = environment;
   if (type === undefined) return fieldTypes.varchar(65_535, collationConnection);

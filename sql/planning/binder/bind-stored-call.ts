@@ -13,6 +13,7 @@ import {
   findCollation,
   functionTraits,
   isPure,
+  isTextual,
   sqlErrors,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
@@ -120,7 +121,7 @@ function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, cal
   // GROUP BY and ORDER BY reuse a call that they repeat from the select list.
   const reusable = binder.clause === 'group statement' || binder.clause === 'order clause' ? binder.block.calls : [];
   const selected = reusable.find((other) => other.call.program === program && sameExpressions(other.call.args, args));
-  if (selected !== undefined) return columnOf(selected.column);
+  if (selected !== undefined) return resultOf(context, selected.column);
   const answer: PlanColumn = { uid: context.nextUid(), type, name };
   const plan: StoredFunctionCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
   if (!isForEachRow && args.every((arg) => isStatementConstant(context, arg))) {
@@ -132,5 +133,12 @@ function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, cal
   const output: PlanColumn = { ...answer, uid: context.nextUid() };
   binder.options.applies.push({ mode: { kind: 'scalar' }, plan, output: [output] });
   if (binder.clause === 'field list') binder.block.calls.push({ call: plan, column: output });
-  return columnOf(output);
+  return resultOf(context, output);
+}
+
+/** As in MySQL, the result of a function has the coercibility of a literal. */
+function resultOf(context: BindContext, column: PlanColumn): Expression {
+  if (!isTextual(column.type.class)) return columnOf(column);
+  context.strings.functionResults.add(column.uid);
+  return { ...columnOf(column), coercibility: 4 };
 }

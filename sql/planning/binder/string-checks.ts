@@ -1,0 +1,98 @@
+/**
+ * Checks the implicit character set conversions and collation mixes of a statement. As in MySQL, a string is not
+ * compared in a character set that lacks one of its characters, because the collation would take that character for a
+ * question mark. What MySQL refuses although it has a right result is accepted with a warning.
+ */
+
+import {
+  type Collation,
+  type CollationDerivation,
+  coercibilityOf,
+  type Datum,
+  type Expression,
+  findCharset,
+  type SqlError,
+  type StringChecks,
+  sqlErrors,
+} from '../../../engine/index.ts';
+import { reportTolerated } from '../../statement/compatibility.ts';
+import type { PlanCheck } from '../../statement/statement-context.ts';
+
+interface CheckedStatement {
+  readonly checks?: Map<string, PlanCheck>;
+  readonly parameterTypes: readonly unknown[];
+  readonly collationConnection: Collation;
+}
+
+export class StatementStringChecks implements StringChecks {
+  /** The parameter slots that hold variables of a stored program. */
+  readonly variableSlots = new Set<number>();
+  /** The uids of the columns that hold results of stored functions. */
+  readonly functionResults = new Set<number>();
+  readonly #statement: CheckedStatement;
+  readonly #isInDefinition: () => boolean;
+
+  constructor(statement: CheckedStatement, isInDefinition: () => boolean) {
+    this.#statement = statement;
+    this.#isInDefinition = isInDefinition;
+  }
+
+  get isEnabled(): boolean {
+    return !this.#isInDefinition();
+  }
+
+  /** Subqueries have the slots after the statement's parameters. */
+  isComputed(operand: Expression): boolean {
+    if (operand.kind === 'parameter') return operand.index >= this.#statement.parameterTypes.length;
+    return operand.kind !== 'constant';
+  }
+
+  requireEncodable(operand: Expression, collation: Collation, mixError: () => SqlError, isTolerated: boolean): void {
+    const charset = findCharset(collation.charset);
+    const isLossy = (value: Datum | undefined): boolean => typeof value === 'string' && !charset?.canEncode(value);
+    const instead = 'the string keeps its characters';
+    if (operand.kind === 'constant' && isLossy(operand.value)) {
+      if (!isTolerated) throw mixError();
+      this.#tolerate(mixError(), instead);
+    }
+    if (operand.kind !== 'parameter' || this.isComputed(operand)) return;
+    this.#statement.checks?.set(`${operand.index} ${collation.charset} ${isTolerated}`, (context) => {
+      if (!isLossy(context.evaluation.parameters[operand.index])) return;
+      const error =
+        operand.origin === 'marker'
+          ? sqlErrors.impossibleStringConversion(operand.type.collation.name, collation.name)
+          : mixError();
+      if (!isTolerated) throw error;
+      reportTolerated(context, error, instead);
+    });
+  }
+
+  /**
+   * The result of a function takes precedence over a literal. A variable gives way to a column, unless it is
+   * case-sensitive, because the comparison would then match more rows than its declaration allows.
+   */
+  fallbackDerivation(operand: Expression): CollationDerivation | undefined {
+    const { collation } = operand.type;
+    const coercibility = coercibilityOf(operand);
+    const leaves = leavesOf(operand);
+    if (coercibility === 4 && leaves.some((leaf) => leaf.kind === 'column' && this.functionResults.has(leaf.index)))
+      return { collation, coercibility: 2 };
+    const sources = leaves.filter((leaf) => coercibilityOf(leaf) === 2);
+    const isOfVariables =
+      sources.length > 0 && sources.every((leaf) => leaf.kind === 'parameter' && this.variableSlots.has(leaf.index));
+    if (coercibility !== 2 || !isOfVariables || !collation.name.endsWith('_ci')) return undefined;
+    return { collation: this.#statement.collationConnection, coercibility: 4 };
+  }
+
+  tolerateMix(error: SqlError, chosen: Collation): void {
+    this.#tolerate(error, `${chosen.name} is used`);
+  }
+
+  #tolerate(error: SqlError, instead: string): void {
+    this.#statement.checks?.set(error.message, (context) => reportTolerated(context, error, instead));
+  }
+}
+
+function leavesOf(expression: Expression): readonly Expression[] {
+  return expression.kind === 'call' ? expression.args.flatMap(leavesOf) : [expression];
+}
