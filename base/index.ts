@@ -80,7 +80,6 @@ export {
 } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
-export { openFilesLimit } from './env/open-files.ts';
 export {
   OutsideFileError,
   type OutsideFiles,

@@ -4,15 +4,15 @@
  * they do on a full disk.
  */
 
-import { type Disk, type Logger, openFilesLimit } from '../base/index.ts';
+import type { Host, Logger } from '../base/index.ts';
 
 /**
  * The file descriptors reserved for everything but clients. With a very low limit, half of them are reserved instead.
  */
 const RESERVED_FILE_DESCRIPTORS = 256;
 
-export async function connectionLimit(disk: Disk, wanted: number, log: Logger): Promise<number> {
-  const limit = await hardConnectionLimit(disk);
+export function connectionLimit(host: Host, wanted: number, log: Logger): number {
+  const limit = hardConnectionLimit(host);
   if (wanted <= limit) return wanted;
   log.warn(
     `max_connections is ${limit} instead of ${wanted}, because the limit on open files is too low (see ulimit -n)`,
@@ -21,7 +21,7 @@ export async function connectionLimit(disk: Disk, wanted: number, log: Logger): 
 }
 
 /** Returns the hard limit on connections, which SET GLOBAL max_connections cannot raise. */
-export async function hardConnectionLimit(disk: Disk): Promise<number> {
-  const files = (await openFilesLimit(disk)) ?? Number.POSITIVE_INFINITY;
+export function hardConnectionLimit(host: Host): number {
+  const files = host.openFilesLimit?.() ?? Number.POSITIVE_INFINITY;
   return Math.max(files - RESERVED_FILE_DESCRIPTORS, Math.floor(files / 2));
 }

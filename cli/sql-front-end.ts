@@ -209,7 +209,7 @@ export async function openSqlFrontEnd(
 ): Promise<RunningRole> {
   const { env, config, log } = parts;
   const { server: settings } = config;
-  const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
+  const maxConnections = connectionLimit(env.host, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
   const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, history));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
@@ -220,7 +220,7 @@ export async function openSqlFrontEnd(
     port: settings['sql-port'],
     socketPath: socketPathOf(config),
     version: sql.context.version,
-    maxConnections: await hardConnectionLimit(env.disk),
+    maxConnections: hardConnectionLimit(env.host),
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: certificate,

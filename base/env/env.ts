@@ -36,6 +36,8 @@ export interface Host {
   readonly budget?: { readonly totalBytes: number; readonly heapBytes: number };
   /** Returns the resident memory of this process or of a child, without mapped files, if the system reports it. */
   privateBytes?(processId?: number): number | undefined;
+  /** Returns the number of files and sockets that the process may have open, which may be infinite. */
+  openFilesLimit?(): number;
   /** A directory for files that need not survive a restart. */
   readonly temporaryDirectory: string;
   /** The number of cores that the process can keep busy, given its CPU affinity and its container's quota. */

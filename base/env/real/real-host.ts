@@ -9,6 +9,7 @@ import { reportIfBug, tryOr } from '../../bugs.ts';
 import type { CpuTimes, Host } from '../env.ts';
 import { YOUNG_GENERATION_BYTES } from '../heap-headroom.ts';
 import { cpuQuota } from './cpu-quota.ts';
+import { openFilesLimit } from './open-files.ts';
 import { runtime } from './runtime.ts';
 
 /** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
@@ -119,6 +120,7 @@ export const realHost: Host = {
   memoryBytes: memoryBytes(),
   privateBytes,
   cpuTimes,
+  openFilesLimit: () => openFilesLimit(readLinuxSystemFile('/proc/self/limits')),
   temporaryDirectory: tmpdir(),
   processors: Math.min(availableParallelism(), cpuQuota(readLinuxSystemFile)),
   machineProcessors: cpus().length,
