@@ -1,10 +1,10 @@
 /**
  * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
- *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
+ *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
  *                        [--columns]      reads columnar replicas
- *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--shoal URL]      needs no MySQL
- *   npm run fuzz -- plans [--statements 1500] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
+ *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed N] [--round N] [--first] [--shoal URL]      needs no MySQL
+ *   npm run fuzz -- plans [--minutes N | --statements 1500] [--seed N] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *                         [--engines]      compares the work of the chosen engine with the other's, without MySQL
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
@@ -15,6 +15,7 @@ import { parseArgs } from 'node:util';
 import { Shoal } from '../../embedded/index.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { startMySql } from '../support/mysql-server.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run.ts';
 import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 import { openServer, type Servers } from './answers.ts';
 import { NAMED_ZONES, systemZoneOf } from './conditions.ts';
@@ -29,9 +30,8 @@ import { PLANTED } from './planted.ts';
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    minutes: { type: 'string' },
+    ...RANDOM_RUN_OPTIONS,
     statements: { type: 'string' },
-    seed: { type: 'string', default: '1' },
     round: { type: 'string' },
     engines: { type: 'boolean', default: false },
     first: { type: 'boolean', default: false },
@@ -45,13 +45,23 @@ const { values, positionals } = parseArgs({
 });
 /** Statements in which a planted fault has to show. */
 const PLANTED_STATEMENTS = 4000;
+const PLANTED_SEED = '1';
 
-const DEFAULT_MINUTES = 10;
+const DEFAULT_MINUTES = '10';
 const DEFAULT_PLAN_STATEMENTS = 1500;
 /** The exit code of a run that found a difference. Node exits with 1 if the fuzzer itself fails. */
 const FOUND_DIFFERENCES = 2;
 
-const systemTimeZone = systemZoneOf(Number(values.seed));
+const isTimedByDefault = positionals[0] !== 'plans' && values.statements === undefined;
+const randomRun = new RandomRun({
+  seed: positionals[0] === 'planted' ? PLANTED_SEED : values.seed,
+  minutes: values.minutes ?? (isTimedByDefault ? DEFAULT_MINUTES : undefined),
+  steps: values.statements,
+  defaultSteps: DEFAULT_PLAN_STATEMENTS,
+});
+const { seed } = randomRun;
+const systemTimeZone = systemZoneOf(seed);
+console.log(`seed ${seed}, in ${systemTimeZone}`);
 
 function print({ sql, difference: { aspect, ours, theirs }, definitions, conditions, round, excuse }: Finding): void {
   console.log(`${aspect}, round ${round}${excuse === undefined ? '' : `, excused as ${excuse}`}`);
@@ -68,16 +78,16 @@ function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): P
 
 async function runRounds(test: Differ | Equivalence): Promise<void> {
   const { progress } = test;
-  // A run with a number of statements does them all, however slow the machine is.
-  const minutes = Number(
-    values.minutes ?? (values.statements === undefined ? DEFAULT_MINUTES : Number.POSITIVE_INFINITY),
-  );
-  const endMs = performance.now() + minutes * 60_000;
-  const most = Number(values.statements) || Number.POSITIVE_INFINITY;
-  const isOver = (): boolean =>
-    performance.now() > endMs || progress.statements >= most || (values.first && progress.failed > 0);
+  const isOver = (): boolean => !randomRun.hasMore(progress.statements) || (values.first && progress.failed > 0);
   for (let round = Number(values.round ?? 0); !isOver(); round++) {
-    await test.round(Number(values.seed), round, isOver);
+    const failedBefore = progress.failed;
+    let hasPassed = false;
+    try {
+      await test.round(seed, round, isOver);
+      hasPassed = progress.failed === failedBefore;
+    } finally {
+      if (!hasPassed) console.log(repeatLine('fuzz', { seed, round, statements: undefined }));
+    }
     if (values.round !== undefined) break;
   }
 }
@@ -102,9 +112,7 @@ async function compareVariants(url: string): Promise<number> {
   const test = new Equivalence(await openVariants(url), console.log);
   await runRounds(test);
   const { statements, refused, empty, failed } = test.progress;
-  console.log(
-    `${statements} statements with seed ${values.seed} in ${systemTimeZone}: ${refused} refused, ${empty} without rows`,
-  );
+  console.log(`${statements} statements: ${refused} refused, ${empty} without rows`);
   console.log(`${Math.max(0, statements - failed)} passed, ${failed} failed`);
   return failed;
 }
@@ -128,7 +136,7 @@ async function compare(servers: Servers): Promise<number> {
 
 /** Runs the fuzzer with each fault in a process of its own. The same statements pass without a fault. */
 function missedPlants(mysql: string): number {
-  const words = ['--first', '--statements', String(PLANTED_STATEMENTS), '--mysql', mysql];
+  const words = ['--first', '--seed', PLANTED_SEED, '--statements', String(PLANTED_STATEMENTS), '--mysql', mysql];
   const missed = PLANTED.filter(({ name }, i) => {
     const { status } = spawnSync(
       process.execPath,
@@ -145,11 +153,7 @@ function missedPlants(mysql: string): number {
 const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
 if (positionals[0] === 'equivalence') process.exit((await withShoal(compareVariants)) === 0 ? 0 : FOUND_DIFFERENCES);
-const planRun = {
-  seed: Number(values.seed),
-  statements: Number(values.statements ?? DEFAULT_PLAN_STATEMENTS),
-  isLoaded: values.loaded,
-};
+const planRun = { run: randomRun, isLoaded: values.loaded };
 if (positionals[0] === 'plans' && values.engines) {
   process.exit((await withShoal(async (url) => compareEngines(await openServer('Shoal', url), planRun))) ? 0 : 1);
 }

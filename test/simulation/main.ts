@@ -1,14 +1,15 @@
 /**
- * `npm run sim -- [--seed=N] [--count=K] [--seconds=V] [--scenario=NAME] [--jobs=J] [--replay=FILE]`: runs the
- * deterministic simulator for K seeds starting at N, each with V virtual seconds of faults, on J threads. For a failing
- * seed it prints the violation, the end of the trace and the command to repeat it. The run is then shrunk and saved in
- * `regressions/`.
+ * `npm run sim -- [--seed=N] [--count=K] [--minutes=M] [--seconds=V] [--scenario=NAME] [--jobs=J] [--replay=FILE]`: runs
+ * each scenario of the deterministic simulator for K seeds starting at N, or for its share of M minutes. Each run has V
+ * virtual seconds of faults, and J run at a time. For a failing seed it prints the violation, the end of the trace and
+ * the command to repeat it. The run is then shrunk and saved in `regressions/`.
  */
 
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import { parseArgs } from 'node:util';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run.ts';
 import { SCENARIOS, type Scenario, scenarioNamed } from './scenarios.ts';
 import type { Outcome } from './support/outcome.ts';
 import type { RunPlan } from './support/plan.ts';
@@ -18,8 +19,8 @@ import { shrink } from './support/shrink.ts';
 
 const { values } = parseArgs({
   options: {
-    seed: { type: 'string', default: '1' },
-    count: { type: 'string', default: '20' },
+    ...RANDOM_RUN_OPTIONS,
+    count: { type: 'string' },
     seconds: { type: 'string' },
     scenario: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
@@ -28,16 +29,16 @@ const { values } = parseArgs({
     'shrink-seconds': { type: 'string', default: '60' },
   },
 });
-const firstSeed = Number(values.seed);
-const count = Number(values.count);
+const budget = { ...values, steps: values.count, defaultSteps: 20 };
+const firstSeed = new RandomRun(budget).seed;
 const seconds = values.seconds === undefined ? undefined : Number(values.seconds);
 const jobs = Number(values.jobs);
 const shrinkMs = Number(values['shrink-seconds']) * 1000;
 const scenarios = SCENARIOS.filter(({ name }) => values.scenario === undefined || values.scenario === name);
-const isValid = [firstSeed, count, seconds ?? 0, shrinkMs].every(Number.isFinite) && jobs >= 1 && scenarios.length > 0;
+const isValid = [seconds ?? 0, shrinkMs].every(Number.isFinite) && jobs >= 1 && scenarios.length > 0;
 if (values.help === true || !isValid) {
   process.stderr.write(
-    `usage: sim [--seed=N] [--count=K] [--seconds=V] [--scenario=${SCENARIOS.map(({ name }) => name).join('|')}] [--jobs=J] [--replay=FILE]\n`,
+    `usage: sim [--seed=N] [--count=K] [--minutes=M] [--seconds=V] [--scenario=${SCENARIOS.map(({ name }) => name).join('|')}] [--jobs=J] [--replay=FILE]\n`,
   );
   process.exit(isValid ? 0 : 2);
 }
@@ -59,10 +60,10 @@ function indented(lines: readonly string[]): string {
 
 /** Prints the failure, shrinks the plan and saves the smallest one. */
 async function report(scenario: string, plan: RunPlan, outcome: Outcome): Promise<void> {
-  const again = `npm run sim -- --scenario=${scenario} --seed=${plan.seed} --count=1 --seconds=${plan.seconds}`;
+  const again = repeatLine('sim', { scenario, seed: plan.seed, count: 1 });
   process.stdout.write(
     `\nFAILED ${scenario} seed ${plan.seed} at commit ${commit()} (trace ${outcome.fingerprint})\n` +
-      `  ${outcome.failure}\n${indented(outcome.tail.slice(-16))}  again: ${again}\n`,
+      `  ${outcome.failure}\n${indented(outcome.tail.slice(-16))}${again}\n`,
   );
   const endMs = performance.now() + shrinkMs;
   const smallest = await shrink(plan, outcome, {
@@ -73,7 +74,7 @@ async function report(scenario: string, plan: RunPlan, outcome: Outcome): Promis
   const path = writeRegression({ scenario, failure, commit: commit(), ...smallest.plan });
   process.stdout.write(
     `  ${smallest.runs} runs later: ${smallest.plan.seconds} seconds and ${smallest.plan.faults.length} faults are enough\n` +
-      `${indented(smallest.outcome.tail.slice(-24))}  again: npm run sim -- --replay=${relative(process.cwd(), path)}\n\n`,
+      `${indented(smallest.outcome.tail.slice(-24))}${repeatLine('sim', { replay: relative(process.cwd(), path) }, [])}\n\n`,
   );
 }
 
@@ -92,16 +93,17 @@ async function runSeeds({ name, plan: planOf, marks, seconds: usual = 10 }: Scen
   const reached = new Map(marks.map((mark) => [mark, { runs: 0, times: 0 }]));
   let virtualMs = 0;
   let acknowledged = 0;
-  let next = firstSeed;
+  const minutes = values.minutes && (Number(values.minutes) / scenarios.length).toFixed(4);
+  const seeds = new RandomRun({ ...budget, seed: String(firstSeed), minutes }).seeds();
   let finished = 0;
   let failures = 0;
   const news = (): string => {
     const speed = virtualMs / (performance.now() - startedMs);
-    return `${name}: ${finished} of ${count} runs, ${failures} failed, ${speed.toFixed(0)} virtual seconds per second\n`;
+    return `${name}: ${finished} runs, ${failures} failed, ${speed.toFixed(0)} virtual seconds per second\n`;
   };
   const lane = async (): Promise<void> => {
-    while (next < firstSeed + count) {
-      const plan = planOf(next++, seconds ?? usual);
+    for (const seed of seeds) {
+      const plan = planOf(seed, seconds ?? usual);
       const outcome = await pool.run(name, plan);
       virtualMs += outcome.virtualMs;
       acknowledged += outcome.acknowledged;
@@ -124,9 +126,9 @@ async function runSeeds({ name, plan: planOf, marks, seconds: usual = 10 }: Scen
   const cpuSeconds = (user + system) / 1e6;
   const perSecond = (spent: number): string => (virtualMs / 1000 / spent).toFixed(0);
   process.stdout.write(
-    `${name}: ${count} runs, ${Math.round(virtualMs / 1000)} virtual seconds in ${realSeconds.toFixed(1)} ` +
+    `${name}: ${finished} runs from seed ${firstSeed}, ${Math.round(virtualMs / 1000)} virtual seconds in ${realSeconds.toFixed(1)} ` +
       `(${perSecond(realSeconds)} per second; ${perSecond(cpuSeconds)} per second of a core, ` +
-      `${(cpuSeconds / count).toFixed(2)} s of it per run), ${acknowledged} operations acknowledged\n`,
+      `${(cpuSeconds / finished).toFixed(2)} s of it per run), ${acknowledged} operations acknowledged\n`,
   );
   process.stdout.write(describeMarks(reached));
 }

@@ -1,9 +1,11 @@
-/** `SHOAL_TEST_SAMPLE=N` makes the long data-driven tests run only every Nth case, so that they fit into CI. */
+/** `SHOAL_TEST_SAMPLE=N:K` makes the long data-driven tests run every Nth case, from case K on. K is 0 by default. */
 
-const step = Number(process.env['SHOAL_TEST_SAMPLE'] ?? 1);
+const SAMPLE = process.env['SHOAL_TEST_SAMPLE'] ?? '1';
 
-export const isSampled = step > 1;
+export const isSampled = Number.parseInt(SAMPLE, 10) > 1;
 
-export function sampleOf<Case>(cases: readonly Case[]): readonly Case[] {
-  return cases.filter((_, at) => at % step === 0);
+export function sampleOf<Case>(cases: readonly Case[], sample = SAMPLE): readonly Case[] {
+  const [step = 0, first = 0] = /^\d+(:\d+)?$/.test(sample) ? sample.split(':').map(Number) : [];
+  if (first >= step) throw new Error(`SHOAL_TEST_SAMPLE must be N or N:K with K below N, but is '${sample}'`);
+  return cases.filter((_, at) => at % step === first);
 }

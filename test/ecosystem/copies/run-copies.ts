@@ -1,5 +1,5 @@
 /**
- * `npm run test:ecosystem -- copies [--seed N] [--schemas N] [--cluster] [--source shoal|mysql]`
+ * `npm run test:ecosystem -- copies [--seed N] [--schemas 10] [--minutes N] [--cluster] [--source shoal|mysql]`
  *
  * Runs a random workload for each seed on Shoal and on MySQL. Every replica, restore and migration must then equal its
  * source in rows and definitions. With `--cluster`, every Shoal is a cluster.
@@ -7,20 +7,16 @@
 
 import { parseArgs } from 'node:util';
 import { systemZoneOf } from '../../fuzz/conditions.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { startShoal, startShoalCluster } from '../sources/servers.ts';
 import { copyFromMySql, copyFromShoal } from './copies.ts';
 import { Round } from './round.ts';
 
-/** Seeds 1 to 50 share their servers and thus their system time zone, as do 51 to 100, and so on. */
-const SEEDS_PER_ROUND = 50;
+/** Seeds 1 to 10 share their servers and thus their system time zone, as do 11 to 20, and so on. */
+const SEEDS_PER_ROUND = 10;
 /** A run in which the sources refuse more than this share of the statements proves too little. */
 const MAX_REFUSED_SHARE = 0.5;
-
-function positiveInteger(name: string, text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${name} takes a positive integer`);
-  return Number(text);
-}
 
 async function runRound(round: Round, isCluster: boolean): Promise<void> {
   const cleanUps: (() => unknown)[] = [];
@@ -39,11 +35,11 @@ async function runRound(round: Round, isCluster: boolean): Promise<void> {
 }
 
 /** Prints the faults with their reproductions, and returns the seeds that they concern. */
-function report({ source, systemZone, workloads, faults }: Round, isCluster: boolean): readonly number[] {
+function report({ source, systemZone, workloads, faults }: Round): readonly number[] {
   return [...faults].flatMap(([workload, messages]) => {
     const seeds = (workload === undefined ? workloads : [workload]).map(({ seed }) => seed);
-    const options = `--seed ${seeds[0]} --schemas ${seeds.length} --source ${source.toLowerCase()}${isCluster ? ' --cluster' : ''}`;
-    console.log(`FAILED: npm run test:ecosystem -- copies ${options}`);
+    console.log(`FAILED: copies from ${source}`);
+    console.log(repeatLine('test:ecosystem', { seed: seeds[0], schemas: seeds.length, source: source.toLowerCase() }));
     for (const [copy, message] of messages) console.log(`  ${copy}: ${message.trim()}`);
     if (workload !== undefined) {
       console.log(
@@ -59,8 +55,8 @@ export async function runCopies(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seed: { type: 'string', default: '1' },
-      schemas: { type: 'string', default: '10' },
+      ...RANDOM_RUN_OPTIONS,
+      schemas: { type: 'string' },
       cluster: { type: 'boolean', default: isOnTikv },
       source: { type: 'string' },
     },
@@ -69,17 +65,19 @@ export async function runCopies(args: readonly string[]): Promise<number> {
     [undefined, name.toLowerCase()].includes(values.source),
   );
   if (sources.length === 0) throw new Error('--source takes shoal or mysql');
-  const first = positiveInteger('seed', values.seed);
-  const seeds = Array.from({ length: positiveInteger('schemas', values.schemas) }, (_, i) => first + i);
-  const roundOf = (seed: number): number => Math.ceil(seed / SEEDS_PER_ROUND);
+  const run = new RandomRun({ ...values, steps: values.schemas, defaultSteps: 10 });
   const failed = new Set<number>();
-  let [accepted, refused] = [0, 0];
-  for (const number of new Set(seeds.map(roundOf))) {
-    const own = seeds.filter((seed) => roundOf(seed) === number);
+  let [schemas, accepted, refused] = [0, 0, 0];
+  while (run.hasMore(schemas)) {
+    const first = run.seed + schemas;
+    const number = Math.ceil(first / SEEDS_PER_ROUND);
+    const length = Math.min(number * SEEDS_PER_ROUND + 1 - first, run.maxSteps - schemas);
+    const own = Array.from({ length }, (_, i) => first + i);
+    schemas += length;
     console.log(`seeds ${own[0]} to ${own.at(-1)}, in ${systemZoneOf(number)}`);
     const rounds = sources.map((source) => new Round(source, own, systemZoneOf(number)));
     await Promise.all(rounds.map((round) => runRound(round, values.cluster)));
-    for (const seed of rounds.flatMap((round) => report(round, values.cluster))) failed.add(seed);
+    for (const seed of rounds.flatMap(report)) failed.add(seed);
     for (const workload of rounds.flatMap((round) => round.workloads)) {
       accepted += workload.accepted.length;
       refused += workload.refused;
@@ -87,6 +85,6 @@ export async function runCopies(args: readonly string[]): Promise<number> {
   }
   const isTooFew = refused > MAX_REFUSED_SHARE * (accepted + refused);
   console.log(`${isTooFew ? 'FAILED: ' : ''}the sources accepted ${accepted} statements and refused ${refused}`);
-  console.log(`${seeds.length - failed.size} passed, ${failed.size} failed`);
+  console.log(`${schemas - failed.size} passed, ${failed.size} failed`);
   return failed.size === 0 && !isTooFew ? 0 : 1;
 }

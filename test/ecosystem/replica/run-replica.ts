@@ -1,5 +1,5 @@
 /**
- * `npm run test:ecosystem -- replica [--seed N] [--tables N] [--only WORD] [--cluster]`: a real MySQL 8.0 replica follows
+ * `npm run test:ecosystem -- replica [--seed N] [--tables 15] [--minutes N] [--only WORD] [--cluster]`: a real MySQL 8.0 replica follows
  * Shoal through statement files and random DDL and DML, and must end up with the same definitions and rows. With `--cluster`, the
  * source is a playground.
  */
@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { AttachedReplica } from './attached-replica.ts';
@@ -17,27 +18,30 @@ import { readScenarios, runScenario } from './scenarios.ts';
 
 interface Check {
   readonly name: string;
+  /** The options that select this check. */
+  readonly options: Readonly<Record<string, string | number>>;
   run(sourcePort: number, replica: AttachedReplica, database: string): Promise<void>;
 }
 
-function checksOf(args: readonly string[]): readonly Check[] {
+function* checksOf(args: readonly string[]): Generator<Check> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seed: { type: 'string', default: '1' },
-      tables: { type: 'string', default: '15' },
+      ...RANDOM_RUN_OPTIONS,
+      tables: { type: 'string' },
       only: { type: 'string', default: '' },
       cluster: { type: 'boolean' },
     },
   });
-  const seeds = Array.from({ length: Number(values.tables) }, (_, i) => Number(values.seed) + i);
-  const checks = [
-    ...readScenarios().map(
-      (scenario): Check => ({ name: scenario.name, run: (...on) => runScenario(scenario, ...on) }),
-    ),
-    ...seeds.map((seed): Check => ({ name: `random: seed ${seed}`, run: (...on) => runRandomChanges(seed, ...on) })),
-  ];
-  return checks.filter(({ name }) => name.includes(values.only));
+  const random = new RandomRun({ ...values, steps: values.tables, defaultSteps: 15 });
+  for (const scenario of readScenarios().filter(({ name }) => name.includes(values.only)))
+    yield { name: scenario.name, options: { only: scenario.name }, run: (...on) => runScenario(scenario, ...on) };
+  if (!'random'.includes(values.only)) return;
+  console.log(`seeds from ${random.seed}`);
+  for (const seed of random.seeds()) {
+    const options = { only: 'random', seed, tables: 1 };
+    yield { name: `random: seed ${seed}`, options, run: (...on) => runRandomChanges(seed, ...on) };
+  }
 }
 
 async function startCluster(): Promise<Pick<ServerProcess, 'sqlPort' | 'stop'>> {
@@ -54,18 +58,18 @@ async function startCluster(): Promise<Pick<ServerProcess, 'sqlPort' | 'stop'>> 
 
 /** Ends with a line `N passed, N failed`, and returns the exit code. */
 export async function runReplica(args: readonly string[]): Promise<number> {
-  const checks = checksOf(args);
   const shoal = isOnTikv || args.includes('--cluster') ? await startCluster() : await startServer();
-  let failed = 0;
+  let [count, failed] = [0, 0];
   try {
     const replica = await AttachedReplica.start(shoal.sqlPort);
     try {
-      for (const [i, { name, run }] of checks.entries()) {
+      for (const { name, options, run } of checksOf(args)) {
         try {
-          await run(shoal.sqlPort, replica, `d${i}`);
+          await run(shoal.sqlPort, replica, `d${count++}`);
         } catch (error) {
           failed++;
           console.log(`${name}\n  ${error instanceof Error ? error.message : error}`);
+          console.log(repeatLine('test:ecosystem', options));
           await replica.restart();
         }
       }
@@ -75,6 +79,6 @@ export async function runReplica(args: readonly string[]): Promise<number> {
   } finally {
     await shoal.stop();
   }
-  console.log(`${checks.length - failed} passed, ${failed} failed`);
-  return failed === 0 && checks.length > 0 ? 0 : 1;
+  console.log(`${count - failed} passed, ${failed} failed`);
+  return failed === 0 && count > 0 ? 0 : 1;
 }

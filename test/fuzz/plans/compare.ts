@@ -3,6 +3,7 @@
  * number of rows that the servers examine.
  */
 
+import { type RandomRun, repeatLine } from '../../support/random-run.ts';
 import { type Answer, differences, type Server, type Servers } from '../answers.ts';
 import { Choices } from '../choices.ts';
 import { SET_UP } from './schema.ts';
@@ -23,8 +24,7 @@ export const TIMED_OUT = /^3024 /;
 export const DATABASE = 'fuzz_plans';
 
 export interface PlanRun {
-  readonly seed: number;
-  readonly statements: number;
+  readonly run: RandomRun;
   /** Both servers have the tables from an earlier run. */
   readonly isLoaded: boolean;
 }
@@ -37,13 +37,15 @@ interface Measured {
 }
 
 /** Prints every wrong result and finding, and returns whether the run passed. */
-export async function comparePlans(servers: Servers, { seed, statements, isLoaded }: PlanRun): Promise<boolean> {
+export async function comparePlans(servers: Servers, { run, isLoaded }: PlanRun): Promise<boolean> {
+  const { seed } = run;
   await Promise.all([prepare(servers.ours, isLoaded), prepare(servers.theirs, isLoaded)]);
   await succeed(servers.ours, "SET GLOBAL slow_query_log = ON, GLOBAL log_output = 'TABLE', long_query_time = 1000");
   const generator = new Statements(new Choices(seed));
   const findings = new Map<string, number>();
-  let [wrong, skipped, fewer] = [0, 0, 0];
-  for (let i = 0; i < statements; i++) {
+  let [statements, wrong, skipped, fewer] = [0, 0, 0, 0];
+  while (run.hasMore(statements)) {
+    const i = statements++;
     const statement = generator.next();
     const theirs = await onMySql(servers.theirs, statement);
     if (isTooCostly(theirs)) {
@@ -65,8 +67,10 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   for (const [kind, count] of [...findings].sort(([, a], [, b]) => b - a)) console.log(`${kind}: ${count}`);
   console.log(`Seed ${seed}: ${compared} statements compared, ${skipped} skipped as too costly on MySQL`);
   console.log(`${found} examined over ${MAX_RATIO} times MySQL's rows, and ${fewer} under 1/${MAX_RATIO} of them`);
+  const hasPassed = wrong === 0 && found * FAILING_INTERVAL < compared;
+  if (!hasPassed) console.log(repeatLine('fuzz', { seed, statements }));
   console.log(`${compared - wrong} passed, ${wrong} failed`);
-  return wrong === 0 && found * FAILING_INTERVAL < compared;
+  return hasPassed;
 }
 
 function isTooCostly({ answer, examined }: Measured): boolean {

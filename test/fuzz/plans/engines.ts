@@ -4,6 +4,7 @@
  */
 
 import { copyAllTables } from '../../sql/support/columns.ts';
+import { repeatLine } from '../../support/random-run.ts';
 import { type Answer, decoded, differences, type Server } from '../answers.ts';
 import { Choices } from '../choices.ts';
 import { DATABASE, type PlanRun, prepare, succeed, TIMED_OUT } from './compare.ts';
@@ -24,7 +25,8 @@ const COLUMNAR_QUERY = 3000;
 const REMOTE_READ = 300;
 
 /** Prints every wrong result and finding, and returns whether the run passed. */
-export async function compareEngines(server: Server, { seed, statements, isLoaded }: PlanRun): Promise<boolean> {
+export async function compareEngines(server: Server, { run, isLoaded }: PlanRun): Promise<boolean> {
+  const { seed } = run;
   await prepare(server, isLoaded);
   await copyAllTables(
     async (sql) => (await succeed(server, sql)).rows.map((row) => row.map((value) => value && decoded(value))),
@@ -36,8 +38,9 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
     return server.run(sql);
   };
   const generator = new Statements(new Choices(seed));
-  let [compared, wrong, found, onReplicas] = [0, 0, 0, 0];
-  for (let i = 0; i < statements; i++) {
+  let [statements, compared, wrong, found, onReplicas] = [0, 0, 0, 0, 0];
+  while (run.hasMore(statements)) {
+    const i = statements++;
     const { sql, isOrdered } = generator.nextQuery();
     const analyze = `EXPLAIN ANALYZE ${sql}`;
     const chosen = workOf(await on('tikv,tiflash', analyze));
@@ -64,8 +67,10 @@ export async function compareEngines(server: Server, { seed, statements, isLoade
   await succeed(server, 'ALTER DATABASE SET TIFLASH REPLICA 0');
   console.log(`Seed ${seed}: ${statements} queries, of which ${onReplicas} chose columnar replicas`);
   console.log(`${found} did over ${MAX_RATIO} times the work of the other engine`);
+  const hasPassed = wrong === 0 && found * FAILING_INTERVAL < statements;
+  if (!hasPassed) console.log(repeatLine('fuzz', { seed, statements }));
   console.log(`${compared - wrong} passed, ${wrong} failed`);
-  return wrong === 0 && found * FAILING_INTERVAL < statements;
+  return hasPassed;
 }
 
 /** Adds up the actual rows and runs of the operators in the output of EXPLAIN ANALYZE. */

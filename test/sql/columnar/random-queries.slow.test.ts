@@ -13,7 +13,7 @@ import { OperatorQueryMaker } from './operator-queries.ts';
 import { TYPED_TABLE, TypedQueryMaker } from './typed-queries.ts';
 
 const QUERIES = Number(process.env['COLUMNAR_QUERIES'] ?? 150);
-const SEED = Number(process.env['COLUMNAR_SEED'] ?? 1);
+const SEED = Number(process.env['SEED'] ?? 1);
 
 /** Which of several equal texts is answered, and the last digits of doubles, depend on the order of the rows. */
 function comparable(value: string | null): string | null {

@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { generate } from './random/generate.ts';
 import { describeTrial, runTrial, shrink } from './random/trial.ts';
 import { printScenarios, SYSTEMS, type System } from './scenario-file.ts';
@@ -10,7 +11,7 @@ import { appliesTo, differences, loadScenarioFiles, record, runsOf, SCENARIO_FOL
 import { Target } from './target.ts';
 
 const USAGE = `usage: npm run test:isolation -- scenarios [--rewrite] [WORD…] [TARGET]
-       npm run test:isolation -- random [--seed 1] [--count 100] [--no-shrink] [TARGET]
+       npm run test:isolation -- random [--seed N] [--count 100] [--minutes N] [--no-shrink] [TARGET]
 TARGET is --on shoal (the default), --on cluster, --on nodes, --on mysql, --on tikv, or --url URL once for each gateway.
 --on tikv uses the TiKV-only mode, unless --pd ADDRESS names the PD of a TiKV cluster or --url its gateways.
 --jobs N plays several at a time.`;
@@ -23,8 +24,8 @@ const { values, positionals } = parseArgs({
     pd: { type: 'string' },
     jobs: { type: 'string', default: '1' },
     rewrite: { type: 'boolean', default: false },
-    seed: { type: 'string', default: '1' },
-    count: { type: 'string', default: '100' },
+    ...RANDOM_RUN_OPTIONS,
+    count: { type: 'string' },
     'no-shrink': { type: 'boolean', default: false },
   },
 });
@@ -33,8 +34,7 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-async function forEach<Item>(items: readonly Item[], run: (item: Item) => Promise<void>): Promise<void> {
-  const left = items.values();
+async function forEach<Item>(left: IterableIterator<Item>, run: (item: Item) => Promise<void>): Promise<void> {
   const worker = async (): Promise<void> => {
     for (const item of left) await run(item);
   };
@@ -49,7 +49,7 @@ async function runScenarios(target: Target, words: readonly string[]): Promise<n
     .filter((run) => appliesTo(target, run) && (words.length === 0 || words.some((word) => run.title.includes(word))));
   if (runs.length === 0) throw new Error(`no scenario matches ${words.join(' ')}`);
   let failed = 0;
-  await forEach(runs, async (run) => {
+  await forEach(runs.values(), async (run) => {
     const check = async (): Promise<string[]> => {
       if (values.rewrite) await record(target, run);
       return differences(target, run);
@@ -67,16 +67,17 @@ async function runScenarios(target: Target, words: readonly string[]): Promise<n
 
 /** Returns the number of failures. */
 async function runRandom(target: Target): Promise<number> {
-  const seeds = Array.from({ length: Number(values.count) }, (_, i) => Number(values.seed) + i);
+  const run = new RandomRun({ ...values, steps: values.count, defaultSteps: 100 });
   const totals = { allowed: 0, undecided: 0, fault: 0, waits: 0, deadlocks: 0 };
-  print(`seeds ${seeds[0]} to ${seeds.at(-1)} on ${target.system}`);
-  await forEach(seeds, async (seed) => {
+  print(`seeds from ${run.seed} on ${target.system}`);
+  await forEach(run.seeds(), async (seed) => {
     const trial = await runTrial(target, generate(seed));
     totals[trial.verdict.kind]++;
     totals.waits += trial.played.filter(({ waitedUntil }) => waitedUntil !== undefined).length;
     totals.deadlocks += trial.played.filter(({ outcome }) => outcome.startsWith('error 1213')).length;
     if (trial.verdict.kind !== 'fault') return;
-    print(`FAILED ${describeTrial(seed, values['no-shrink'] ? trial : await shrink(target, trial))}\n`);
+    print(`FAILED ${describeTrial(seed, values['no-shrink'] ? trial : await shrink(target, trial))}`);
+    print(`${repeatLine('test:isolation', { seed, count: 1 })}\n`);
   });
   print(
     Object.entries(totals)

@@ -6,7 +6,7 @@ import { QueryMaker } from './random-queries.ts';
 import { TwoWays } from './regions.ts';
 
 const QUERIES = Number(process.env['PUSHDOWN_QUERIES'] ?? 120);
-const FIRST_SEED = Number(process.env['PUSHDOWN_SEED'] ?? 1);
+const FIRST_SEED = Number(process.env['SEED'] ?? 1);
 
 for (const overWire of [false, true]) {
   const seed = FIRST_SEED + (overWire ? 1 : 0);

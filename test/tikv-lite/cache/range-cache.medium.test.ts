@@ -103,8 +103,8 @@ function assertSame(pairs: readonly KvPair[], expected: readonly KvPair[]): void
 
 for (const quotaBytes of [40_000, 400_000, 40_000_000]) {
   test(`random reads match the underlying engine, and the cache stays within ${quotaBytes} bytes`, async (t) => {
-    const seed = Number(process.env['CACHE_SEED'] ?? 1);
-    t.diagnostic(`CACHE_SEED=${seed}`);
+    const seed = Number(process.env['SEED'] ?? 1);
+    t.diagnostic(`SEED=${seed}`);
     const run = new Run(seed, quotaBytes);
     for (let step = 0; step < STEPS; step++) {
       await run.step();

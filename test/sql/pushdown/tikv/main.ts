@@ -1,5 +1,6 @@
 /**
- * `npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--seed N] [--random-only]`: checks that pushdown to TiKV changes no outcome.
+ * `npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--minutes N] [--seed N] [--random-only]`: checks that pushdown
+ * to TiKV changes no outcome. With `--minutes`, it runs the queries for consecutive seeds until the time is over.
  *
  * It starts a gateway on the TiKV cluster of that PD, or without `--pd` on a store in the TiKV-only mode. It works in the
  * databases `pushdown_cases` and `pushdown_random`, which it replaces and then drops.
@@ -10,6 +11,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { createConnection } from 'mysql2/promise';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../../support/random-run.ts';
 import { type GatewayProcess, startTikvGateway } from '../../../support/tikv-gateway.ts';
 import { checkCases, checkRandomQueries } from './checks.ts';
 import type { Client, Counts, Rows } from './session.ts';
@@ -47,13 +49,16 @@ const { values } = parseArgs({
   options: {
     pd: { type: 'string' },
     queries: { type: 'string', default: '1000' },
-    seed: { type: 'string', default: '1' },
+    ...RANDOM_RUN_OPTIONS,
     'random-only': { type: 'boolean', default: false },
   },
 });
-const [queries, seed] = [Number(values.queries), Number(values.seed)];
-if (!Number.isSafeInteger(queries) || queries < 0 || !Number.isSafeInteger(seed)) {
-  console.error('usage: npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--seed N] [--random-only]');
+const run = new RandomRun({ ...values, defaultSteps: 1 });
+const queries = Number(values.queries);
+if (!Number.isSafeInteger(queries) || queries < 0) {
+  console.error(
+    'usage: npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--minutes N] [--seed N] [--random-only]',
+  );
   process.exit(2);
 }
 
@@ -61,7 +66,11 @@ const gateway = await startTikvGateway(values.pd);
 const connect = (): Promise<Client> => connectTo(gateway);
 try {
   const parts = values['random-only'] ? [] : [await checkCases(connect, console.log)];
-  if (queries > 0) parts.push(await checkRandomQueries(connect, { seed, queries }, console.log));
+  for (const seed of queries > 0 ? run.seeds() : []) {
+    const failures = await checkRandomQueries(connect, { seed, queries }, console.log);
+    if (failures.length > 0) failures.push(repeatLine('test:pushdown', { seed }));
+    parts.push(failures);
+  }
   for (const failure of parts.flat()) console.error(failure);
   const failed = parts.filter((failures) => failures.length > 0).length;
   console.log(`${parts.length - failed} passed, ${failed} failed`);
