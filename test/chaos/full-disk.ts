@@ -3,7 +3,7 @@
  *
  * Runs Shoal on a small tmpfs and writes until the disk is full. Checks that writes fail with an error, reads continue,
  * and all acknowledged data is present, also after kill -9 and a restart. Then it frees space and checks that writes
- * succeed again. Mounting needs root; without it, the test prints a notice and counts no checks.
+ * succeed again. Mounting needs root.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -16,6 +16,7 @@ import { type Connection, createConnection, type RowDataPacket } from 'mysql2/pr
 import { startServer } from '../support/server-process.ts';
 
 const { values: flags } = parseArgs({ options: { 'size-mb': { type: 'string', default: '256' } } });
+const DISK_FULL = 1021;
 const ROW_BYTES = 60_000;
 const RECOVERY_LIMIT_MS = 30_000;
 
@@ -78,7 +79,9 @@ async function writesReturn(connection: Connection, acknowledged: number[]): Pro
   const startedAt = performance.now();
   while (performance.now() - startedAt < RECOVERY_LIMIT_MS) {
     const id = 1_000_000 + acknowledged.length;
-    if ((await insert(connection, id)) === undefined) {
+    const error = await insert(connection, id);
+    if (error !== undefined && error.errno !== DISK_FULL) throw error;
+    if (error === undefined) {
       acknowledged.push(id);
       return true;
     }
@@ -133,11 +136,11 @@ async function main(): Promise<number> {
     const acknowledged: number[] = [];
     const error = await fill(connection, acknowledged, 1);
     console.log(`the disk is full after ${acknowledged.length} rows: ${error.errno} ${error.message}`);
-    check('a write on a full disk fails with an error of MySQL', (error.errno ?? 0) >= 1000);
+    check('a write on a full disk fails with error 1021', error.errno === DISK_FULL);
     check('reads go on and everything acknowledged is there', (await damaged(connection, acknowledged)).length === 0);
     // Space freed from the log meanwhile may allow a few more writes.
     const again = await fill(connection, acknowledged, 3_000_000);
-    check('writes go on failing cleanly', (again.errno ?? 0) >= 1000);
+    check('writes go on failing cleanly', again.errno === DISK_FULL);
     connection.destroy();
     await server.kill();
     await takeRest(directory);
@@ -156,7 +159,7 @@ async function main(): Promise<number> {
     check('writes work after a restart with room', await writesReturn(connection, acknowledged));
     await writeFile(ballast, '');
     const second = await fill(connection, acknowledged, 2_000_000);
-    check('the disk fills up again', (second.errno ?? 0) >= 1000);
+    check('the disk fills up again', second.errno === DISK_FULL);
     await connection.query('SELECT COUNT(*) FROM full_disk.t');
     spawnSync('mount', ['-o', `remount,size=${2 * Number(flags['size-mb'])}m`, directory], { stdio: 'ignore' });
     check('writes return without a restart once there is room', await writesReturn(connection, acknowledged));

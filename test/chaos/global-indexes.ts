@@ -3,18 +3,21 @@
 import type { SeededRandom } from '../../base/index.ts';
 import { GlobalIndexWorkload, KEY_LAYOUTS } from '../support/global-index-workload.ts';
 import { ChaosClient, type Query, WrongResult } from './cluster/client.ts';
+import type { Tolerance } from './tolerance.ts';
 
 const ROWS = 1500;
 /** The errors of a schema change that already took effect before a fault hid its outcome. */
-const ALREADY_DONE = /^(1061|1091|1505|1507|1508|1509|1517) /;
+const ALREADY_DONE = [1061, 1091, 1505, 1507, 1508, 1509, 1517];
 
 export class GlobalIndexes {
   schemaChanges = 0;
+  readonly #tolerance: Tolerance;
   readonly #workload: GlobalIndexWorkload;
   /** The rest of the current series of schema changes, which continues in the next round. */
   #pending: string[] = [];
 
-  constructor(seed: number) {
+  constructor(seed: number, tolerance: Tolerance) {
+    this.#tolerance = tolerance;
     this.#workload = new GlobalIndexWorkload('members', KEY_LAYOUTS[seed % KEY_LAYOUTS.length] as string, ROWS);
   }
 
@@ -27,7 +30,7 @@ export class GlobalIndexes {
   async run(urls: readonly string[], random: SeededRandom, end: Promise<unknown>): Promise<void> {
     let isOver = false;
     const repeat = async (url: string, step: (client: ChaosClient) => Promise<unknown>): Promise<void> => {
-      const client = new ChaosClient(url);
+      const client = new ChaosClient(url, this.#tolerance);
       while (!isOver) await step(client);
       client.close();
     };
@@ -51,9 +54,11 @@ export class GlobalIndexes {
     const outcome = await client.transaction(
       'SET lock_wait_timeout = 5',
       async (query) => void (await query(this.#pending[0] as string)),
+      ALREADY_DONE,
     );
     if (outcome === 'committed') this.schemaChanges++;
-    if (outcome === 'committed' || ALREADY_DONE.test(client.lastError ?? '')) this.#pending.shift();
+    if (outcome === 'committed' || ALREADY_DONE.includes(Number.parseInt(client.lastError ?? '', 10)))
+      this.#pending.shift();
   }
 
   async verify(query: Query): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * `npm run test:chaos -- [--rounds 200] [--clients 8] [--seed N] [--large]`
+ * `npm run test:chaos -- [--rounds 200] [--minutes N] [--clients 8] [--seed N] [--large]`
  *
  * The crash recovery test. Each round runs transfers on 8 connections concurrently with copying ALTERs, kills the
  * server with SIGKILL at a random moment, restarts it on the same directory and audits the data. Acknowledged commits
@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../base/index.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../support/random-run.ts';
 import { startServer } from '../support/server-process.ts';
 import { isOnTikv } from '../support/tikv.ts';
 import { audit } from './audit.ts';
@@ -19,6 +20,7 @@ import { checked } from './cluster/client.ts';
 import { runCluster } from './cluster/main.ts';
 import { GlobalIndexes } from './global-indexes.ts';
 import { LargeTable, SMALL_CACHES } from './large-table.ts';
+import { Tolerance } from './tolerance.ts';
 import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
 
 const argv = process.argv.slice(2);
@@ -29,15 +31,16 @@ const MAX_LARGE_LIFE_MS = 1500;
 async function main(): Promise<number> {
   const { values: flags } = parseArgs({
     options: {
-      rounds: { type: 'string', default: '200' },
+      rounds: { type: 'string' },
       clients: { type: 'string', default: '8' },
-      seed: { type: 'string' },
+      ...RANDOM_RUN_OPTIONS,
       large: { type: 'boolean', default: false },
     },
   });
-  const seed = Number(flags.seed ?? Math.floor(Math.random() * 2 ** 31));
-  const rounds = Number(flags.rounds);
-  console.log(`seed ${seed}, ${rounds} rounds of kill -9 under ${flags.clients} clients`);
+  const run = new RandomRun({ ...flags, steps: flags.rounds, defaultSteps: 200 });
+  const { seed } = run;
+  console.log(`seed ${seed}, kill -9 under ${flags.clients} clients`);
+  const tolerance = new Tolerance();
   const random = new SeededRandom(seed);
   const dataDirectory = await mkdtemp(join(tmpdir(), 'shoal-chaos-'));
   const progress: Progress = { acknowledged: new Set(), nextId: 1, deadlocks: 0 };
@@ -46,32 +49,40 @@ async function main(): Promise<number> {
   let server = await startServer(options);
   await createSchema(server.url);
   await large?.create(server.url);
-  const globalIndexes = new GlobalIndexes(seed);
-  await checked(server.url, (query) => globalIndexes.create(query));
+  const globalIndexes = new GlobalIndexes(seed, tolerance);
+  await checked(server.url, tolerance, (query) => globalIndexes.create(query));
   let slowestStartMs = 0;
-  for (let round = 1; round <= rounds; round++) {
+  const runRound = async (): Promise<void> => {
     const { url } = server;
     const clients = Array.from({ length: Number(flags.clients) }, () => runClient(url, random.fork(), progress));
     const everyone = Promise.all([...clients, runAlters(url, random.fork()), large?.update(url, random.fork())]);
     const members = globalIndexes.run([url], random.fork(), everyone);
-    await Promise.race([
-      everyone,
-      delay(MIN_LIFE_MS + random.below(large === undefined ? MAX_LIFE_MS : MAX_LARGE_LIFE_MS)),
-    ]);
+    // The time counts from the first commit, so that every round has something to lose on a slow machine too.
+    const firstCommit = new Promise<void>((resolve) => (progress.onAcknowledged = resolve));
+    const lifeMs = MIN_LIFE_MS + random.below(large === undefined ? MAX_LIFE_MS : MAX_LARGE_LIFE_MS);
+    await Promise.race([everyone, firstCommit.then(() => delay(lifeMs))]);
+    tolerance.allow([{ kind: 'server down', url }]);
     await server.kill();
     await everyone;
     await members;
+    tolerance.allow([]);
     const startedAt = performance.now();
     server = await startServer(options);
     slowestStartMs = Math.max(slowestStartMs, performance.now() - startedAt);
     const problems = await audit(server.url, progress.acknowledged);
     problems.push(...((await large?.audit(server.url)) ?? []));
-    await checked(server.url, (query) => globalIndexes.verify(query)).catch((error: unknown) =>
-      problems.push(String(error)),
-    );
-    if (problems.length > 0) {
-      console.log(`round ${round} of seed ${seed}, data kept in ${dataDirectory}:`);
-      for (const problem of problems) console.log(`  ${problem}`);
+    if (problems.length > 0) throw new Error(problems.join('\n  '));
+    await checked(server.url, tolerance, (query) => globalIndexes.verify(query));
+    tolerance.check();
+  };
+  let round = 0;
+  while (run.hasMore(round)) {
+    round++;
+    try {
+      await runRound();
+    } catch (error) {
+      console.log(`round ${round} of seed ${seed}, data kept in ${dataDirectory}:\n  ${String(error)}`);
+      console.log(repeatLine('test:chaos', { seed, rounds: round }));
       await server.kill();
       console.log(`${round - 1} passed, 1 failed`);
       return 1;
@@ -86,7 +97,7 @@ async function main(): Promise<number> {
   );
   console.log(`${globalIndexes.schemaChanges} changes of the table with global indexes`);
   if (large !== undefined) console.log(`${large.commits} large commits`);
-  console.log(`${rounds} passed, 0 failed`);
+  console.log(`${round} passed, 0 failed`);
   return 0;
 }
 

@@ -5,6 +5,7 @@
 
 import { type Connection, createConnection } from 'mysql2/promise';
 import type { SeededRandom } from '../../base/index.ts';
+import { symptomOf } from './tolerance.ts';
 
 export const ACCOUNTS = 64;
 export const OPENING_BALANCE = 1000;
@@ -67,6 +68,7 @@ export interface Progress {
   readonly acknowledged: Set<number>;
   nextId: number;
   deadlocks: number;
+  onAcknowledged?: () => void;
 }
 
 /** One client: transfers until the server dies under it. Rejects on any error that a crash does not explain. */
@@ -91,9 +93,8 @@ export async function untilCrash(url: string, work: (connection: Connection) => 
     connection.on('error', () => undefined);
     await work(connection);
   } catch (error) {
-    const { errno, message } = error as { errno?: number; message: string };
-    // The server's own errors carry MySQL's numbers; a dead connection does not.
-    if (errno !== undefined && errno >= 1000) throw new Error(`a client failed before the crash: ${errno} ${message}`);
+    const symptom = symptomOf(error);
+    if (symptom !== 'lost connection') throw new Error(`a client failed before the crash: ${symptom} ${String(error)}`);
   } finally {
     connection?.destroy();
   }
@@ -107,6 +108,7 @@ async function transferForever(connection: Connection, random: SeededRandom, pro
     try {
       await transfer(connection, { id, payer, payee, amount: 1 + random.below(20) });
       progress.acknowledged.add(id);
+      progress.onAcknowledged?.();
     } catch (error) {
       const { errno } = error as { errno?: number };
       if (errno === undefined || !UNDONE.has(errno)) throw error;

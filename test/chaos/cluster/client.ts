@@ -5,8 +5,8 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
-import { CheckFailed } from '../../simulation/support/outcome.ts';
 import { isOnTikv } from '../../support/tikv.ts';
+import { type Symptom, symptomOf, type Tolerance } from '../tolerance.ts';
 
 /** The outcome of a transaction as its client saw it. */
 export type Outcome = 'committed' | 'aborted' | 'unknown';
@@ -17,37 +17,38 @@ const CONNECT_LIMIT_MS = STATEMENT_LIMIT_MS;
 const RECONNECT_PAUSE_MS = 100;
 const CHECK_LIMIT_MS = 60_000;
 const CHECK_PAUSE_MS = 200;
+const MAX_SHOWN_CHARACTERS = 100;
 /** Error 1180: the server itself does not know the outcome of the commit. */
 const ERROR_DURING_COMMIT = 1180;
 
-interface MysqlError extends Error {
-  readonly errno?: number;
-}
-
-/** Errors of the server carry MySQL's numbers; everything else is a lost or silent connection. */
-function errnoOf(error: unknown): number | undefined {
-  const { errno } = error as MysqlError;
-  return errno !== undefined && errno >= 1000 ? errno : undefined;
-}
-
 export class ChaosClient {
   readonly #url: string;
+  readonly #tolerance: Tolerance;
   #connection: Connection | undefined;
-  /** Errors by number, or 0 for lost connections. */
-  readonly errors = new Map<number, number>();
+  readonly errors = new Map<Symptom, number>();
   lastError: string | undefined;
 
-  constructor(url: string) {
+  constructor(url: string, tolerance: Tolerance) {
+    this.#tolerance = tolerance;
     this.#url = url;
   }
 
-  /** Runs BEGIN, `body` and COMMIT. Rejects only if `body` throws something other than a server or connection error. */
-  async transaction(begin: string, body: (query: Query) => Promise<void>): Promise<Outcome> {
+  /**
+   * Runs BEGIN, `body` and COMMIT. Rejects only if `body` throws something other than a server or connection error.
+   * `expected` has the errors that these statements can get without a fault.
+   */
+  async transaction(
+    begin: string,
+    body: (query: Query) => Promise<void>,
+    expected: readonly Symptom[] = [],
+  ): Promise<Outcome> {
     const connection = await this.#connect();
     if (connection === undefined) return 'aborted';
     let isCommitting = false;
+    let statement = begin;
     try {
       const query: Query = async (sql, values = []) => {
+        statement = sql;
         const [rows] = await connection.query({ sql, timeout: STATEMENT_LIMIT_MS, rowsAsArray: true }, [...values]);
         return rows as unknown[][];
       };
@@ -57,14 +58,27 @@ export class ChaosClient {
       await query('COMMIT');
       return 'committed';
     } catch (error) {
-      if (error instanceof WrongResult || error instanceof CheckFailed) throw error;
-      const errno = errnoOf(error);
-      this.lastError = `${errno ?? ''} ${error instanceof Error ? error.message : String(error)}`;
-      this.errors.set(errno ?? 0, (this.errors.get(errno ?? 0) ?? 0) + 1);
-      const isKnown = errno !== undefined && errno !== ERROR_DURING_COMMIT;
-      await this.#afterError(connection, errno !== undefined);
+      if (error instanceof NotReady) {
+        this.lastError = error.message;
+        await this.#afterError(connection, true);
+        return 'aborted';
+      }
+      const symptom = this.#record(error, statement, expected);
+      const isAlive = typeof symptom === 'number';
+      const isKnown = isAlive && symptom !== ERROR_DURING_COMMIT;
+      await this.#afterError(connection, isAlive);
       return isCommitting && !isKnown ? 'unknown' : 'aborted';
     }
+  }
+
+  /** Rethrows an error that comes from neither the server nor the connection. */
+  #record(error: unknown, statement: string, expected: readonly Symptom[]): Symptom {
+    const symptom = symptomOf(error);
+    if (symptom === undefined) throw error;
+    this.lastError = `${symptom} ${(error as Error).message}, in ${statement.slice(0, MAX_SHOWN_CHARACTERS)}`;
+    this.errors.set(symptom, (this.errors.get(symptom) ?? 0) + 1);
+    if (!expected.includes(symptom)) this.#tolerance.observe(this.#url, symptom, this.lastError);
+    return symptom;
   }
 
   async #connect(): Promise<Connection | undefined> {
@@ -75,7 +89,7 @@ export class ChaosClient {
       this.#connection = connection;
       return connection;
     } catch (error) {
-      this.lastError = `no connection: ${error instanceof Error ? error.message : String(error)}`;
+      this.#record(error, 'the login', []);
       await delay(RECONNECT_PAUSE_MS);
       return undefined;
     }
@@ -106,12 +120,23 @@ export class WrongResult extends Error {
   override readonly name = 'WrongResult';
 }
 
+/** A check must be repeated, because background work has not finished. */
+export class NotReady extends Error {
+  override readonly name = 'NotReady';
+}
+
 /** Runs a check on a gateway until it gets through: right after faults single statements may still fail. */
-export async function checked(url: string, check: (query: Query) => Promise<void>): Promise<void> {
-  const client = new ChaosClient(url);
+export async function checked(
+  url: string,
+  tolerance: Tolerance,
+  check: (query: Query) => Promise<void>,
+  expected: readonly Symptom[] = [],
+): Promise<void> {
+  const client = new ChaosClient(url, tolerance);
   const endMs = performance.now() + CHECK_LIMIT_MS;
   try {
-    while ((await client.transaction('BEGIN', check)) !== 'committed') {
+    while ((await client.transaction('BEGIN', check, expected)) !== 'committed') {
+      tolerance.check();
       if (performance.now() > endMs) throw new WrongResult(`a check cannot be carried out: ${client.lastError}`);
       await delay(CHECK_PAUSE_MS);
     }

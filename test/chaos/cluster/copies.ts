@@ -15,6 +15,8 @@ const QUERIES = [
    GROUP BY a.bucket ORDER BY a.bucket`,
 ];
 const SNAPSHOT = 'START TRANSACTION WITH CONSISTENT SNAPSHOT';
+/** A replica is unavailable even without a fault, while it is rebuilt after a copying ALTER. */
+export const REPLICA_UNAVAILABLE = [1815];
 
 export class Copies {
   comparisons = 0;
@@ -28,7 +30,7 @@ export class Copies {
   /** If the columnar replicas are unavailable or lagging, the statement and its transaction fail. */
   step(client: ChaosClient): Promise<Outcome> {
     if (this.#random.below(2) === 0) return changeAndSearchVectors(client, this.#random);
-    return client.transaction(SNAPSHOT, (query) => this.#readBoth(query));
+    return client.transaction(SNAPSHOT, (query) => this.#readBoth(query), REPLICA_UNAVAILABLE);
   }
 
   /** Compares both engines on a healthy cluster. Rejects while the columnar replicas are unavailable. */

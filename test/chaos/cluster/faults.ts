@@ -6,8 +6,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../../base/index.ts';
 import type { ClusterProcesses, Member, MemberKind } from '../../support/cluster-process.ts';
 import type { Disks } from '../../support/disks.ts';
+import { urlOf } from '../../support/make-account.ts';
 import type { Networks } from '../../support/networks.ts';
 import { isOnTikv } from '../../support/tikv.ts';
+import type { Effect, Tolerance } from '../tolerance.ts';
 
 export type FaultKind =
   /** Killed with -9 and started again. */
@@ -37,6 +39,7 @@ export interface Tools {
   readonly cluster: ClusterProcesses;
   readonly networks: Networks | undefined;
   readonly disks: Disks | undefined;
+  readonly tolerance: Tolerance;
   /** Only members of this kind get faults. */
   readonly aim?: MemberKind | undefined;
 }
@@ -114,6 +117,14 @@ function planCommonFaults(
 /** A node has every role except the columnar one. */
 function membersOf({ members }: ClusterProcesses, role: MemberKind): readonly Member[] {
   return members.filter(({ kind }) => kind === role || (kind === 'node' && role !== 'columnar'));
+}
+
+export function effectsOf({ kind, member }: Pick<Fault, 'kind' | 'member'>): readonly Effect[] {
+  if (member.kind === 'binlog' || member.kind === 'columnar') return [{ kind: 'subscriber down' }];
+  const effects: Effect[] = [{ kind: 'storage unreachable' }];
+  if (kind === 'fill') effects.push({ kind: 'disk full' });
+  else if (kind !== 'slow') effects.push({ kind: 'server down', url: urlOf(member) });
+  return effects;
 }
 
 export function describeFaults(faults: readonly Fault[]): string {

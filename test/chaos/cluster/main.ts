@@ -1,6 +1,6 @@
 /**
- * `npm run test:chaos -- --cluster [--rounds 100] [--seed N] [--drivers 1] [--stores 3] [--gateways 2] [--binlogs 0]
- *                                    [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]`
+ * `npm run test:chaos -- --cluster [--rounds 100] [--minutes N] [--seed N] [--drivers 1] [--stores 3] [--gateways 2]
+ *                [--binlogs 0] [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]`
  *
  * The cluster chaos test. PD members, stores and SQL gateways run as processes, each in its own network where possible.
  * `--nodes` in place of `--cluster` runs three nodes instead.
@@ -11,7 +11,7 @@
  * partial failure instead, despite which writes must resume.
  *
  * The checks: no acknowledged write is lost, no failed write is present, every sum was constant, histories have no
- * cycle, and no timestamp is issued twice.
+ * cycle, no timestamp is issued twice, and clients got only errors that the round's faults can cause.
  *
  * With `TEST_TIKV_DIR`, PD and the stores are TiKV's. Members are then only killed and paused, and a MySQL replica must
  * equal the source at the end.
@@ -28,15 +28,17 @@ import { regionCount, untilReplicated } from '../../support/cluster-view.ts';
 import { Disks } from '../../support/disks.ts';
 import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { isOnTikv, SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import { audit } from '../audit.ts';
 import { GlobalIndexes } from '../global-indexes.ts';
+import { Tolerance } from '../tolerance.ts';
 import { createSchema } from '../transfers.ts';
 import { Bank } from './bank.ts';
 import { checked, WrongResult } from './client.ts';
-import { Copies } from './copies.ts';
-import { auditIndex } from './definitions.ts';
-import { backUp, describeFaults, inflict, planFaults, type Tools, undoAll } from './faults.ts';
+import { Copies, REPLICA_UNAVAILABLE } from './copies.ts';
+import { auditIndex, splitAccounts } from './definitions.ts';
+import { backUp, describeFaults, effectsOf, inflict, planFaults, type Tools, undoAll } from './faults.ts';
 import { createLists, Lists } from './lists.ts';
 import { inflictPartialFault, planPartialFault } from './partial-faults.ts';
 import { Round } from './round.ts';
@@ -44,6 +46,7 @@ import { TimestampWatch } from './timestamps.ts';
 
 const NODES = 3;
 const ROUNDS_PER_AUDIT = 10;
+const ROUNDS_PER_UNSPLIT = 4;
 const ROUNDS_PER_BACKUP = 5;
 const ROUNDS_PER_PARTIAL_FAULT = 6;
 /** Split checks and heartbeats run every second, and split regions are merged again a few seconds later. */
@@ -55,8 +58,7 @@ const STORMS: Readonly<Record<string, string>> = {
   SHOAL_PD_SPLIT_MERGE_INTERVAL_S: '4',
 };
 interface Settings {
-  readonly rounds: number;
-  readonly seed: number;
+  readonly run: RandomRun;
   readonly nodes: number;
   readonly drivers: number;
   readonly stores: number;
@@ -77,8 +79,8 @@ function settingsOf(argv: readonly string[]): Settings {
     options: {
       cluster: { type: 'boolean' },
       nodes: { type: 'boolean' },
-      rounds: { type: 'string', default: '100' },
-      seed: { type: 'string' },
+      rounds: { type: 'string' },
+      ...RANDOM_RUN_OPTIONS,
       drivers: { type: 'string', default: isOnTikv ? '3' : '1' },
       stores: { type: 'string', default: hasNodes ? '0' : '3' },
       gateways: { type: 'string', default: hasNodes ? '0' : '2' },
@@ -92,8 +94,7 @@ function settingsOf(argv: readonly string[]): Settings {
   return {
     aim: values.aim as MemberKind | undefined,
     isPartial: values.partial === true,
-    rounds: Number(values.rounds),
-    seed: Number(values.seed ?? Math.floor(Math.random() * 2 ** 31)),
+    run: new RandomRun({ ...values, steps: values.rounds, defaultSteps: 100 }),
     nodes: hasNodes ? NODES : 0,
     drivers: hasNodes ? 0 : Number(values.drivers),
     stores: Number(values.stores),
@@ -104,25 +105,35 @@ function settingsOf(argv: readonly string[]): Settings {
   };
 }
 
-async function runRounds(tools: Tools, settings: Settings, timestamps: TimestampWatch): Promise<void> {
-  const { cluster, networks } = tools;
-  const random = new SeededRandom(settings.seed);
+/** Counts the rounds that it has started in `progress`. */
+async function runRounds(
+  tools: Tools,
+  settings: Settings,
+  timestamps: TimestampWatch,
+  progress: { rounds: number },
+): Promise<void> {
+  const { cluster, networks, tolerance } = tools;
+  const random = new SeededRandom(settings.run.seed);
   const [first] = cluster.gateways;
   if (first === undefined) throw new Error('no gateway');
   const wrapper = networks?.siteOf(first.name).wrapper ?? [];
   makeAccount(first, wrapper);
   const url = urlOf(first);
   await createSchema(url);
-  await checked(url, createLists);
+  await checked(url, tolerance, createLists);
   const copies = settings.columnars === 0 ? undefined : new Copies();
-  if (copies !== undefined) await checked(url, (query) => copies.create(query));
+  if (copies !== undefined) await checked(url, tolerance, (query) => copies.create(query));
   const bank = new Bank(copies);
-  const globalIndexes = new GlobalIndexes(settings.seed);
-  await checked(url, (query) => globalIndexes.create(query));
+  const globalIndexes = new GlobalIndexes(settings.run.seed, tolerance);
+  await checked(url, tolerance, (query) => globalIndexes.create(query));
   const recoveries: number[] = [];
-  for (let round = 1; round <= settings.rounds; round++) {
+  while (settings.run.hasMore(progress.rounds)) {
+    const round = ++progress.rounds;
     const lists = new Lists(round);
-    await checked(url, (query) => lists.setUp(query));
+    await checked(url, tolerance, (query) => lists.setUp(query));
+    // Within one region, commits have one phase and leave no locks to resolve. PD merges the regions again in each round.
+    if (round % ROUNDS_PER_UNSPLIT !== 0)
+      await checked(url, tolerance, async (query) => void (await query(splitAccounts())));
     if (settings.drivers === 1 && !isOnTikv && round % ROUNDS_PER_BACKUP === 1) await backUp(tools, cluster.pd.name);
     const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
     const partial = isPartial ? planPartialFault(tools, random) : undefined;
@@ -133,7 +144,8 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     const faults = partial === undefined ? planFaults(tools, random) : [];
     const described = partial === undefined ? describeFaults(faults) : `${partial.victim} with ${partial.kind}`;
     const before = bank.acknowledged.size;
-    const run = new Round(cluster.gateways, bank, lists, random);
+    const run = new Round(cluster.gateways, bank, lists, random, tolerance);
+    tolerance.allow(faults.flatMap(effectsOf));
     const inflicted = faults.map((fault) => inflict(fault, tools, random.fork()));
     if (partial !== undefined)
       inflicted.push(
@@ -151,22 +163,24 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     recoveries.push(recoveryMs);
     timestamps.check();
     await members;
-    await checked(url, (query) => globalIndexes.verify(query));
-    if (copies !== undefined) await checked(url, (query) => copies.compare(query));
+    await checked(url, tolerance, (query) => globalIndexes.verify(query));
+    if (copies !== undefined) await checked(url, tolerance, (query) => copies.compare(query), REPLICA_UNAVAILABLE);
     try {
-      await checked(url, (query) => lists.verify(query));
+      await checked(url, tolerance, (query) => lists.verify(query));
     } catch (error) {
       console.log(`round ${round}: ${described}; the lists' history:\n${lists.dump()}`);
       throw error;
     }
-    if (round % ROUNDS_PER_AUDIT === 0 || round === settings.rounds) await auditAll(url, bank);
+    if (round % ROUNDS_PER_AUDIT === 0) await auditAll(url, tolerance, bank);
     const regions = await regionCount(cluster);
-    const errors = [...run.errors].map(([errno, count]) => `${errno}: ${count}`).join(', ');
+    const errors = [...run.errors].map(([symptom, count]) => `${symptom}: ${count}`).join(', ');
     console.log(
       `round ${round}: ${described}; ${bank.acknowledged.size - before} transfers, ${lists.size} list ` +
         `transactions, index ${run.definition ?? 'left alone'}, ${regions} regions, writes again after ${recoveryMs.toFixed(0)} ms${errors === '' ? '' : `; errors ${errors}`}`,
     );
+    tolerance.check();
   }
+  if (progress.rounds % ROUNDS_PER_AUDIT !== 0) await auditAll(url, tolerance, bank);
   console.log(`${globalIndexes.schemaChanges} changes of the table with global indexes`);
   recoveries.sort((a, b) => a - b);
   console.log(
@@ -175,12 +189,12 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
   );
 }
 
-async function auditAll(url: string, bank: Bank): Promise<void> {
+async function auditAll(url: string, tolerance: Tolerance, bank: Bank): Promise<void> {
   const problems = await audit(url, bank.acknowledged);
-  await checked(url, async (query) => {
+  await checked(url, tolerance, async (query) => {
     problems.push(...(await bank.revenants(query)));
   });
-  await checked(url, async (query) => {
+  await checked(url, tolerance, async (query) => {
     problems.push(...(await auditIndex(query)));
   });
   if (problems.length > 0) throw new WrongResult(problems.join('\n  '));
@@ -198,7 +212,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
   const networks = isOnTikv ? undefined : Networks.make(names);
   if (networks === undefined && !isOnTikv)
     console.log('no networks can be made here (Linux, root, iproute2): members are not cut off');
-  console.log(`seed ${settings.seed}, ${settings.rounds} rounds on ${names.join(', ')}`);
+  console.log(`seed ${settings.run.seed}, on ${names.join(', ')}`);
   const directory = await mkdtemp(join(tmpdir(), 'shoal-chaos-'));
   const disks = isOnTikv
     ? undefined
@@ -208,6 +222,8 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
       );
   if (disks === undefined && !isOnTikv)
     console.log('no disks can be made here (Linux, root, loop devices): none fills up or stalls');
+  const tolerance = new Tolerance();
+  const progress = { rounds: 0 };
   let cluster: ClusterProcesses | undefined;
   let replica: AttachedReplica | undefined;
   let timestamps: TimestampWatch | undefined;
@@ -225,7 +241,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     if (settings.nodes > 0) await untilReplicated(cluster, settings.nodes);
     timestamps = new TimestampWatch(cluster);
     if (isOnTikv && settings.binlogs > 0) replica = await AttachedReplica.start(cluster.gateways[0]?.port ?? 0);
-    await runRounds({ cluster, networks, disks, aim: settings.aim }, settings, timestamps);
+    await runRounds({ cluster, networks, disks, tolerance, aim: settings.aim }, settings, timestamps, progress);
     if (replica !== undefined) {
       await replica.reconnect();
       await replica.verify('bank', 'lists');
@@ -235,13 +251,14 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     await cluster.stop();
     disks?.remove();
     await rm(directory, { recursive: true, force: true });
-    console.log(`${settings.rounds} passed, 0 failed`);
+    console.log(`${progress.rounds} passed, 0 failed`);
     return 0;
   } catch (error) {
-    console.log(`seed ${settings.seed}, data in ${directory}: ${error instanceof Error ? error.message : error}`);
-    if (cluster !== undefined) undoAll({ cluster, networks, disks });
+    console.log(`seed ${settings.run.seed}, data in ${directory}: ${error instanceof Error ? error.message : error}`);
+    if (cluster !== undefined) undoAll({ cluster, networks, disks, tolerance });
     await timestamps?.close();
     await Promise.all((cluster?.members ?? []).map((member) => member.end('SIGKILL')));
+    console.log(repeatLine('test:chaos', { seed: settings.run.seed, rounds: progress.rounds }));
     console.log('0 passed, 1 failed');
     return 1;
   } finally {

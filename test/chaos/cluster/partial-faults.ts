@@ -9,7 +9,7 @@ import type { Member } from '../../support/cluster-process.ts';
 import { busiestStore, clusterStatus, leadingDriver } from '../../support/cluster-view.ts';
 import { placeLeaders, withPd } from '../../support/leader-placement.ts';
 import { WrongResult } from './client.ts';
-import type { Tools } from './faults.ts';
+import { effectsOf, type Tools } from './faults.ts';
 
 export interface PartialFault {
   readonly kind: 'full disk' | 'failing disk' | 'stalling disk' | 'no link to PD' | 'no link from a gateway';
@@ -50,7 +50,8 @@ export async function inflictPartialFault(
   random: SeededRandom,
   untilWrites: UntilWrites,
 ): Promise<void> {
-  const { cluster, networks, disks } = tools;
+  const { cluster, networks, disks, tolerance } = tools;
+  tolerance.allow([{ kind: 'storage unreachable' }]);
   if (cluster.nodes.length > 0 && (kind === 'no link to PD' || kind === 'no link from a gateway'))
     return await cutTwoNodes(tools, kind, untilWrites);
   const member = victim === 'store' ? await busiestStore(cluster) : (await leadingDriver(cluster)).driver;
@@ -58,6 +59,7 @@ export async function inflictPartialFault(
   const untilReplaced = (): Promise<unknown> => untilLeadsNothing(tools, member, victim).then(() => untilWrites());
   switch (kind) {
     case 'full disk':
+      tolerance.allow(effectsOf({ kind: 'fill', member }));
       disks?.fill(name, random.below(MAX_LEFT_BYTES));
       await untilReplaced();
       disks?.makeRoom(name);
@@ -65,6 +67,7 @@ export async function inflictPartialFault(
     case 'failing disk':
       disks?.fail(name);
       await untilReplaced();
+      tolerance.allow(effectsOf({ kind: 'kill', member }));
       await member.end('SIGKILL');
       disks?.repair(name);
       await member.start();

@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../../base/index.ts';
 import type { Member } from '../../support/cluster-process.ts';
 import { urlOf } from '../../support/make-account.ts';
+import type { Symptom, Tolerance } from '../tolerance.ts';
 import type { Bank } from './bank.ts';
 import { ChaosClient, type Outcome, WrongResult } from './client.ts';
 import { changeIndex, rebuildAccounts, splitTable } from './definitions.ts';
@@ -22,17 +23,19 @@ export class Round {
   readonly #gateways: readonly Member[];
   readonly #bank: Bank;
   readonly #lists: Lists;
+  readonly #tolerance: Tolerance;
   readonly #random: SeededRandom;
   /** Acknowledged writes per gateway since `untilWrites` was last called. */
   #acknowledged: Map<Member, number> | undefined;
   #isOver = false;
-  readonly errors = new Map<number, number>();
+  readonly errors = new Map<Symptom, number>();
   /** The last error of each client, for debugging. */
   readonly lastErrors: string[] = [];
   /** The outcome of the schema change. */
   definition: Outcome | undefined;
 
-  constructor(gateways: readonly Member[], bank: Bank, lists: Lists, random: SeededRandom) {
+  constructor(gateways: readonly Member[], bank: Bank, lists: Lists, random: SeededRandom, tolerance: Tolerance) {
+    this.#tolerance = tolerance;
     this.#gateways = gateways;
     this.#bank = bank;
     this.#lists = lists;
@@ -85,7 +88,7 @@ export class Round {
 
   /** Two schema changes somewhere in the round. */
   async #define(gateway: Member): Promise<void> {
-    const client = new ChaosClient(urlOf(gateway));
+    const client = new ChaosClient(urlOf(gateway), this.#tolerance);
     await delay(this.#random.below(MAX_DEFINITION_DELAY_MS));
     if (!this.#isOver) this.definition = await changeIndex(client, this.#random.fork());
     if (!this.#isOver) await rebuildAccounts(client, this.#random.fork());
@@ -94,7 +97,7 @@ export class Round {
 
   /** Some tables are split somewhere in the round. */
   async #split(gateway: Member): Promise<void> {
-    const client = new ChaosClient(urlOf(gateway));
+    const client = new ChaosClient(urlOf(gateway), this.#tolerance);
     const random = this.#random.fork();
     for (let i = random.below(MAX_SPLITS + 1); i > 0; i--) {
       await delay(random.below(MAX_DEFINITION_DELAY_MS));
@@ -104,7 +107,7 @@ export class Round {
   }
 
   async #client(gateway: Member, isBank: boolean): Promise<void> {
-    const client = new ChaosClient(urlOf(gateway));
+    const client = new ChaosClient(urlOf(gateway), this.#tolerance);
     const random = this.#random.fork();
     try {
       while (!this.#isOver) {
@@ -118,7 +121,7 @@ export class Round {
     } finally {
       client.close();
       this.lastErrors.push(`${gateway.name}: ${client.lastError ?? 'nothing'}`);
-      for (const [errno, count] of client.errors) this.errors.set(errno, (this.errors.get(errno) ?? 0) + count);
+      for (const [symptom, count] of client.errors) this.errors.set(symptom, (this.errors.get(symptom) ?? 0) + count);
     }
   }
 }

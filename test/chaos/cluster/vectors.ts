@@ -5,7 +5,7 @@
 
 import { SeededRandom } from '../../../base/index.ts';
 import { normalVector, packedLiteral } from '../../support/vectors.ts';
-import { type ChaosClient, type Outcome, type Query, WrongResult } from './client.ts';
+import { type ChaosClient, NotReady, type Outcome, type Query, WrongResult } from './client.ts';
 
 const ROWS = 1500;
 const DIMENSION = 16;
@@ -48,6 +48,6 @@ export function changeAndSearchVectors(client: ChaosClient, random: SeededRandom
 /** Rejects until the index is complete again, because a search without it would pass too. */
 export async function auditVectors(query: Query, random: SeededRandom): Promise<void> {
   const complete = await query('SELECT 1 FROM information_schema.tiflash_indexes WHERE PROGRESS = 1');
-  if (complete.length === 0) throw new Error('the vector index is not complete');
+  if (complete.length === 0) throw new NotReady('the vector index is not complete');
   await compareSearches(query, random);
 }
