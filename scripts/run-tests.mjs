@@ -1,17 +1,19 @@
 /**
  * Runs the compiled unit tests. `npm test` runs all of them, and `npm test -- raft engine/types` runs those whose path
- * contains one of the words. Two processes run at a time, because the suite is sized for two cores. Neighboring
+ * contains one of the words. `--except=WORD` leaves files out.
+ *
+ * Two processes run at a time, because the suite is sized for two cores. Neighboring
  * files share a process, because loading and warming up the code takes longer than most tests.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 const root = join(import.meta.dirname, '..');
 const tests = join(root, 'dist', 'test');
 /** Each run has its own folder of generated entry files, because suites run concurrently. */
-const entries = join(root, 'dist', 'test-processes', String(process.pid));
+const entries = `dist/test-processes/${process.pid}`;
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
 const failOnBugs = pathToFileURL(join(import.meta.dirname, 'fail-on-bugs.mjs')).href;
 /**
@@ -25,14 +27,17 @@ const classOf = (name) => CLASSES.find((each) => name.endsWith(`.${each}.test.js
 const wanted = CLASSES.find((each) => process.argv.includes(`--${each}`));
 const isSlow = wanted === 'slow';
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
+const excluded = process.argv.flatMap((word) => /^--except=(.+)/.exec(word)?.[1] ?? []);
 const files = readdirSync(tests, { recursive: true })
-  .filter((name) => name.endsWith('.test.js'))
+  // The names are used in import specifiers, so they have slashes on Windows too.
+  .map((name) => name.replaceAll(sep, '/'))
+  .filter((name) => name.endsWith('.test.js') && !excluded.some((word) => name.includes(word)))
   .filter(
     (name) =>
       classOf(name) === wanted ||
       (words.length > 0 && !ONLY_ON_REQUEST.some((each) => [classOf(name), wanted].includes(each))),
   )
-  .filter((name) => words.length === 0 || words.some((word) => join('dist', 'test', name).includes(word)))
+  .filter((name) => words.length === 0 || words.some((word) => `dist/test/${name}`.includes(word)))
   .sort();
 if (files.length === 0) {
   console.error(`no test file matches ${words.join(' ')}`);
@@ -90,14 +95,14 @@ function processes() {
  */
 function entryOf(list, number) {
   const [first] = list;
-  if (list.length === 1) return join('dist', 'test', first);
-  const path = join(entries, `${number}-${folderOf(first)}.test.js`);
+  if (list.length === 1) return `dist/test/${first}`;
+  const path = `${entries}/${number}-${folderOf(first)}.test.js`;
   const suites = list.map((name) => `describe('${name}', async () => void (await import('../../test/${name}')));\n`);
-  writeFileSync(path, `import { describe } from 'node:test';\n${suites.join('')}`);
+  writeFileSync(join(root, path), `import { describe } from 'node:test';\n${suites.join('')}`);
   return path;
 }
 
-mkdirSync(entries, { recursive: true });
+mkdirSync(join(root, entries), { recursive: true });
 const result = spawnSync(
   process.execPath,
   [
@@ -113,5 +118,5 @@ const result = spawnSync(
   ],
   { cwd: root, stdio: 'inherit' },
 );
-rmSync(entries, { recursive: true, force: true });
+rmSync(join(root, entries), { recursive: true, force: true });
 process.exit(result.status ?? 1);

@@ -12,6 +12,7 @@ import { openSecurity, readSecurity } from '../../cli/certificates/cluster-secur
 import { checkExposure } from '../../cli/certificates/exposure.ts';
 import { type Config, configSchema } from '../../cli/config.ts';
 import { HandTimers } from '../support/hand-timers.ts';
+import { isPosix } from '../support/platform.ts';
 
 const CA: IssueOptions = { kind: 'ca', name: 'ca' };
 const NODE: IssueOptions = { kind: 'node', name: 'a', hosts: ['10.0.0.1', '::1', 'db.example'] };
@@ -31,7 +32,8 @@ function configOf(directory: string, cert = 'a.pem', key = 'a-key.pem'): Config 
 test('key files are private and never overwritten, and a renewed certificate keeps its key and hosts', async (context) => {
   const directory = await directoryWithNode(context);
   const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
-  for (const name of ['ca-key.pem', 'a-key.pem']) assert.equal(statSync(join(directory, name)).mode & 0o777, 0o600);
+  if (isPosix)
+    for (const name of ['ca-key.pem', 'a-key.pem']) assert.equal(statSync(join(directory, name)).mode & 0o777, 0o600);
   const [keys, first] = [read('ca-key.pem') + read('a-key.pem'), new X509Certificate(read('a.pem'))];
   for (const [options, message] of [
     [CA, /ca\.pem already exists/],

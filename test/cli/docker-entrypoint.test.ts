@@ -9,6 +9,7 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { Shoal } from '../../embedded/index.ts';
+import { POSIX_ONLY } from '../support/platform.ts';
 
 const ENTRYPOINT = join(import.meta.dirname, '..', '..', '..', 'scripts', 'docker-entrypoint.sh');
 
@@ -26,22 +27,26 @@ function start(variables: Record<string, string>): Promise<{ readonly stdout: st
   return promisify(execFile)('sh', [ENTRYPOINT, 'start'], { env, cwd: directory });
 }
 
-test('the Docker entrypoint reads passwords from files, and grants MYSQL_USER access only to MYSQL_DATABASE', async () => {
-  const password = String.raw`it's a\b`;
-  const file = join(directory, 'secret');
-  await writeFile(file, `${password}\n`);
-  const variables = { MYSQL_ROOT_PASSWORD_FILE: file, MYSQL_PASSWORD_FILE: file, MYSQL_USER: 'app' };
-  await using db = await Shoal.create();
-  await db.run(`CREATE DATABASE myxapp; ${(await start({ ...variables, MYSQL_DATABASE: 'my_app' })).stdout}`);
-  await (await createConnection({ ...db.mysql2, password })).end();
-  const app = await createConnection({ ...db.mysql2, user: 'app', password, database: 'my_app' });
-  await rejects(app.query('USE myxapp'), { errno: 1044 });
-  await app.end();
-  await rejects(start({ ...variables, MYSQL_PASSWORD: 'x' }), /both MYSQL_PASSWORD and MYSQL_PASSWORD_FILE are set/);
-  await rejects(start({ MYSQL_ROOT_PASSWORD_FILE: join(directory, 'absent') }), /absent/);
-});
+test(
+  'the Docker entrypoint reads passwords from files, and grants MYSQL_USER access only to MYSQL_DATABASE',
+  POSIX_ONLY,
+  async () => {
+    const password = String.raw`it's a\b`;
+    const file = join(directory, 'secret');
+    await writeFile(file, `${password}\n`);
+    const variables = { MYSQL_ROOT_PASSWORD_FILE: file, MYSQL_PASSWORD_FILE: file, MYSQL_USER: 'app' };
+    await using db = await Shoal.create();
+    await db.run(`CREATE DATABASE myxapp; ${(await start({ ...variables, MYSQL_DATABASE: 'my_app' })).stdout}`);
+    await (await createConnection({ ...db.mysql2, password })).end();
+    const app = await createConnection({ ...db.mysql2, user: 'app', password, database: 'my_app' });
+    await rejects(app.query('USE myxapp'), { errno: 1044 });
+    await app.end();
+    await rejects(start({ ...variables, MYSQL_PASSWORD: 'x' }), /both MYSQL_PASSWORD and MYSQL_PASSWORD_FILE are set/);
+    await rejects(start({ MYSQL_ROOT_PASSWORD_FILE: join(directory, 'absent') }), /absent/);
+  },
+);
 
-test('root may have no password, or a generated one', async () => {
+test('root may have no password, or a generated one', POSIX_ONLY, async () => {
   const empty = await start({ MYSQL_ALLOW_EMPTY_PASSWORD: 'yes', MYSQL_ROOT_HOST: '10.%' });
   equal(empty.stderr, '');
   await using db = await Shoal.create();

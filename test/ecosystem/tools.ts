@@ -7,6 +7,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { condaFolder } from '../support/conda.ts';
+import { installCommand } from '../support/debian.ts';
 
 const PREPARE_TIMEOUT_MS = 4 * 60 * 1000;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
@@ -27,7 +28,7 @@ async function installPackages(programs: readonly Needs[], cache: string): Promi
   const wanted = new Set(programs.flatMap((program) => program.debian ?? []));
   const lacks = [...wanted].filter((name) => spawnSync('dpkg', ['-s', name]).status !== 0);
   if (lacks.length === 0) return undefined;
-  return shell(`apt-get update -qq && apt-get install -qq --yes --no-install-recommends ${lacks.join(' ')}`, cache);
+  return shell(installCommand(lacks), cache);
 }
 
 /** Prepares a program. Returns what is missing, or undefined if it is ready. */

@@ -11,7 +11,7 @@ function packedFiles(): readonly string[] {
   const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { readonly files: string[] };
   const expand = (path: string): readonly string[] =>
     statSync(join(root, path)).isDirectory()
-      ? [path, ...readdirSync(join(root, path)).flatMap((name) => expand(join(path, name)))]
+      ? [path, ...readdirSync(join(root, path)).flatMap((name) => expand(`${path}/${name}`))]
       : [path];
   const listed = files.filter((entry) => !/^(!|dist\/)/.test(entry)).flatMap(expand);
   return ['README.md', 'LICENSE', ...listed].filter((path) => !files.includes(`!${path}`));

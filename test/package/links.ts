@@ -1,7 +1,7 @@
 /** Checks the relative links of the Markdown files in the package, which contains the manual but no source files. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join, posix } from 'node:path';
 
 function withoutCodeBlocks(path: string): string {
   return readFileSync(path, 'utf8').replace(/^```[\s\S]*?^```$/gm, '');
@@ -23,7 +23,7 @@ export function brokenLinks(root: string, files: readonly string[]): readonly st
   return pages.flatMap((page) =>
     [...withoutCodeBlocks(join(root, page)).matchAll(/\]\((?!\w+:)([^)#\s]*)(?:#([^)]*))?\)/g)]
       .filter(([, path = '', anchor]) => {
-        const target = path === '' ? page : join(dirname(page), path);
+        const target = path === '' ? page : posix.join(posix.dirname(page), path);
         if (!files.includes(target) || !existsSync(join(root, target))) return true;
         return anchor !== undefined && !anchorsOf(join(root, target)).includes(anchor);
       })

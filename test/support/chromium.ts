@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { type Browser, chromium } from 'playwright-core';
+import { installCommand } from './debian.ts';
 
 const PROGRAM_NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
@@ -25,7 +26,7 @@ function findOnPath(): string | undefined {
 
 /** Runs under a file lock, because several suites may need the browser at the same time. */
 function installFromDebian(): string {
-  const install = 'apt-get update -qq && apt-get install -qq --yes --no-install-recommends chromium';
+  const install = installCommand(['chromium']);
   spawnSync('flock', [join(tmpdir(), 'shoal-chromium.lock'), 'sh', '-c', install], { stdio: ['ignore', 2, 2] });
   const path = findOnPath();
   if (path === undefined)

@@ -10,12 +10,15 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { Random } from '../../base/index.ts';
+import { installCommand } from './debian.ts';
 import type { DirectoryImage } from './file-damage.ts';
 
 const CALLS = 'openat,write,pwrite64,pwritev,fsync,fdatasync,ftruncate,rename,renameat,renameat2,unlink,unlinkat';
 const SECTOR_BYTES = 512;
 
+/** Installs strace if it is missing. */
 export function canTrace(): boolean {
+  spawnSync('sh', ['-c', `command -v strace || { ${installCommand(['strace'])}; }`]);
   return spawnSync('strace', ['-o', '/dev/null', 'true']).status === 0;
 }
 

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { DiskError, realEnv } from '../../../base/index.ts';
+import { POSIX_ONLY } from '../../support/platform.ts';
 
 const { disk } = realEnv;
 
@@ -94,7 +95,7 @@ test('a lock file left by an earlier process with the same process id, as in a c
     }
   }));
 
-test('makeDirectory fails with a DiskError if the operating system refuses the path', async () => {
+test('makeDirectory fails with a DiskError if the operating system refuses the path', POSIX_ONLY, async () => {
   await assert.rejects(disk.makeDirectory('/proc/nothing/here'), (error) => error instanceof DiskError);
 });
 

@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { realOutsideFiles as files, OutsideFileError, type SourceFile } from '../../../base/index.ts';
+import { POSIX_ONLY } from '../../support/platform.ts';
 
 let folder: string;
 
@@ -28,7 +29,7 @@ async function textOf(file: SourceFile): Promise<string> {
   return text;
 }
 
-test('create writes a new file sequentially, and fails on an existing file or symbolic link', async () => {
+test('create writes a new file sequentially, and fails on an existing file or symbolic link', POSIX_ONLY, async () => {
   const path = join(folder, 'new');
   const file = await files.create(path);
   await file.append(Buffer.from('one '));
@@ -42,16 +43,19 @@ test('create writes a new file sequentially, and fails on an existing file or sy
   await assert.rejects(files.create(join(folder, 'dangling')), refused(17, 'File exists'));
 });
 
-test('open reads a regular file, and fails on a symbolic link or a missing file', async () => {
+test('open reads a regular file, and fails on a symbolic link or a missing file', POSIX_ONLY, async () => {
   await writeFile(join(folder, 'source'), 'x'.repeat(600_000));
   await symlink(join(folder, 'source'), join(folder, 'link'));
   assert.equal((await textOf(await files.open(join(folder, 'source')))).length, 600_000);
-  await assert.rejects(files.open(join(folder, 'link')), refused(40, 'Too many levels of symbolic links'));
+  await assert.rejects(
+    files.open(join(folder, 'link')),
+    refused(constants.errno.ELOOP, 'Too many levels of symbolic links'),
+  );
   assert.equal(await files.realPath(join(folder, 'link')), await files.realPath(join(folder, 'source')));
   await assert.rejects(files.open(join(folder, 'none')), refused(2, 'No such file or directory'));
 });
 
-test('a named pipe is read until its writer ends, and can be closed while a read is pending', async () => {
+test('a named pipe is read until its writer ends, and can be closed while a read is pending', POSIX_ONLY, async () => {
   const path = join(folder, 'pipe');
   spawnSync('mkfifo', [path]);
   const first = await files.open(path);

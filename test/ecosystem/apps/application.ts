@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { UPDATE_PACKAGE_LISTS } from '../../support/debian.ts';
 import { folders } from '../clients/folders.ts';
 import type { Needs } from '../tools.ts';
 
@@ -36,7 +37,7 @@ export function unpackCommand(name: string, packages: readonly string[]): string
   const download = `apt-get download -qq ${packages.join(' ')}`;
   return `[ -d apps-${name} ] || {
     draft=$(mktemp -d -p "$PWD") && trap 'rm -rf "$draft"' EXIT && cd "$draft" &&
-    { ${download} || { apt-get update -qq && ${download}; }; } &&
+    { ${download} || { ${UPDATE_PACKAGE_LISTS} && ${download}; }; } &&
     for file in *.deb; do dpkg-deb -x "$file" root || exit; done && mv -T root ../apps-${name}; }`;
 }
 

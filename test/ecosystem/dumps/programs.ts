@@ -2,6 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import mysql, { type Connection } from 'mysql2/promise';
+import { installCommand } from '../../support/debian.ts';
 import { mySqlProgram } from '../../support/mysql-server.ts';
 
 const TIMEOUT_MS = 300_000;
@@ -42,6 +43,6 @@ export function run(program: string, { port }: Server, args: readonly string[], 
 /** Installs the Debian package if the program is missing. Returns an error message if that fails. */
 export function install(program: string, debianPackage: string): string | undefined {
   if (spawnSync('which', [program]).status === 0) return undefined;
-  const { status } = spawnSync('apt-get', ['install', '--yes', '--no-install-recommends', debianPackage]);
+  const { status } = spawnSync('sh', ['-c', installCommand([debianPackage])]);
   return status === 0 ? undefined : `Debian's ${debianPackage} is not installed`;
 }

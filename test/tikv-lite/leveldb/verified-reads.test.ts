@@ -9,6 +9,7 @@ import { realEnv } from '../../../base/index.ts';
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
 import type { LevelEngine } from '../../../tikv-lite/leveldb/level-engine.ts';
 import { footerOf } from '../../../tikv-lite/leveldb/sstable/sstable.ts';
+import { POSIX_ONLY } from '../../support/platform.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 import { ALL_ROWS as ALL, engineWithRows, rowKey, rowValue, UNSYNCED } from './helpers.ts';
@@ -115,7 +116,7 @@ test("a scan does not use a damaged record of LevelDB's log", async (t) => {
   assert.equal(String((await engine.scan(ALL, ROWS, false))[300]?.value), rowValue(300));
 });
 
-test("other users cannot enter the engine's directory, even if it existed before", async (t) => {
+test("other users cannot enter the engine's directory, even if it existed before", POSIX_ONLY, async (t) => {
   const { path, remove } = await temporaryDirectory();
   t.after(remove);
   await mkdir(join(path, 'old'));
