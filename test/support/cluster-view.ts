@@ -53,7 +53,11 @@ async function statusOf({ host, statusPort }: Member): Promise<ClusterStatus> {
 }
 
 /** Waits until every region has a leader and `voters` voters. On nodes, PD must have as many. */
-export async function untilReplicated(cluster: ClusterProcesses, voters: number, limitMs = 60_000): Promise<void> {
+export async function untilReplicated(
+  cluster: Pick<ClusterProcesses, 'drivers' | 'nodes'>,
+  voters: number,
+  limitMs = 60_000,
+): Promise<void> {
   const endMs = performance.now() + limitMs;
   for (;;) {
     const { regions, members } = await clusterStatus(cluster);

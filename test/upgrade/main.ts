@@ -1,11 +1,12 @@
 /**
- * `npm run test:upgrade [-- --from COMMIT] [--checkout DIRECTORY]`
+ * `npm run test:upgrade [-- --from COMMIT] [--checkout DIRECTORY] [--nodes]`
  *
  * Tests a rolling upgrade from an earlier version, by default the latest release, one process at a time. After each step,
  * gateways of both versions run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer
  * money on every gateway; they must lose none and see only retryable errors. An upgrade from 0.8.0 or later is held and
  * rolled back once before it is finished. After that, the earlier version must refuse to run if its feature version is lower.
  *
+ * The cluster has a process for each role, or with `--nodes` three nodes.
  * The earlier version is built from this repository's history, or taken from a built checkout in DIRECTORY.
  */
 
@@ -16,13 +17,16 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hasFeature, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
+import { untilReplicated } from '../support/cluster-view.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 import { buildVersion, EARLIER_VERSIONS, type EarlierVersion } from './earlier-versions.ts';
 import { eventually, Followers, query } from './followers.ts';
 import { checkFeature, GATED_FEATURES, supportedFeatures } from './gated-features.ts';
 import { workTogether } from './work-together.ts';
 
-const { values: flags } = parseArgs({ options: { from: { type: 'string' }, checkout: { type: 'string' } } });
+const { values: flags } = parseArgs({
+  options: { from: { type: 'string' }, checkout: { type: 'string' }, nodes: { type: 'boolean', default: false } },
+});
 
 let passed = 0;
 let failed = 0;
@@ -42,6 +46,7 @@ async function check(what: string, action: () => Promise<void>): Promise<void> {
 const FORMAT_FILES: Readonly<Partial<Record<Member['kind'], string>>> = {
   pd: 'member',
   store: 'STORE',
+  node: 'STORE',
   binlog: join('binlog', 'checkpoint.json'),
 };
 
@@ -69,7 +74,7 @@ class Upgrade {
   /** The order that the manual gives. */
   get #members(): readonly Member[] {
     const { drivers, stores, binlogs, columnars, gateways } = this.#cluster;
-    return [...drivers, ...stores, ...binlogs, ...columnars, ...gateways];
+    return [...new Set([...drivers, ...stores, ...binlogs, ...columnars, ...gateways])];
   }
 
   /** `hold` adds `--hold-upgrade` to the gateways of this checkout that start from then on, or removes it. */
@@ -108,7 +113,7 @@ class Upgrade {
       await member.start();
     };
     // Gateways of 4a3c884 end without waiting for transactions.
-    await (member.kind === 'sql' ? this.#clients?.avoiding(member.url, restart) : restart());
+    await (this.#cluster.gateways.includes(member) ? this.#clients?.avoiding(member.url, restart) : restart());
   }
 
   #checkWork(what: string): Promise<void> {
@@ -129,7 +134,7 @@ class Upgrade {
     for (const member of this.#members) {
       await this.#restart(member, { isNew: true });
       await this.#checkWork(`${this.#version.commit} beside today's ${[...this.#replaced].join(', ')}`);
-      if (member.kind !== 'sql') continue;
+      if (!this.#cluster.gateways.includes(member)) continue;
       const areAllNew = this.#cluster.gateways.every(({ name }) => this.#replaced.has(name));
       for (const feature of GATED_FEATURES) {
         const isHeldBack = !hasFeature(this.#version.heldVersion ?? NEWEST_FEATURE_VERSION, feature.gate);
@@ -172,8 +177,8 @@ class Upgrade {
 
   /** Stops the cluster role by role. A binlog node is not tried: it starts, and logs that it cannot read its checkpoint. */
   async #checkRefusals(): Promise<void> {
-    const { gateways, columnars, binlogs, stores, drivers } = this.#cluster;
-    for (const members of [gateways, columnars, binlogs, stores, drivers]) {
+    const { nodes, gateways, columnars, binlogs, stores, drivers } = this.#cluster;
+    for (const members of nodes.length > 0 ? [nodes] : [gateways, columnars, binlogs, stores, drivers]) {
       await Promise.all(members.map((one) => one.end('SIGTERM')));
       const [member] = members;
       if (member === undefined || member.kind === 'binlog') continue;
@@ -207,14 +212,12 @@ async function upgradeFrom(version: EarlierVersion, checkout: string): Promise<v
   const followers = version.hasAllRoles ? 1 : 0;
   let isHeld = false;
   const cluster = await startCluster({
-    stores: 3,
-    gateways: 2,
-    binlogs: followers,
-    columnars: followers,
+    ...(flags.nodes ? { nodes: 3 } : { stores: 3, gateways: 2, binlogs: followers, columnars: followers }),
     checkoutOf: (name) => (replaced.has(name) ? undefined : checkout),
-    argumentsOf: (name) => (isHeld && replaced.has(name) && name.startsWith('sql') ? ['--hold-upgrade'] : []),
+    argumentsOf: (name) => (isHeld && replaced.has(name) && /^(sql|node)/.test(name) ? ['--hold-upgrade'] : []),
   });
   try {
+    if (flags.nodes) await untilReplicated(cluster, cluster.nodes.length);
     await new Upgrade(version, cluster, replaced).run((wanted) => {
       isHeld = wanted;
     });
