@@ -1,6 +1,7 @@
 /**
- * `node scripts/run-suites.mjs ci | all | NAME… [--resume]`: runs the suites of `suites.mjs` and ends with
- * `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources.
+ * `node scripts/run-suites.mjs ci | release | all | NAME… [--resume] [--list]`: runs the suites of `suites.mjs` and ends
+ * with `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources. `--list`
+ * only prints the suites, with their budgets and their last durations.
  * `--tikv [--short] [PART…]` runs the suites on a real TiKV, and fails without one.
  *
  * A suite that cannot start, times out, exits with an error or passes no test counts as failed. Only a suite whose
@@ -11,15 +12,18 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassedSuites } from './passed-suites.mjs';
 import { excerptOf, outcomeOf } from './suite-outcome.mjs';
-import { CI, MORE, tikvSuites } from './suites.mjs';
+import { SuiteRecords } from './suite-records.mjs';
+import { budgetOf, CI, RELEASE, SOAK, tikvSuites } from './suites.mjs';
 
 const root = join(import.meta.dirname, '..');
 const AT_ONCE = 2;
 const MINUTE_MS = 60_000;
 /** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
-const CI_LIMIT_MS = 29.5 * MINUTE_MS;
+const CI_LIMIT_MS = 44.5 * MINUTE_MS;
+/** A suite counts as hung after this many times its budget, plus the time to download its tools. */
+const HUNG_FACTOR = 2;
+const DOWNLOAD_MINUTES = 8;
 
 function chosenTikvSuites(words) {
   const all = tikvSuites(words.includes('--short'));
@@ -34,13 +38,14 @@ function chosenTikvSuites(words) {
 
 function chosenSuites(words) {
   if (words[0] === '--tikv') return chosenTikvSuites(words.slice(1));
-  const all = [...CI, ...MORE];
+  const all = [...CI, ...RELEASE, ...SOAK];
   if (words[0] === 'ci') return CI;
+  if (words[0] === 'release') return RELEASE;
   if (words[0] === 'all') return all;
   const named = words.map((word) => all.find(({ name }) => name === word));
   if (named.length > 0 && !named.includes(undefined)) return named;
   console.error(
-    `usage: run-suites.mjs ci | all | NAME… [--resume]\nthe names are: ${all.map(({ name }) => name).join(' ')}`,
+    `usage: run-suites.mjs ci | release | all | NAME… [--resume] [--list]\nthe names are: ${all.map(({ name }) => name).join(' ')}`,
   );
   process.exit(2);
 }
@@ -63,10 +68,30 @@ function killGroup(child) {
   }
 }
 
-const words = process.argv.slice(2).filter((word) => word !== '--resume');
+/** Returns the shell command that runs a suite by itself. */
+function commandLineOf({ command, env = {} }) {
+  const quote = (word) => (/^[\w=:/.,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+  return [...Object.entries(env).map(([name, value]) => `${name}=${quote(value)}`), ...command.map(quote)].join(' ');
+}
+
+function printList(suites, records) {
+  console.log(`${'suite'.padEnd(28)} budget   last  command`);
+  for (const suite of suites) {
+    const minutes = [suite.minutes, records.secondsOf(suite) / 60];
+    const [budget, last] = minutes.map((each) => (Number.isNaN(each) ? '-' : each.toFixed(1)).padStart(7));
+    console.log(`${suite.name.padEnd(28)}${budget}${last}  ${commandLineOf(suite)}`);
+  }
+  console.log(`The budgets of these ${suites.length} suites add up to ${budgetOf(suites)} minutes.`);
+}
+
+const words = process.argv.slice(2).filter((word) => !['--resume', '--list'].includes(word));
 const resumes = process.argv.includes('--resume');
-const passedSuites = new PassedSuites(root);
+const records = new SuiteRecords(root);
 const suites = chosenSuites(words);
+if (process.argv.includes('--list')) {
+  printList(suites, records);
+  process.exit(0);
+}
 const logs = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
 const deadlineMs = words[0] === 'ci' ? CI_LIMIT_MS : Number.POSITIVE_INFINITY;
 const children = new Set();
@@ -90,16 +115,19 @@ function report(name, { passed, failed, skipped }, remark) {
 }
 
 /** Returns whether the suite must run, and reports it otherwise. */
-function mustRun({ name, lacks }) {
-  const earlier = resumes ? passedSuites.outcomeOf(name) : undefined;
+function mustRun(suite) {
+  const { name, lacks } = suite;
+  const earlier = resumes ? records.passOf(suite) : undefined;
   if (lacks !== undefined) skips.push(`== skipped ${name}: ${lacks}`);
   else if (earlier !== undefined) report(name, earlier, ' (in an earlier run)');
   return lacks === undefined && earlier === undefined;
 }
 
-async function run({ name, command: [program, ...args], env, minutes, isSingleTest }) {
+async function run(suite) {
+  const { name, env, minutes, isSingleTest } = suite;
+  const [program, ...args] = suite.command;
   const startedMs = performance.now();
-  const limitMs = Math.max(0, Math.min(minutes * MINUTE_MS, deadlineMs - startedMs));
+  const limitMs = Math.max(0, Math.min((HUNG_FACTOR * minutes + DOWNLOAD_MINUTES) * MINUTE_MS, deadlineMs - startedMs));
   const path = join(logs, name);
   const log = openSync(path, 'w');
   // TEST_TIKV_DIR would move every cluster to TiKV, so only the suites that set it themselves get it.
@@ -128,10 +156,13 @@ async function run({ name, command: [program, ...args], env, minutes, isSingleTe
   const outcome = outcomeOf(output, { hasSucceeded: code === 0, isSingleTest });
   if (code === 0 && outcome.passed === 0) remark = ', passed no test';
   const nowMs = performance.now();
-  report(name, outcome, `${remark} (${seconds(nowMs - startedMs)} s; ${seconds(nowMs)} s in all)`);
-  passedSuites.record(name, outcome);
-  if (outcome.failed > 0)
-    failures.push(`== ${name} failed${remark}; its whole output is in ${path}\n${excerptOf(output)}`);
+  const overrun = nowMs - startedMs > minutes * MINUTE_MS ? `, over its budget of ${minutes * 60} s` : '';
+  report(name, outcome, `${remark} (${seconds(nowMs - startedMs)} s${overrun}; ${seconds(nowMs)} s in all)`);
+  records.record(suite, outcome, seconds(nowMs - startedMs));
+  if (outcome.failed === 0) return;
+  // A random suite prints more exact commands itself.
+  const repeats = output.match(/^repeat with: .*/gm) ?? [`repeat with: ${commandLineOf(suite)}`];
+  failures.push(`== ${name} failed${remark}; its whole output is in ${path}`, excerptOf(output), ...repeats);
 }
 
 const waiting = suites.filter(mustRun);

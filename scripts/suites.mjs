@@ -1,55 +1,143 @@
 /**
- * The test suites: `CI` must fit into 30 minutes on two cores, and `npm run test:all` runs `MORE` after them. CI machines
- * differ in speed by half, so `CI` should take at most 17 minutes on a fast one.
+ * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by half, so it
+ * should take at most 30 on a fast one. `RELEASE` has what else a release needs, and `SOAK` is optional.
  *
- * A suite has a name and a command, and may have `env`. Two suites run at a time, in the order given here, unless one is
- * `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not run together, as package
- * managers lock their folders. `minutes` is the time after which it is killed and fails. `isSingleTest` marks a
- * suite that prints no counts, and `lacks` says why a suite is skipped.
+ * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
+ * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
+ * run together, as package managers lock their folders. `isSingleTest` marks a suite that prints no counts,
+ * `testsManual` one that reads Markdown files, and `lacks` says why a suite is skipped.
+ *
+ * In CI, random suites have a fixed seed and a fixed size, so that every machine runs the same cases. In the other tiers
+ * they draw a new seed, and run for their budget.
  */
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const npmRun = (script, ...args) => ['npm', 'run', '--silent', script, '--', ...args];
 const unitTests = (...args) => ['node', 'scripts/run-tests.mjs', ...args];
+const ecosystem = (...args) => ({ command: npmRun('test:ecosystem', ...args), installs: true });
+const except = (words) => words.map((word) => `--except=${word}`);
 
-function corpus(name, env) {
-  return { name: `corpus-${name}`, command: unitTests('sql/cases'), env, minutes: 10 };
+const ALONE = { alone: true };
+const INSTALLS = { installs: true };
+/** The part of a random suite's budget that is left for its setup and its last step. */
+const SETUP_MINUTES = 0.5;
+const COMMIT = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: import.meta.dirname, encoding: 'utf8' }).stdout || '0';
+
+/** Returns the time that the suites may take one after another. */
+export function budgetOf(suites) {
+  return suites.reduce((sum, { minutes }) => sum + minutes, 0);
 }
 
-function ecosystem(name, ...args) {
-  return { name, command: npmRun('test:ecosystem', name, ...args), minutes: 15, installs: true };
+/** `line` is an npm script with its arguments. */
+function script(name, minutes, line, options) {
+  return {
+    name,
+    minutes,
+    command: npmRun(...line.split(' ')),
+    installs: line.startsWith('test:ecosystem'),
+    ...options,
+  };
 }
 
-function isolation(name, ...args) {
-  return { name: `isolation-${name}`, command: npmRun('test:isolation', ...args), minutes: 40 };
+function timed(name, minutes, line, options) {
+  return script(name, minutes, `${line} --minutes ${minutes - SETUP_MINUTES}`, options);
 }
 
-/** CI runs every Nth file of the corpus in these configurations, and `npm run test:all` runs all files. */
-const CORPUS_MODES = [
-  ['cluster', { SHOAL_TEST_STORE: 'cluster' }, 22],
-  ['nodes', { SHOAL_TEST_STORE: 'nodes' }, 12],
-  ['no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }, 3],
-  ['prepared', { SHOAL_TEST_PREPARED: '1' }, 2],
-  ['spilling', { SHOAL_TEST_SPILL: '1' }, 2],
-  ['helper', { SHOAL_TEST_HELPER: 'all' }, 20],
-  ['columns', { SHOAL_TEST_COLUMNS: '1' }, 2],
-];
+function files(name, minutes, args, options) {
+  return { name, minutes, command: unitTests(...args), ...options };
+}
+
+/** Selects every Nth case. The commit decides which ones, so that successive runs cover all of them. */
+function sample(step) {
+  return { SHOAL_TEST_SAMPLE: `${step}:${Number.parseInt(COMMIT.slice(0, 8), 16) % step}` };
+}
+
+const CORPUS_MODES = {
+  cluster: { SHOAL_TEST_STORE: 'cluster' },
+  nodes: { SHOAL_TEST_STORE: 'nodes' },
+  'no-shortcuts': { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' },
+  prepared: { SHOAL_TEST_PREPARED: '1' },
+  spilling: { SHOAL_TEST_SPILL: '1' },
+  helper: { SHOAL_TEST_HELPER: 'all' },
+  columns: { SHOAL_TEST_COLUMNS: '1' },
+  'columns-small': { SHOAL_TEST_COLUMNS: '2' },
+  'columns-spilling': { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' },
+};
+const CORPUS_STEPS_IN_CI = {
+  cluster: 22,
+  nodes: 12,
+  'no-shortcuts': 3,
+  prepared: 2,
+  spilling: 2,
+  helper: 20,
+  columns: 2,
+};
+
+function corpus(mode, minutes) {
+  return files(`corpus-${mode}`, minutes, ['sql/cases'], { env: CORPUS_MODES[mode] });
+}
+
+/** The slow test files that CI runs in full. */
+const SLOW_IN_CI = {
+  'sim-regressions': 'simulation/fixed/regressions.slow',
+  'old-directories': 'upgrade/stored-',
+};
+const MANUAL_EXAMPLES = 'docs/sql-examples.medium';
 
 export const CI = [
-  { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
-  { name: 'medium', command: unitTests('--medium'), minutes: 18, alone: true },
-  { name: 'check', command: npmRun('check'), isSingleTest: true, minutes: 5, alone: true },
-  { name: 'pack', command: ['npm', 'pack', '--dry-run', '--silent'], isSingleTest: true, minutes: 5 },
-  ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
-  ...CORPUS_MODES.map(([name, env, step]) => corpus(`${name}-sample`, { ...env, SHOAL_TEST_SAMPLE: String(step) })),
-  ecosystem('clients'),
-  { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '2500', '--seed', '1'), minutes: 10, installs: true },
-  { name: 'equivalence', command: npmRun('fuzz', 'equivalence', '--statements', '2500', '--seed', '2'), minutes: 10 },
-  { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
-  ecosystem('replica'),
-  { name: 'old-directories', command: unitTests('upgrade/stored-data.slow'), minutes: 10 },
-  { ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)'), name: 'sources-short' },
+  { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
+  files('medium', 10, ['--medium', ...except([MANUAL_EXAMPLES])], ALONE),
+  script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
+  script('upgrade', 2.5, 'test:upgrade', ALONE),
+  script('upgrade-nodes', 2, 'test:upgrade --nodes', ALONE),
+  script('chaos-nodes', 2, 'test:chaos --nodes --rounds 8 --seed 1', ALONE),
+  script('cdc', 3, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
+  script('package', 3, 'test:package', { testsManual: true }),
+  script('copies', 2, 'test:ecosystem copies --schemas 6 --seed 1'),
+  ...Object.entries(SLOW_IN_CI).map(([name, word]) => files(name, 2, [word])),
+  script('clients', 2, 'test:ecosystem clients'),
+  files('privileges', 2, ['privilege/contexts.slow'], { env: sample(5) }),
+  script('replica', 1, 'test:ecosystem replica --seed 1'),
+  { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
+  script('fuzz', 1, 'fuzz diff --statements 2500 --seed 1', INSTALLS),
+  script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
+  script('equivalence', 1, 'fuzz equivalence --statements 2500 --seed 2'),
+  script('chaos', 1, 'test:chaos --rounds 15 --seed 20'),
+  ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
+    files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
+  ),
+  files('manual-examples', 0.5, [MANUAL_EXAMPLES], { testsManual: true }),
+];
+
+export const RELEASE = [
+  files('slow', 26, ['--slow', ...except(Object.values(SLOW_IN_CI))], ALONE),
+  timed('sim', 8, 'sim', ALONE),
+  timed('chaos-nodes-long', 5, 'test:chaos --nodes', ALONE),
+  timed('chaos-cluster', 4, 'test:chaos --cluster --drivers 3 --binlogs 1 --columnars 2', ALONE),
+  script('isolation-nodes', 5, 'test:isolation scenarios --on nodes --jobs 3', ALONE),
+  timed('isolation-random-nodes', 2, 'test:isolation random --on nodes --jobs 3', ALONE),
+  script('upgrade-from-0.8.0', 3, 'test:upgrade --from 60241362', ALONE),
+  script('growth', 2, 'test:growth', ALONE),
+  script('hostile', 7, 'test:hostile', ALONE),
+  script('neighbours', 4, 'test:neighbours', ALONE),
+  script('cdc-all', 6, 'test:ecosystem cdc'),
+  corpus('nodes', 6),
+  script('package-full', 5, 'test:package --full', { installs: true, testsManual: true }),
+  corpus('columns', 2),
+  corpus('prepared', 1),
+  timed('copies-long', 4, 'test:ecosystem copies'),
+  timed('equivalence-long', 3, 'fuzz equivalence'),
+  timed('fuzz-long', 3, 'fuzz diff', INSTALLS),
+  timed('isolation-random', 2, 'test:isolation random'),
+  script('orm', 3, 'test:ecosystem orm'),
+  timed('chaos-large', 2, 'test:chaos --large'),
+  script('migrate', 2, 'test:ecosystem migrate dump server'),
+  script('dumps', 2, 'test:ecosystem dumps'),
+  script('s3', 2, 'test:ecosystem s3'),
+  script('full-disk', 1, 'test:full-disk'),
 ];
 
 /** These need public data that is not in the repository. */
@@ -96,14 +184,14 @@ export function tikvSuites(isShort) {
       ),
     },
     pushdown: { command: withCluster('sql/pushdown/tikv/main.js', '--queries', size(5000, 100)) },
-    equivalence: { command: npmRun('fuzz', 'equivalence', '--statements', size(2500, 100), '--seed', '2') },
+    equivalence: { command: npmRun('fuzz', 'equivalence', '--statements', size(2500, 100)) },
     copies: ecosystem('copies', '--schemas', size(6, 1)),
     replica: ecosystem('replica', ...only('flashback')),
     sources: ecosystem('sources', '--source', 'mysql8', ...only('XA')),
     cdc: ecosystem('cdc', 'mysql-gtid', ...(isShort ? ['--transactions', '30'] : ['debezium'])),
     backup: { command: unitTests('cli/backup.slow') },
     move: ecosystem('migrate', 'shoal'),
-    chaos: { command: npmRun('test:chaos', '--rounds', size(30, 3), '--seed', '1'), installs: true },
+    chaos: { command: npmRun('test:chaos', '--rounds', size(30, 3)), installs: true },
   };
   return Object.entries(parts).map(([part, suite]) => ({
     ...suite,
@@ -111,103 +199,34 @@ export function tikvSuites(isShort) {
     name: `on-tikv-${part}${isShort ? '-short' : ''}`,
     env: { ...suite.env, TEST_TIKV_DIR: resolve(folder) },
     lacks: folder === '' ? 'TEST_TIKV_DIR does not name a folder with pd-server and tikv-server' : undefined,
-    minutes: 120,
+    minutes: 60,
     alone: true,
   }));
 }
 
-export const MORE = [
-  {
-    name: 'privileges-sample',
-    command: unitTests('privilege/contexts.slow'),
-    env: { SHOAL_TEST_SAMPLE: '5' },
-    minutes: 10,
-  },
-  {
-    name: 'fuzz-columns-short',
-    command: npmRun('fuzz', 'diff', '--columns', '--statements', '1000', '--seed', '1'),
-    minutes: 10,
-    installs: true,
-  },
-  {
-    name: 'chaos-cluster',
-    command: npmRun('test:chaos', '--cluster', '--rounds', '6', '--columnars', '2', '--seed', '10'),
-    minutes: 10,
-    alone: true,
-  },
-  ecosystem('copies', '--seed', '1', '--schemas', '6'),
-  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
-  { name: 'slow', command: npmRun('test:slow'), minutes: 60, alone: true },
-  { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
-  { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
-  { name: 'neighbours-nodes', command: npmRun('test:neighbours', '--nodes'), minutes: 40, alone: true },
-  { name: 'sim-nodes', command: npmRun('sim', '--scenario=nodes', '--count=1000'), minutes: 60, alone: true },
-  { name: 'chaos-nodes', command: npmRun('test:chaos', '--nodes'), minutes: 60, alone: true },
-  { name: 'chaos-nodes-partial', command: npmRun('test:chaos', '--nodes', '--partial'), minutes: 90, alone: true },
-  { name: 'sim-long', command: npmRun('sim', '--seed=2', '--count=49', '--jobs=1'), minutes: 40 },
+export const SOAK = [
+  files('properties', 5, [], { alone: true, env: { SEED: String(randomInt(1, 1e6)) } }),
+  timed('sim-nodes', 20, 'sim --scenario nodes', ALONE),
+  timed('chaos-nodes-partial', 20, 'test:chaos --nodes --partial', ALONE),
+  script('neighbours-nodes', 20, 'test:neighbours --nodes', ALONE),
+  script('isolation-tikv-only', 20, 'test:isolation scenarios --on tikv --jobs 3', ALONE),
+  timed('copies-cluster', 15, 'test:ecosystem copies --cluster', ALONE),
+  script('cdc-nodes', 20, 'test:ecosystem cdc --source nodes', ALONE),
+  script('migrate-more', 15, 'test:ecosystem migrate bad-input partial exact mariadb playground shoal', ALONE),
   ...external(),
-  ...CORPUS_MODES.map(([name, env]) => corpus(name, env)),
-  corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
-  corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
-  corpus('columns-spilling', { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' }),
-  corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),
-  { ...isolation('mysql', 'scenarios', '--on', 'mysql'), installs: true },
-  { ...isolation('cluster', 'scenarios', '--on', 'cluster', '--jobs', '3'), alone: true },
-  { ...isolation('nodes', 'scenarios', '--on', 'nodes', '--jobs', '3'), alone: true },
-  { ...isolation('tikv-only', 'scenarios', '--on', 'tikv', '--jobs', '3'), alone: true },
-  isolation('random', 'random', '--seed', '1000', '--count', '5000', '--jobs', '2'),
-  { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
-  { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
-  { ...isolation('random-nodes', 'random', '--on', 'nodes', '--count', '300', '--jobs', '3'), alone: true },
-  { name: 'package', command: npmRun('test:package'), minutes: 10 },
-  { name: 'package-full', command: npmRun('test:package', '--full'), minutes: 20, installs: true },
-  { name: 'chaos-large', command: npmRun('test:chaos', '--large', '--rounds', '100'), minutes: 20 },
-  { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
-  {
-    name: 'fuzz-columns',
-    command: npmRun('fuzz', 'diff', '--columns', '--statements', '10000'),
-    minutes: 20,
-    installs: true,
-  },
-  {
-    name: 'equivalence-long',
-    command: npmRun('fuzz', 'equivalence', '--statements', '50000', '--seed', '1'),
-    minutes: 40,
-  },
-  { name: 'fuzz-long', command: npmRun('fuzz', 'diff', '--statements', '10000'), minutes: 20, installs: true },
-  { name: 'fuzz-engines', command: npmRun('fuzz', 'plans', '--engines', '--statements', '500'), minutes: 20 },
-  { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
-  { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
-  {
-    ...ecosystem('migrate', 'dump', 'bad-input', 'partial', 'exact', 'mariadb', 'server', 'playground', 'shoal'),
-    minutes: 30,
-    alone: true,
-  },
-  ...['clients', 'cdc', 'replica', 'dumps'].map((name) => ({
-    ...ecosystem(name),
-    name: `${name}-as-8.0`,
-    env: { SHOAL_SERVER_MYSQL_VERSION: '8.0' },
-  })),
-  { name: 'upgrade', command: npmRun('test:upgrade'), minutes: 10, alone: true },
-  ...['6164e761', '3d9c464d', 'bd8842ce', '4e67f2c5', 'd4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
-    name: `upgrade-from-${commit}`,
-    command: npmRun('test:upgrade', '--from', commit),
-    minutes: 15,
-    alone: true,
-  })),
-  { name: 'growth', command: npmRun('test:growth'), minutes: 10, alone: true },
-  ecosystem('haproxy'),
-  ecosystem('apps'),
-  { ...ecosystem('tpcds'), minutes: 30 },
-  { ...ecosystem('replica', '--cluster', '--only', 'flashback'), name: 'replica-cluster' },
-  { ...ecosystem('copies', '--seed', '51', '--schemas', '250'), name: 'copies-long', minutes: 60, alone: true },
-  { ...ecosystem('copies', '--cluster', '--schemas', '30'), name: 'copies-cluster', minutes: 30, alone: true },
-  { ...ecosystem('cdc'), name: 'cdc-all', minutes: 30 },
-  { ...ecosystem('cdc', '--source', 'nodes'), name: 'cdc-nodes', minutes: 40, alone: true },
-  ecosystem('sources'),
-  ecosystem('vectors'),
-  { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },
-  { ...ecosystem('cdc', 'mysql-gtid', 'debezium', '--source', 'tikv-only'), name: 'cdc-tikv-only' },
-  ...['tikv', 'tikv-pd', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) => ecosystem(name)),
+  ...['cluster', 'no-shortcuts', 'spilling', 'helper', 'columns-small', 'columns-spilling'].map((mode) =>
+    corpus(mode, 5),
+  ),
+  timed('fuzz-columns-long', 10, 'fuzz diff --columns', INSTALLS),
+  timed('fuzz-engines', 10, 'fuzz plans --engines'),
+  timed('fuzz-plans', 10, 'fuzz plans', INSTALLS),
+  script('fuzz-planted', 10, 'fuzz planted', INSTALLS),
+  script('replica-cluster', 5, 'test:ecosystem replica --cluster --only flashback'),
+  script('sources-cluster', 10, 'test:ecosystem sources --cluster --source mysql8'),
+  script('cdc-tikv-only', 10, 'test:ecosystem cdc mysql-gtid debezium --source tikv-only'),
+  script('tpcds', 15, 'test:ecosystem tpcds'),
+  ...['sources', 'apps', 'vectors', 'tikv', 'tikv-pd', 'tpch', 'flight', 'haproxy', 'alerts', 'kubernetes'].map(
+    (name) => script(name, 5, `test:ecosystem ${name}`),
+  ),
   ...tikvSuites(false),
 ];

@@ -173,6 +173,14 @@ async function holdsWhatRuns(directory: string): Promise<void> {
   if (strange.length > 0) throw new Error(`not needed to run: ${strange.slice(0, 5).join(', ')}`);
 }
 
+/** Most files of the program are loaded only by the feature that needs them, so starting it proves too little. */
+async function hasEveryBuiltFile(directory: string, clone: string): Promise<void> {
+  const built = await readdir(join(clone, 'dist', 'program'), { recursive: true });
+  const installed = join(directory, 'node_modules', 'shoal', 'dist', 'program');
+  const missing = built.filter((name) => !name.endsWith('.map') && !existsSync(join(installed, name)));
+  if (missing.length > 0) throw new Error(`missing from the package: ${missing.join(', ')}`);
+}
+
 async function hasCredits(directory: string): Promise<void> {
   const generated = ['LICENCES.txt', 'LICENCES-browser.txt', 'sbom.cdx.json', 'sbom-browser.cdx.json'];
   for (const path of ['LICENSE', 'NOTICE', ...generated.map((name) => `dist/program/${name}`)])
@@ -258,6 +266,7 @@ async function fromFile(directory: string): Promise<void> {
   // Without the package, npx would look for its name in the registry.
   if (!isInstalled) return;
   await check('it has its licences, NOTICE and SBOMs', () => hasCredits(installed));
+  await check('it has every file of the built program', () => hasEveryBuiltFile(installed, clone));
   await check('it holds what runs', () => holdsWhatRuns(installed));
   await check('the links of its manual resolve', () => linksResolve(installed));
   await check('it is small', () => isSmall(installed, packed));

@@ -9,7 +9,8 @@ import { test } from 'node:test';
 
 const load = (name: string) => import(new URL(`../../../scripts/${name}`, import.meta.url).href);
 const { outcomeOf } = await load('suite-outcome.mjs');
-const { PassedSuites } = await load('passed-suites.mjs');
+const { SuiteRecords } = await load('suite-records.mjs');
+const { CI, RELEASE, SOAK, budgetOf } = await load('suites.mjs');
 
 test('a suite that passes no test fails, although it exits with 0', () => {
   for (const output of ['', 'cannot be built\n0 passed, 0 failed\n', '# pass 0\n# fail 0\n'])
@@ -24,7 +25,7 @@ test('test counts are parsed from the output of a suite, and a non-zero exit sta
   assert.deepEqual(outcomeOf('skipped: Sakila\n1 passed, 0 failed', { hasSucceeded: true }).skipped, ['Sakila']);
 });
 
-test('a passing suite result is cached until the sources change or the suite fails', (t) => {
+test('a pass is kept until the suite fails or a file changes that it tests', (t) => {
   const root = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
   t.after(() => rmSync(root, { recursive: true }));
   const git = (...args: string[]) =>
@@ -34,15 +35,38 @@ test('a passing suite result is cached until the sources change or the suite fai
   git('add', '.');
   git('commit', '--no-gpg-sign', '-m', 'first');
   const outcome = { passed: 3, failed: 0, skipped: [] };
+  const [suite, examples] = [{ name: 'chaos' }, { name: 'examples', testsManual: true }];
   for (const change of [
     () => writeFileSync(join(root, 'new.ts'), '1'),
     () => writeFileSync(join(root, 'new.ts'), '2'),
     () => writeFileSync(join(root, '.gitignore'), 'dist\nmore\n'),
-    () => new PassedSuites(root).record('unit', { ...outcome, failed: 1 }),
+    () => rmSync(join(root, 'new.ts')),
+    () => new SuiteRecords(root).record(suite, { ...outcome, failed: 1 }, 7),
   ]) {
-    new PassedSuites(root).record('unit', outcome);
-    assert.deepEqual(new PassedSuites(root).outcomeOf('unit'), outcome);
+    new SuiteRecords(root).record(suite, outcome, 7);
+    assert.deepEqual(new SuiteRecords(root).passOf(suite), outcome);
     change();
-    assert.equal(new PassedSuites(root).outcomeOf('unit'), undefined);
+    assert.equal(new SuiteRecords(root).passOf(suite), undefined);
+    assert.equal(new SuiteRecords(root).secondsOf(suite), 7);
   }
+  for (const each of [suite, examples]) new SuiteRecords(root).record(each, outcome, 7);
+  writeFileSync(join(root, 'README.md'), 'text');
+  git('add', '.');
+  git('commit', '--no-gpg-sign', '-m', 'second');
+  assert.deepEqual(new SuiteRecords(root).passOf(suite), outcome);
+  assert.equal(new SuiteRecords(root).passOf(examples), undefined);
+});
+
+test('the budgets of the release tier add up to 110 minutes, and no suite repeats another', () => {
+  assert.equal(budgetOf(RELEASE), 110);
+  const all = [...CI, ...RELEASE, ...SOAK];
+  assert.equal(new Set(all.map(({ name }) => name)).size, all.length);
+  assert.equal(new Set(all.map(({ command, env }) => JSON.stringify([command, env]))).size, all.length);
+});
+
+test('the random suites of CI have fixed seeds', () => {
+  const commands: string[] = CI.map(({ command }: { command: string[] }) => command.join(' '));
+  const random = commands.filter((command) => / (fuzz|sim|test:chaos|cdc|copies|replica|random) /.test(`${command} `));
+  assert.ok(random.length > 0);
+  for (const command of random) assert.match(command, /--seed \d/);
 });
