@@ -78,6 +78,8 @@ export const FEATURES = {
   'vector-formats': 25,
   /** New partitioned tables compare PAD SPACE strings with their bounds as SQL does, instead of in key order. */
   'padded-keys': 26,
+  /** Columns in gbk_chinese_ci and gb18030_chinese_ci have their keys in pinyin order. */
+  'pinyin-collations': 26,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

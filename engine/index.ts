@@ -9,6 +9,7 @@ export {
   findCollation,
   legacyCollationVariant,
 } from './charset/collations.ts';
+export { hasPinyinOrder } from './charset/pinyin-order.ts';
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
 export { formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
@@ -100,12 +101,15 @@ export {
   type ColumnAssigner,
   columnAssigner,
   implicitDefault,
+  timestampForNull,
   zeroValue,
 } from './expression/assignment/assign.ts';
 export { notePackedFloats } from './expression/assignment/assign-vector.ts';
+export { asColumnValue } from './expression/assignment/column-value.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { CONDITIONAL_FUNCTIONS, converter } from './expression/cast/cast.ts';
 export { isNarrowing, resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
+export { isBooleanCall } from './expression/cast/json-cast.ts';
 export { isPlaceholder } from './expression/cast/operand-cast.ts';
 export { valueFormatterOf } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
@@ -157,7 +161,7 @@ export { resolveJsonValue } from './expression/functions/json-value.ts';
 export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expression/functions/like.ts';
 export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
-export { limitValue } from './expression/functions/subquery-checks.ts';
+export { limitValue, reportSeveralRows } from './expression/functions/subquery-checks.ts';
 export { isNumeric, isTemporal, isTextual } from './expression/functions/type-groups.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { type GroupKey, groupKeyOf } from './expression/group-key.ts';

@@ -5,7 +5,8 @@
  * character sets, `_general_ci` of the Unicode character sets, utf8mb4_unicode_ci (UCA 4.0.0), and utf8mb4_0900_ai_ci,
  * _as_ci and _as_cs (UCA 9.0.0). Language-specific Unicode collations are tailored (`tailored-order.ts`), except for
  * Japanese and Chinese. Columns created before tailorings were supported keep the root order; see `Collation.stored`.
- * The `_ci` collations of East Asian multi-byte sets fold case and compare encoded bytes.
+ * gbk and gb18030 sort by pinyin. Their older columns, and the `_ci` collations of other East Asian multi-byte sets,
+ * fold case and compare encoded bytes.
  */
 
 import { defined } from '../../base/index.ts';
@@ -18,6 +19,7 @@ import { generalCiWeights } from './data/general-ci.ts';
 import { singleByteWeights } from './data/single-byte-weights.ts';
 import { uca0900Primary, uca0900Secondary, uca0900Tertiary } from './data/uca-0900.ts';
 import { unicodeCiWeights } from './data/unicode-ci.ts';
+import { hasPinyinOrder, pinyinOrder } from './pinyin-order.ts';
 import { findTailoring, tailoredOrder } from './tailored-order.ts';
 import { implicitWeights, type Weights, WeightTable } from './weight-table.ts';
 import { type WeightedOrder, type WeightedOrderOptions, weightedOrder } from './weighted-order.ts';
@@ -105,11 +107,16 @@ function comparisonLevelCount(name: string): number {
 }
 
 function hasTailoredOrder(name: string, charset: string): boolean {
-  return name === 'latin1_german2_ci' || (UNICODE_CHARSETS.has(charset) && findTailoring(name) !== undefined);
+  return (
+    name === 'latin1_german2_ci' ||
+    hasPinyinOrder(name) ||
+    (UNICODE_CHARSETS.has(charset) && findTailoring(name) !== undefined)
+  );
 }
 
 /** Returns the order of a language-specific collation. */
 function languageOrder(name: string, charset: Charset): WeightedOrder {
+  if (hasPinyinOrder(name)) return pinyinOrder(charset);
   const tailoring = UNICODE_CHARSETS.has(charset.name) ? findTailoring(name) : undefined;
   if (tailoring === undefined) {
     return singleByteOrder(

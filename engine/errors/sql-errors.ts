@@ -287,6 +287,17 @@ export const sqlErrors = {
   incorrectGlobalLocalVariable: (name: string, kind: string) =>
     generalError(1238, `Variable '${name}' is a ${kind} variable`),
   operandColumns: (count: number) => error(1241, '21000', `Operand should contain ${count} column(s)`),
+  inlineReferencesEnforced: (column: string) =>
+    error(
+      1235,
+      '42000',
+      `REFERENCES of column '${column}' creates a foreign key, whereas MySQL 8.0 ignores it. Use a FOREIGN KEY clause`,
+    ),
+  conflictingHint: (hint: string) => error(3126, 'HY000', `Hint ${hint} is ignored as conflicting/duplicated`),
+  unresolvedHintName: (name: string, hint: string) =>
+    error(3128, 'HY000', `Unresolved name '${name}' for ${hint} hint`),
+  notHintUpdatableVariable: (name: string) =>
+    error(3637, 'HY000', `Variable '${name}' cannot be set using SET_VAR hint.`),
   subqueryNo1Row: () => error(1242, '21000', 'Subquery returns more than 1 row'),
   unknownStatementHandler: (name: string, command: string) =>
     generalError(1243, `Unknown prepared statement handler (${name}) given to ${command}`),

@@ -28,6 +28,8 @@ export interface ColumnExpression {
   readonly source?: string | undefined;
   /** Whether the column is a TIMESTAMP in a primary or unique key. See `cast/timestamp-comparison.ts`. */
   readonly isUniqueTimestamp?: boolean | undefined;
+  /** Whether this is a DOUBLE column of a table, whose values have no more decimals than its type. */
+  readonly isStoredDouble?: boolean | undefined;
 }
 
 export interface ConstantExpression {
@@ -53,6 +55,8 @@ export interface ParameterExpression {
   readonly type: FieldType;
   /** 'marker' for a `?` placeholder, whose type comes from its value. Absent for a parameterized literal. */
   readonly origin?: 'marker' | 'subquery' | undefined;
+  /** The placeholder stands for a variable of a stored program, which has a declared type. */
+  readonly isVariable?: boolean | undefined;
   /** The value comes from a subquery that the statement must run first, each time that it assigns the value. */
   readonly isPerRow?: boolean | undefined;
   /** The value comes from a subquery whose error, if any, is raised when the value is read. */

@@ -1,7 +1,15 @@
 /** The registry of all built-in scalar functions and operators, by name. */
 
-import { castFunction, jsonTruthFunction, toDecimalFunction, toJsonFunction } from './cast/cast.ts';
+import { columnValueFunction } from './assignment/column-value.ts';
+import {
+  castFunction,
+  jsonJoinKeyFunction,
+  jsonTruthFunction,
+  toDecimalFunction,
+  toJsonFunction,
+} from './cast/cast.ts';
 import { explicitCastFunctions } from './cast/explicit-cast.ts';
+import { fixedDecimalsFunction } from './cast/fixed-decimals.ts';
 import { losslessCastFunction } from './cast/lossless-cast.ts';
 import { operandCastFunctions } from './cast/operand-cast.ts';
 import { timestampBoundFunctions } from './cast/timestamp-comparison.ts';
@@ -45,6 +53,9 @@ for (const definition of [
   castFunction,
   toDecimalFunction,
   losslessCastFunction,
+  fixedDecimalsFunction,
+  jsonJoinKeyFunction,
+  columnValueFunction,
   toJsonFunction,
   jsonTruthFunction,
   ...explicitCastFunctions,

@@ -13,9 +13,9 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
 import type { CompiledExpression, CompiledPredicate } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import { reportSeveralRows } from '../expression/functions/subquery-checks.ts';
 import { booleanType, withNullable } from '../expression/result-types.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -177,7 +177,8 @@ export class Apply implements Operator {
   async #consumeInnerRows(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
     const { kind, warnings, bindings } = this.#options;
     if (kind === 'any') return this.#evaluateAnySubquery(inner, outer, result);
-    const answer = kind === 'scalar' ? await readScalarSubquery(inner) : (await inner.next()) === null ? 0 : 1;
+    const answer =
+      kind === 'scalar' ? await readScalarSubquery(inner, this.#context) : (await inner.next()) === null ? 0 : 1;
     this.#cachedResult = undefined;
     if (warnings !== undefined && warnings() === this.#warningCountBeforeSubquery) {
       this.#cachedResult = answer;
@@ -240,9 +241,9 @@ export class Apply implements Operator {
   }
 }
 
-async function readScalarSubquery(inner: Operator): Promise<Datum> {
+async function readScalarSubquery(inner: Operator, context: EvaluationContext): Promise<Datum> {
   const first = await inner.next();
-  if (first !== null && (first.length > 1 || (await inner.next()) !== null)) throw sqlErrors.subqueryNo1Row();
+  if (first !== null && (first.length > 1 || (await inner.next()) !== null)) return reportSeveralRows(context);
   return first === null ? null : first.columns[0]!.values[0]!;
 }
 

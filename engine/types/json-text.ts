@@ -49,7 +49,10 @@ export function temporalText(node: JsonTemporal): string {
 }
 
 export function opaqueText(node: JsonOpaque): string {
-  return `base64:type${node.fieldType}:${Buffer.from(node.bytes).toString('base64')}`;
+  const lines = Buffer.from(node.bytes)
+    .toString('base64')
+    .replace(/.{76}(?=.)/g, '$&\n');
+  return `base64:type${node.fieldType}:${lines}`;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /** Encodes weight tables as runs of code points, in the format that make-tables.mjs describes. */
 
-function varint(value) {
+export function varint(value) {
   const bytes = [];
   let rest = value;
   while (rest >= 128) {
@@ -10,7 +10,7 @@ function varint(value) {
   bytes.push(rest);
   return bytes;
 }
-const zigzag = (value) => (value < 0 ? -2 * value - 1 : 2 * value);
+export const zigzag = (value) => (value < 0 ? -2 * value - 1 : 2 * value);
 
 export function units(hex) {
   return (hex.match(/.{4}/g) ?? []).map((unit) => Number.parseInt(unit, 16));

@@ -6,6 +6,7 @@
 import { sqlErrors } from '../../engine/index.ts';
 import { type DropTable, nodesOfKind, quoteQualified, statementSource, type TableName } from '../../parser/index.ts';
 import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-clauses.ts';
+import { withSessionMeaning } from '../execution/ddl/compatibility/session-meaning.ts';
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, qualify, writableDatabase } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
@@ -39,7 +40,12 @@ export interface DdlDispatchOptions {
   readonly definition: Omit<DdlContext, 'catalog' | 'features'>;
 }
 
-export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
+export async function dispatchDdl(written: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
+  const [statement, source] = withSessionMeaning(clusterContext(run), written);
+  return await routeDdl(statement, { ...run, definition: { ...run.definition, source } });
+}
+
+async function routeDdl(statement: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
   const { temporary } = run;
   reportIgnoredClauses(run.definition.statement, statement);
   const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);

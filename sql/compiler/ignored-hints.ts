@@ -3,7 +3,6 @@
 import type { Hint, Statement } from '../../parser/index.ts';
 import { leadingSelect } from '../planning/binder/prepare-query.ts';
 import { mayChooseGroup } from '../session/resource-groups/resource-group.ts';
-import { isSafelyIgnoredVariable } from '../session/variables/ignored-variables.ts';
 import { type IgnoredFeature, reportIgnored } from '../statement/compatibility.ts';
 import type { PlanCheck } from '../statement/statement-context.ts';
 
@@ -14,12 +13,9 @@ const RESOURCE_GROUP_HINT_DENIED: IgnoredFeature = {
 
 /** Returns the check that reports such hints of a statement, if it has any. */
 export function ignoredHintsCheck(statement: Statement): PlanCheck | undefined {
-  const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
-  const namesGroup = hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP');
-  if (ignored.length === 0 && !namesGroup) return undefined;
+  if (!hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP')) return undefined;
   return (context) => {
-    for (const each of ignored) reportIgnored(context, each);
-    if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, RESOURCE_GROUP_HINT_DENIED);
+    if (!mayChooseGroup(context.access)) reportIgnored(context, RESOURCE_GROUP_HINT_DENIED);
   };
 }
 
@@ -27,11 +23,4 @@ export function ignoredHintsCheck(statement: Statement): PlanCheck | undefined {
 function hintsOf(statement: Statement): readonly Hint[] {
   if (statement.kind === 'query') return leadingSelect(statement.body)?.hints ?? [];
   return 'hints' in statement ? statement.hints : [];
-}
-
-function ignoredHint({ name, argument }: Hint): IgnoredFeature | undefined {
-  if (name !== 'SET_VAR') return undefined;
-  const variable = /^\w*/.exec(argument)?.[0].toLowerCase() ?? '';
-  if (isSafelyIgnoredVariable(variable)) return undefined;
-  return { what: `SET_VAR(${variable}) hint`, instead: "the session's value applies" };
 }

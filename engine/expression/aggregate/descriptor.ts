@@ -185,14 +185,13 @@ function resolveSignature(name: string, args: readonly Expression[], resolve: Re
   }
 }
 
-/** For MIN and MAX, ENUM and SET compare as strings, BIT is a number, and YEAR is not zero-filled. */
+/** For MIN and MAX, ENUM and SET compare as strings, and YEAR is not zero-filled. */
 function minMaxSignature(arg: Expression): AggregateSignature {
   const { type } = arg;
   if (type.class === 'enum' || type.class === 'set') {
     const text = castToText(arg, type.collation);
     return { args: [text], type: withNullable(text.type, true) };
   }
-  if (type.name === 'bit') return { args: [arg], type: bigintType(true) };
   return { args: [arg], type: withNullable(type.name === 'year' ? { ...type, zerofill: false } : type, true) };
 }
 

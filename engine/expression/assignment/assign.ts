@@ -13,6 +13,7 @@ import { Decimal } from '../../types/decimal.ts';
 import { type FieldType, withoutComputedScale } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
+import { statementDateTime } from '../cast/temporal-cast.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { assignGeometry } from './assign-geometry.ts';
 import { assignJson } from './assign-json.ts';
@@ -92,10 +93,20 @@ function assignNull(site: AssignmentSite, refusesNull: boolean): Datum {
   const { type, name } = site.column;
   if (type.nullable) return null;
   if (type.geometry !== undefined) throw spatialErrors.badNull(name);
+  const now = timestampForNull(type, site.context);
+  if (now !== undefined) return now;
   const error = sqlErrors.badNull(name);
   if (refusesNull && !site.context.ignoreErrors) throw error;
   if (isFirstNullForColumn(site)) throwOrWarn(site, error);
   return zeroValue(type);
+}
+
+/** Without explicit_defaults_for_timestamp, NULL stands for the current time in a TIMESTAMP that is NOT NULL. */
+export function timestampForNull(type: FieldType, context: EvaluationContext): DateTime | undefined {
+  const { statementKind, session } = context;
+  if (type.name !== 'timestamp' || (statementKind !== 'insert' && statementKind !== 'update')) return undefined;
+  if (session.systemVariable('session', 'explicit_defaults_for_timestamp').value !== 0) return undefined;
+  return statementDateTime(context).truncateTo(type.scale);
 }
 
 const columnsWarnedForNull = new WeakMap<EvaluationContext, Set<string>>();

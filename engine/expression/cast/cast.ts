@@ -10,7 +10,7 @@ import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
 import { canonicalInt, type Datum, type NonNullDatum } from '../../types/datum.ts';
-import { Decimal } from '../../types/decimal.ts';
+import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
@@ -19,10 +19,10 @@ import { vectorizeUnary } from '../compiled-node.ts';
 import { type FunctionDefinition, identityFunction, immutableUnary } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { type CallExpression, type Expression, isHexLiteral } from '../expression.ts';
+import { type CallExpression, callOf, type Expression, isHexLiteral } from '../expression.ts';
 import { compareJson } from '../json/compare-json.ts';
 import { printExpression } from '../print.ts';
-import { jsonConverter, jsonNodeOf, jsonToDecimal, jsonToReal } from './json-cast.ts';
+import { jsonConverter, jsonNodeOf, jsonToDecimal, jsonToInt, jsonToReal } from './json-cast.ts';
 import {
   asSigned,
   asUnsigned,
@@ -150,10 +150,7 @@ function toInt(source: Expression, unsigned: boolean): Converter {
     case 'set':
       return identity;
     case 'json':
-      return (context, value) => {
-        const decimal = jsonToDecimal(context, value as Json, 'INTEGER');
-        return intOfDecimal(context, decimal, unsigned);
-      };
+      return (context, value) => jsonToInt(context, value as Json, unsigned);
     default: {
       if (isHexLiteral(source)) {
         return (_context, value) => {
@@ -334,4 +331,17 @@ export const jsonTruthFunction = immutableUnary('json truth', {
   quiet: true,
   resolve: (arg) => arg,
   bind: () => (_context, value: Json) => (compareJson(value.root, 0n) === 0 ? 0 : 1),
+});
+
+/** Turns a boolean, or a string that holds a number, into a JSON number. Other values stay as they are. */
+export const jsonJoinKeyFunction = immutableUnary('json join key', {
+  quiet: true,
+  resolve: (arg) => callOf('json join key', [arg], arg.type),
+  bind: () => (_context, json: Json) => {
+    const { root } = json;
+    if (typeof root === 'boolean') return new Json(BigInt(root));
+    if (typeof root !== 'string') return json;
+    const { value, length } = parseDecimalPrefix(root);
+    return value === undefined || length < root.length ? json : new Json(value);
+  },
 });

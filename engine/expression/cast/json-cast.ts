@@ -16,6 +16,7 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { parseJsonText } from '../json/parse-json.ts';
+import { intOfDecimal, intOfReal } from './number-text.ts';
 import { valueFormatterOf } from './text-of.ts';
 
 type Converter = (context: EvaluationContext, value: NonNullDatum) => Datum;
@@ -102,7 +103,7 @@ const BOOLEAN_CALLS = new Set([
 ]);
 
 /** TRUE, FALSE and predicates become JSON booleans. */
-function isBooleanCall(source: Expression): boolean {
+export function isBooleanCall(source: Expression): boolean {
   if (source.kind === 'call') return BOOLEAN_CALLS.has(source.name);
   return source.kind === 'constant' ? source.isBooleanLiteral === true : source.isPredicate === true;
 }
@@ -139,6 +140,17 @@ export function jsonToDecimal(context: EvaluationContext, { root }: Json, to: st
   const number = decimalOfJsonNumber(root);
   if (number === undefined) reportInvalidJsonCast(context, to);
   return number ?? Decimal.zero;
+}
+
+/** A double is rounded half to even, a decimal half away from zero, and a string is read up to its first non-digit. */
+export function jsonToInt(context: EvaluationContext, json: Json, unsigned: boolean): number | bigint {
+  const { root } = json;
+  if (typeof root === 'number' && Math.abs(root) < 2 ** 63) return intOfReal(root, unsigned);
+  if (typeof root === 'bigint') return canonicalInt(unsigned ? BigInt.asUintN(64, root) : BigInt.asIntN(64, root));
+  if (typeof root !== 'string') return intOfDecimal(context, jsonToDecimal(context, json, 'INTEGER'), unsigned);
+  const digits = /^\s*[+-]?\d+/.exec(root)?.[0];
+  if (digits !== root) reportInvalidJsonCast(context, 'INTEGER');
+  return intOfDecimal(context, parseDecimalPrefix(digits ?? '').value ?? Decimal.zero, unsigned);
 }
 
 export function jsonToReal(context: EvaluationContext, value: Json): number {

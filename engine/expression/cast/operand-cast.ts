@@ -110,11 +110,6 @@ export function dateTextOfJson(expression: Expression, type: FieldType): Express
   return callOf('date text of json', [expression], withNullable(type, true));
 }
 
-/** Rounds a double to the number of decimals that both sides of a comparison declare. */
-export function roundToFixedScale(expression: Expression, digits: number): Expression {
-  return conversionNode('in fixed digits', expression, doubleType(digits));
-}
-
 /**
  * Returns `date` as a string, or `text` if the date is NULL. In a numeric context the date is used as a number (see
  * `castTo`).
@@ -236,10 +231,6 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       });
     },
   },
-  castDefinition('in fixed digits', (call): Converter => {
-    const power = 10 ** call.type.scale;
-    return (_context, value) => Math.round((value as number) * power) / power;
-  }),
   defineStringCast('number of date', (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
   castDefinition('date text of json', (call): Converter => {
     const toDateTime = converter(call.args[0]!, datetimeType(6));

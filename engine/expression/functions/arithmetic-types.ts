@@ -90,7 +90,7 @@ function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldTy
   const a = declaredDecimals(left);
   const b = declaredDecimals(right);
   if (a === NOT_FIXED_DECIMALS || b === NOT_FIXED_DECIMALS) return NOT_FIXED_DECIMALS;
-  const digits = operator === '*' ? a + b : operator === '/' ? a + increment : Math.max(a, b);
+  const digits = Math.max(a, b) + (operator === '/' ? increment : 0);
   return Math.min(digits, NOT_FIXED_DECIMALS);
 }
 

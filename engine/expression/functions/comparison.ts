@@ -16,6 +16,7 @@ import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { fixedDecimalOperands } from '../cast/fixed-decimals.ts';
 import { castNode, castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { castComparedText } from '../cast/lossless-cast.ts';
 import {
@@ -29,7 +30,6 @@ import {
   exceedsDoublePrecision,
   isPlaceholder,
   isRuntimeConstant,
-  roundToFixedScale,
   yearAsDate,
 } from '../cast/operand-cast.ts';
 import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
@@ -40,15 +40,7 @@ import { type CompiledNode, nodeFromRowFunction, vectorizeBinary } from '../comp
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { type CallExpression, type ConstantExpression, callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
-import {
-  bigintType,
-  binaryCollation,
-  booleanType,
-  datetimeType,
-  NOT_FIXED_DECIMALS,
-  timeType,
-  withNullable,
-} from '../result-types.ts';
+import { bigintType, binaryCollation, booleanType, datetimeType, timeType, withNullable } from '../result-types.ts';
 import { commonNumericClass, isTemporalAddOrSub, numericClassOf } from './arithmetic-types.ts';
 import { compileIn } from './in-list.ts';
 import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
@@ -234,19 +226,6 @@ function castListOperands(args: readonly Expression[], operation: string, option
   return castOperandsTo(commonComparisonType(args, operation), args, operation, options, false);
 }
 
-/**
- * Returns the scale at which FLOAT(M,D) is compared with other fixed-scale numbers, so that 1.01 equals 1.01 although
- * the doubles differ.
- */
-function commonFloatDecimals(args: readonly Expression[]): number | undefined {
-  if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED_DECIMALS)) return undefined;
-  const digits = args.map((arg) =>
-    isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED_DECIMALS,
-  );
-  const most = Math.max(...digits);
-  return most < NOT_FIXED_DECIMALS ? most : undefined;
-}
-
 function castOperandsTo(
   meeting: ComparisonType,
   args: readonly Expression[],
@@ -261,8 +240,8 @@ function castOperandsTo(
   }
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
   const encounter: ComparisonContext = { meeting, strict, date };
-  const digits = meeting === 'real' && operation !== ' IN ' ? commonFloatDecimals(args) : undefined;
-  if (digits !== undefined) return args.map((arg) => roundToFixedScale(castTo(arg, 'real', binaryCollation), digits));
+  const fixed = meeting === 'real' ? fixedDecimalOperands(args, operation, strict) : undefined;
+  if (fixed !== undefined) return fixed;
   const met = args.map((arg) => castOperand(arg, encounter));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
   return dependsOnZone ? unifyTimestampOperands(met, EQUALITY_OPERATORS.has(operation)) : met;
@@ -272,6 +251,7 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
   const [first, ...rest] = args as [Expression, ...Expression[]];
   if (operation === 'between' && isYearColumn(first) && rest.every(isConvertibleToYear)) return 'year';
   const classes = args.map((arg) => arg.type.class);
+  if (operation === 'between' && classes.includes('json') && classes.some(isNumeric)) return 'real';
   const isList = operation === ' IN ' && rest.length > 1;
   if (isList && classes.includes('json')) return 'json';
   if (classes.includes('datetime') && classes.every((one) => one === 'null' || isTemporal(one) || isTextual(one))) {

@@ -3,7 +3,7 @@
  * at 1.
  */
 
-import type { Collation } from '../../charset/collation.ts';
+import type { Charset, Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum, Int } from '../../types/datum.ts';
 import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
@@ -19,6 +19,7 @@ import { callOf, type Expression, isAnyNullable } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { nullableIfArgumentsNullable, scalar, variadic, variadicWithNulls } from '../scalar.ts';
+import { toLower, toUpper } from '../text/case-mapping.ts';
 import {
   codePointLength,
   codeUnitOffset,
@@ -120,30 +121,15 @@ function characterLength(name: string): FunctionDefinition {
 }
 
 /** Case mapping leaves binary strings alone. */
-function defineCaseConversion(name: string, map: (text: string) => string): FunctionDefinition {
+function defineCaseConversion(name: string, map: (text: string, charset: Charset) => string): FunctionDefinition {
   return scalar({
     name,
     traits: IMMUTABLE,
     args: ['text'],
     result: sameLengthResultType,
-    bind: (call) => (_context, text) => (call.type.class === 'bytes' ? text : map(text)),
+    bind: (call) => (_context, text) => (call.type.class === 'bytes' ? text : map(text, call.type.charset)),
   });
 }
-
-/** Maps each character to exactly one character, as MySQL's tables do, so ß stays ß. */
-function mapCase(text: string, map: (character: string) => string): string {
-  const whole = map(text);
-  if (whole.length === text.length) return whole;
-  let result = '';
-  for (const character of text) {
-    const mapped = map(character);
-    result += mapped.length === character.length ? mapped : character;
-  }
-  return result;
-}
-
-const toUpper = (text: string) => mapCase(text, (part) => part.toUpperCase());
-const toLower = (text: string) => mapCase(text, (part) => part.toLowerCase());
 
 function right(text: string, count: number): string {
   if (count <= 0) return '';

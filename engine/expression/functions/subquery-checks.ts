@@ -3,6 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType } from '../result-types.ts';
 import { variadicWithNulls } from '../scalar.ts';
@@ -18,7 +19,17 @@ export function limitValue(value: Datum): number {
   return rows;
 }
 
-function defineRuntimeCheck(name: string, evaluate: (value: Datum) => number): FunctionDefinition {
+/** Throws error 1242 for a scalar subquery with several rows. Under IGNORE it warns, and the subquery's value is NULL. */
+export function reportSeveralRows(context: EvaluationContext): null {
+  if (!context.ignoreErrors) throw sqlErrors.subqueryNo1Row();
+  context.warnError(sqlErrors.subqueryNo1Row());
+  return null;
+}
+
+function defineRuntimeCheck(
+  name: string,
+  evaluate: (value: Datum, context: EvaluationContext) => number,
+): FunctionDefinition {
   return variadicWithNulls({
     name,
     traits: IMMUTABLE,
@@ -26,14 +37,13 @@ function defineRuntimeCheck(name: string, evaluate: (value: Datum) => number): F
     maxArgs: 1,
     kind: 'any',
     result: bigintType(),
-    evaluate: (_context, [value]) => evaluate(value ?? null),
+    evaluate: (context, [value]) => evaluate(value ?? null, context),
   });
 }
 
 export const subqueryCheckFunctions: readonly FunctionDefinition[] = [
   defineRuntimeCheck('limit value', (value) => Math.min(limitValue(value), MAX_LIMIT_VALUE)),
-  defineRuntimeCheck('has one row', (count) => {
-    if (Number(count) > 1) throw sqlErrors.subqueryNo1Row();
-    return Number(count);
-  }),
+  defineRuntimeCheck('has one row', (count, context) =>
+    Number(count) > 1 ? (reportSeveralRows(context) ?? 0) : Number(count),
+  ),
 ];

@@ -48,8 +48,10 @@ export function resolveWindowFunction(
 ): WindowDescriptor {
   if (isAggregateName(name)) {
     const resolved = resolveAggregate(name, args, aggregateOptions, options);
-    // MySQL keeps the results of window functions in a temporary table, which rounds an average.
-    const aggregate = { ...resolved, type: withoutComputedScale(resolved.type) };
+    // MySQL keeps the results of window functions in a temporary table, which rounds an average and makes BIT a
+    // number.
+    const type = resolved.type.name === 'bit' ? bigintType(true) : withoutComputedScale(resolved.type);
+    const aggregate = { ...resolved, type };
     return { name: aggregate.name, args: aggregate.args, type: aggregate.type, aggregate };
   }
   const counts = ARGUMENT_COUNTS[name];

@@ -24,7 +24,13 @@ import { columnType, isStoredAsBytes } from '../../planning/binder/column-type.t
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isLegacyVectorType } from './compatibility/logged-vectors.ts';
-import { charsetCollation, type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
+import {
+  charsetCollation,
+  columnCollation,
+  type DdlContext,
+  evaluateConstant,
+  reportAsWarning,
+} from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -73,12 +79,8 @@ export function buildColumn(
     : definition.type;
   if (declared.name === 'vector' && !context.features.has('vectors'))
     throw sqlErrors.notSupportedYet('VECTOR columns before the upgrade of the cluster is complete');
-  const given = columnType(
-    name,
-    withCollation(context, declared),
-    { collation, byLanguage: context.features.has('language-collations') },
-    tolerate,
-  );
+  const named = columnType(name, withCollation(context, declared), { collation }, tolerate);
+  const given = { ...named, collation: columnCollation(context, named.collation) };
   const plain = withNullability(definition, given, primaryKey !== undefined || autoIncrement);
   const type = withVectorFormat(
     withSrid(definition, plain),

@@ -8,6 +8,7 @@ import {
   defaultCollation,
   type Expression,
   findCollation,
+  hasPinyinOrder,
   legacyCollationVariant,
   type SqlError,
   sqlErrors,
@@ -53,7 +54,8 @@ export interface DdlContext {
 
 /** Returns the variant of a collation that a new column uses. */
 export function columnCollation({ features }: DdlContext, collation: Collation): Collation {
-  return features.has('language-collations') ? collation : legacyCollationVariant(collation);
+  const feature = hasPinyinOrder(collation.name) ? 'pinyin-collations' : 'language-collations';
+  return features.has(feature) ? collation : legacyCollationVariant(collation);
 }
 
 /** Returns the default collation of a database or a table. */

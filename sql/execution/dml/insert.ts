@@ -1,7 +1,7 @@
 /** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
 import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../../base/index.ts';
-import { countWarnings, type Operator, SqlError, type SqlWarning, withIgnore } from '../../../engine/index.ts';
+import { type Operator, SqlError, type SqlWarning, withIgnore } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { BoundInsert, InsertItem } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -64,22 +64,21 @@ export class InsertPlan {
   }
 
   #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#boundInsert.ignore ? withIgnore(context.evaluation) : context.evaluation;
-    const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: zeroWarningCount };
+    const evaluation = this.#boundInsert.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
     if (!this.#rowSubqueries.isEmpty)
       run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
     if (this.#boundInsert.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#boundInsert.rowCount);
     for (const warning of this.#boundInsert.context.warnings) evaluation.warn(warning);
     if (this.#createSourceOperator === undefined)
-      return this.#insert(run, count, () => this.#inserter.insert(run, this.#valuesRows(run)));
-    const source = this.#createSourceOperator(this.#boundInsert.ignore ? withEvaluation(context, base) : context);
+      return this.#insert(run, () => this.#inserter.insert(run, this.#valuesRows(run)));
+    const source = this.#createSourceOperator(this.#boundInsert.ignore ? withEvaluation(context, evaluation) : context);
     // A stored function must see the earlier rows, and what their triggers did.
     if (this.#insertsWhileReading && (this.#callsStoredPrograms || this.#inserter.changesOnlyTarget(run.session))) {
-      return this.#insert(run, count, () => this.#insertFrom(source, run));
+      return this.#insert(run, () => this.#insertFrom(source, run));
     }
     return withBufferedRows(source, evaluation, (held) =>
-      this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
+      this.#insert(run, () => this.#insertFrom(held.reader(), run)),
     );
   }
 
@@ -121,11 +120,7 @@ export class InsertPlan {
     return { count: rows.length, items: () => this.#selectedValueAssignments, input: (at) => rows[at] };
   }
 
-  #insert(
-    run: InsertRun,
-    warnings: () => number,
-    insertAll: () => ValueOrPromise<void>,
-  ): ValueOrPromise<StatementOutcome> {
+  #insert(run: InsertRun, insertAll: () => ValueOrPromise<void>): ValueOrPromise<StatementOutcome> {
     const fail = (cause: unknown): ValueOrPromise<never> => {
       // An earlier row may have an unchecked duplicate key, whose error takes precedence. A write conflict forces a
       // retry with checks.
@@ -142,7 +137,7 @@ export class InsertPlan {
       return fail(error);
     }
     const finish = (): ValueOrPromise<StatementOutcome> =>
-      chain(run.ids.finish(), (lastInsertId) => this.#buildOutcome(run, lastInsertId, warnings));
+      chain(run.ids.finish(), (lastInsertId) => this.#buildOutcome(run, lastInsertId));
     return isPromise(inserted) ? inserted.then(finish, fail) : finish();
   }
 
@@ -152,7 +147,7 @@ export class InsertPlan {
     if (run.claimsAtCommit) run.ids.undoForRetry();
   }
 
-  #buildOutcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+  #buildOutcome(run: InsertRun, lastInsertId: number | bigint): StatementOutcome {
     const { copied, deleted } = run;
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#boundInsert;
@@ -166,11 +161,9 @@ export class InsertPlan {
     return okOutcome({
       affectedRows: copied + deleted + updated,
       lastInsertId,
-      info: this.#isBulk ? `Records: ${records}  Duplicates: ${duplicates}  Warnings: ${warnings()}` : '',
+      info: this.#isBulk
+        ? `Records: ${records}  Duplicates: ${duplicates}  Warnings: ${run.session.statement.warningCount}`
+        : '',
     });
   }
-}
-
-function zeroWarningCount(): number {
-  return 0;
 }

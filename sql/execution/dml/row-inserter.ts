@@ -489,7 +489,7 @@ export class RowInserter {
       for (const { offset, value } of this.#omittedWithoutDefault) {
         if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
       }
-      checkNulls(this.#boundInsert.table, values);
+      checkNulls(this.#boundInsert.table, values, session.evaluation);
       if (at >= 0) {
         if (values[at] === (before ?? 0)) values[at] = before;
         else draft.givenId = values[at];

@@ -5,7 +5,7 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, countWarnings, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
+import { type Batch, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { positionsOf } from '../../planning/optimizer/resolve.ts';
@@ -97,8 +97,7 @@ export class UpdatePlan {
   }
 
   #readAndUpdate(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#boundUpdate.ignore ? withIgnore(context.evaluation) : context.evaluation;
-    const { evaluation, count } = countWarnings(base);
+    const evaluation = this.#boundUpdate.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const session = new WriteSession(statement, evaluation, locksOf(context));
     for (const { rows, assigned } of this.#targets)
       if (assigned.size > 0) session.recordAssignedColumns(rows.changer.table, assigned);
@@ -115,7 +114,6 @@ export class UpdatePlan {
       changed: 0,
       before: 0,
       seen: new Map(),
-      warnings: count,
     };
     const source = this.#createSourceOperator(execution);
     const isStreamed = this.#updatesWhileReading && this.#targets[0]?.rows.changer.hasNoSideEffects(session) === true;
@@ -128,13 +126,13 @@ export class UpdatePlan {
     return chain(done, () => this.#buildOutcome(run));
   }
 
-  #buildOutcome({ session, matched, changed, idChanges, warnings }: UpdateExecution): StatementOutcome {
+  #buildOutcome({ session, matched, changed, idChanges }: UpdateExecution): StatementOutcome {
     const { session: functions } = session.evaluation;
     return okOutcome({
       affectedRows: this.#boundUpdate.context.environment.countFoundRows ? matched : changed,
       // The value of LAST_INSERT_ID(n) is also sent to the client.
       lastInsertId: functions.lastInsertIdChanges === idChanges ? 0 : functions.lastInsertId(),
-      info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${warnings()}`,
+      info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${session.statement.warningCount}`,
     });
   }
 
@@ -345,7 +343,6 @@ interface UpdateExecution {
   before: number;
   /** The current table's processed rows by old handle, with their new values if later tables need them. */
   readonly seen: Map<string, readonly Datum[]>;
-  readonly warnings: () => number;
   matched: number;
   changed: number;
 }

@@ -228,7 +228,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     }
     case 'max-one-row': {
       const child = compilePlan(plan.child);
-      return (context) => new MaxOneRow(child(context));
+      return (context) => new MaxOneRow(child(context), context.evaluation);
     }
     case 'set-operation':
       return compileSetOperation(plan);

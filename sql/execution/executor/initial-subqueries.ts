@@ -3,7 +3,7 @@
  */
 
 import { chain, defined, type ValueOrPromise } from '../../../base/index.ts';
-import { type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { type Datum, reportSeveralRows, SqlError } from '../../../engine/index.ts';
 import type { PhysicalInitialSubquery } from '../../planning/binder/prepare-query.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
@@ -76,7 +76,7 @@ export async function evaluateSubquery(
     const first = await operator.next();
     if (mode === 'exists') return first === null ? 0 : 1;
     if (first === null) return null;
-    if (first.length > 1 || (await operator.next()) !== null) throw sqlErrors.subqueryNo1Row();
+    if (first.length > 1 || (await operator.next()) !== null) return reportSeveralRows(context.evaluation);
     return first.columns[0]?.values[0] ?? null;
   } finally {
     await operator.close();

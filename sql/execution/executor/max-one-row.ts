@@ -1,21 +1,35 @@
-/** The operator for scalar subqueries. It passes on one row, and throws error 1242 if there is a second. */
+/** The operator for row subqueries. It passes on one row, and reports error 1242 if there is a second. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, ForwardingOperator, sqlErrors } from '../../../engine/index.ts';
+import {
+  type Batch,
+  type EvaluationContext,
+  ForwardingOperator,
+  type Operator,
+  reportSeveralRows,
+} from '../../../engine/index.ts';
 
 export class MaxOneRow extends ForwardingOperator {
-  #rows = 0;
+  readonly #context: EvaluationContext;
+  #isDone = false;
+
+  constructor(input: Operator, context: EvaluationContext) {
+    super(input);
+    this.#context = context;
+  }
 
   override open(): ValueOrPromise<void> {
-    this.#rows = 0;
+    this.#isDone = false;
     return this.input.open();
   }
 
   override next(): ValueOrPromise<Batch | null> {
-    return chain(this.input.next(), (batch) => {
-      this.#rows += batch?.length ?? 0;
-      if (this.#rows > 1) throw sqlErrors.subqueryNo1Row();
-      return batch;
+    if (this.#isDone) return null;
+    this.#isDone = true;
+    return chain(this.input.next(), (first) => {
+      if (first === null) return null;
+      if (first.length > 1) return reportSeveralRows(this.#context);
+      return chain(this.input.next(), (second) => (second === null ? first : reportSeveralRows(this.#context)));
     });
   }
 }

@@ -200,6 +200,13 @@ export class BindContext {
     };
   }
 
+  /** Returns a separate context for an expression of a table that the statement evaluates. */
+  forTableDefinition(): BindContext {
+    const context = new BindContext({ ...this.#environment, parameterTypes: [] }, this.#binderCallbacks);
+    context.isOfTable = true;
+    return context;
+  }
+
   get ruleSettings(): RuleSettings {
     const disabled = this.#environment.variable('session', 'shoal_disabled_optimizer_rules').value;
     const verifies = this.#environment.variable('session', 'shoal_verify_plans').value === 1;

@@ -354,6 +354,7 @@ export class ExpressionBinder implements EnclosingClause {
       source: memoized(qualifiedNameCache, found, qualifiedNameOf),
     };
     if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
+    if (found.origin !== undefined && found.type.name === 'double') return { ...column, isStoredDouble: true };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 

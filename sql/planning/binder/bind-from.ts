@@ -14,7 +14,7 @@ import { arrayExpressionText } from '../../schema/table/array-index.ts';
 import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
 import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
-import { columnOf, conjuncts, uidsOf } from '../plan/expressions.ts';
+import { columnOf, uidsOf } from '../plan/expressions.ts';
 import {
   type CteDefinition,
   type DataSource,
@@ -44,6 +44,8 @@ import { fullOuterJoin, lateralOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { computedColumn, FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
+import { withZonedVirtualColumns } from './virtual-columns.ts';
+import { joinConditions } from './where-conditions.ts';
 
 const ROW_ID_NAME = '_tidb_rowid';
 
@@ -191,7 +193,7 @@ function bindStoredTable(
   const { columns, offsets, scope } = tableColumns(context, table, relation, true);
   const figures = context.environment.figures(table);
   const partitions = namedPartitions(table, reference.partitions);
-  const plan: LogicalPlan = {
+  const plan: DataSource = {
     kind: 'data-source',
     columns,
     offsets,
@@ -206,7 +208,7 @@ function bindStoredTable(
     ...(partitions === undefined ? {} : { partitions }),
     ...(context.environment.isColumnar?.(table) === true ? { isColumnar: true } : {}),
   };
-  return { plan, scope };
+  return withZonedVirtualColumns(context, plan, scope);
 }
 
 type TableColumns = Pick<DataSource, 'columns' | 'offsets'> & Pick<BoundFrom, 'scope'>;
@@ -378,7 +380,7 @@ function bindJoin(
   if (reference.on !== undefined) {
     const onBlock: QueryBlock = { ...block, scope: both };
     const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
-    conditions.push(...conjuncts(binder.bind(reference.on)));
+    conditions.push(...joinConditions(binder.bind(reference.on), both));
   }
   const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
   if (reference.type !== 'full') return { plan, scope };
@@ -447,7 +449,12 @@ function joinPlans(
 function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): FromScope {
   const byColumn = new Map<ScopeColumn, ScopeColumn>();
   for (const column of scope.columns)
-    byColumn.set(column, { ...column, uid: uidOf(column.uid), type: { ...column.type, nullable: true } });
+    byColumn.set(column, {
+      ...column,
+      uid: uidOf(column.uid),
+      type: { ...column.type, nullable: true },
+      isNullOnlyByJoin: column.isNullOnlyByJoin ?? !column.type.nullable,
+    });
   const mapped = (column: ScopeColumn): ScopeColumn => byColumn.get(column) ?? column;
   return new FromScope(scope.columns.map(mapped), scope.visible.map(mapped), scope.relations);
 }

@@ -28,7 +28,7 @@ import { asRowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
 import { readsTable } from './subquery-effects.ts';
 import { checkTargetNotRead } from './target-in-subquery.ts';
-import { appendedColumnsScope, upsertSource } from './upsert-source.ts';
+import { appendedColumnsScope, reportAmbiguousNames, upsertSource } from './upsert-source.ts';
 
 const VALUES_DEPRECATED =
   "'VALUES function' is deprecated and will be removed in a future release. Please use an alias (INSERT INTO ... VALUES (...) AS alias) and replace VALUES(col) in the ON DUPLICATE KEY UPDATE clause with alias.col instead";
@@ -96,10 +96,10 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   let sourceItems: readonly Expression[] = [];
   let read = FromScope.empty;
   if (source.kind === 'query') {
-    const { query: own, added } = upsertSource(source.query, node.onDuplicateKeyUpdate, (reference) =>
-      isTargetOrAliasColumn(node, named.table, reference),
-    );
+    const isOwn = (reference: ast.ColumnReference): boolean => isTargetOrAliasColumn(node, named.table, reference);
+    const { query: own, added } = upsertSource(source.query, node.onDuplicateKeyUpdate, isOwn);
     const bound = context.bindQuery(own, newBlock(undefined, undefined));
+    reportAmbiguousNames(environment, own, node.onDuplicateKeyUpdate, isOwn, bound.from ?? FromScope.empty);
     if (bound.output.length !== offsets.length + added.length) throw sqlErrors.wrongValueCountOnRow(1);
     const generated = table.columns.find(
       ({ offset, generated }) => generated !== undefined && offsets.includes(offset),

@@ -41,9 +41,16 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
     const given = context.environment.parameterTypes[node.index];
-    if (node.isVariable === true && given !== undefined && isTextual(given.class)) {
-      context.strings.variableSlots.add(node.index);
-      return { kind: 'parameter', index: node.index, type: asNullable(given), origin: 'marker', coercibility: 2 };
+    if (node.isVariable === true && given !== undefined) {
+      const coercibility = isTextual(given.class) ? 2 : undefined;
+      return {
+        kind: 'parameter',
+        index: node.index,
+        type: asNullable(given),
+        origin: 'marker',
+        isVariable: true,
+        coercibility,
+      };
     }
     const type = placeholderType(given, context);
     return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };

@@ -72,7 +72,7 @@ export function bindSelect(
 
   if (node.where !== undefined) {
     const binder = new ExpressionBinder({ ...base, clause: 'where clause', applies: stages.where });
-    const conditions = whereConditions(binder.bind(node.where));
+    const conditions = whereConditions(binder.bind(node.where), block);
     plan = select(applyPending(plan, stages.where), conditions);
   }
 
@@ -101,7 +101,16 @@ export function bindSelect(
     const [before, after] = splitApplies(stage.applies, columnIdsUsedBy(groupBy, inGroups));
     stage = { ...stage, applies: after };
     const child = applyPending(plan, [...before, ...inGroups]);
-    const grouping = planGroupBy({ context, node, child, groupBy, aggregates: aggregates.calls, scope, stage });
+    const grouping = planGroupBy({
+      context,
+      node,
+      child,
+      groupBy,
+      aggregates: aggregates.calls,
+      scope,
+      stage,
+      outerColumns: block.correlated,
+    });
     plan = grouping.plan;
     stage = { ...rewriteBlockExpressions(stage, grouping.rewrite), applies: grouping.applies };
   } else {
@@ -112,7 +121,7 @@ export function bindSelect(
   const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
   const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
   const end = { context, scope, stage, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls };
-  const query = finishSelect(end, addFilter(context, windowed, stage.qualify));
+  const query = { ...finishSelect(end, addFilter(context, windowed, stage.qualify)), from: scope };
   const { indexed } = scope;
   if (indexed.length === 0 || isAggregated || node.distinct) return query;
   const columns = items.map(({ expression }) =>

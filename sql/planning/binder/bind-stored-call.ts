@@ -40,7 +40,7 @@ export function declaredType(
   { databaseCollation }: Pick<ProgramInfo, 'databaseCollation'>,
 ): FieldType {
   const collation = findCollation(databaseCollation) ?? defaultCollation;
-  return { ...columnType(name, type, { collation, byLanguage: true }), nullable: true };
+  return { ...columnType(name, type, { collation }), nullable: true };
 }
 
 function returnedType(program: ProgramInfo): FieldType {

@@ -23,6 +23,7 @@ import type { ExpressionBinder } from './bind-expression.ts';
 import { type BoundQuery, newBlock, type QueryBlock } from './block.ts';
 import { compareItems } from './compare-rows.ts';
 import { callsStoredFunction, mayFail, readsTable, usesAssignedVariable } from './subquery-effects.ts';
+import { withNumericJoinKey } from './where-conditions.ts';
 
 interface Subquery extends BoundQuery {
   /** True if it references the outer row, or if running it once in advance could be observed. */
@@ -144,7 +145,8 @@ export function bindQuantified(
   const right = query.output.map(({ column }) => valueColumn(column));
   // x < ALL (q) is NOT (x >= ANY (q)).
   const isAll = quantifier === 'all';
-  const comparison = compareItems(binder, isAll ? (NEGATED_OPERATORS[operator] ?? '<>') : operator, left, right);
+  const plain = compareItems(binder, isAll ? (NEGATED_OPERATORS[operator] ?? '<>') : operator, left, right);
+  const comparison = binder.isCondition ? withNumericJoinKey(plain, binder.block.scope, true) : plain;
   const output: PlanColumn = { uid: binder.context.nextUid(), type: asNullable(booleanType()), name: quantifier };
   binder.options.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
   return isAll ? binder.call('not', [columnOf(output)]) : predicateColumnOf(output);

@@ -6,6 +6,7 @@ import { type Expression, sqlErrors, type TableInfo } from '../../../engine/inde
 import { parse, type Select } from '../../../parser/index.ts';
 import { readPrivileges } from '../../schema/privilege/read-tables.ts';
 import { literalCollation } from '../../statement/literal-collation.ts';
+import { renumberColumns } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { applyPending, type PendingApply, select, withColumns } from '../plan/plan-builders.ts';
 import type { BindContext, ViewSettings } from './bind-context.ts';
@@ -99,7 +100,7 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
   block.scope = from.scope;
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
-  const conditions = node.where === undefined ? [] : whereConditions(binder.bind(node.where));
+  const conditions = node.where === undefined ? [] : whereConditions(binder.bind(node.where), block);
   const items = binder.with({ clause: 'field list' });
   const computed = new Map<PlanColumn, Expression>();
   const columns = node.items.flatMap((item): readonly Omit<ScopeColumn, 'relation'>[] => {
@@ -116,7 +117,11 @@ function bindSelect(context: BindContext, node: Select): BoundSelect {
 }
 
 function mergedView(context: BindContext, view: TableInfo, database: string, bound: BoundSelect): MergedView {
-  const { from, conditions } = bound;
+  const { from } = bound;
+  // A check sees the row that is being written, whose virtual columns are those of this session.
+  const storedUidOf = (uid: number): number =>
+    from.scope.columns.find((column) => column.uid === uid)?.storedUid ?? uid;
+  const conditions = bound.conditions.map((condition) => renumberColumns(condition, storedUidOf));
   const { relations } = from.scope;
   const below = relations.flatMap((relation) => context.mergedViews?.get(relation) ?? []);
   const all = [...conditions, ...below.flatMap((inner) => inner.conditions)];

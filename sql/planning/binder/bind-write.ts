@@ -116,7 +116,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode): WriteRowSour
   const binder = new ExpressionBinder({ context, block, clause: 'where clause', applies });
   let { plan } = from;
   if (node.where !== undefined) {
-    const conditions = whereConditions(binder.bind(node.where));
+    const conditions = whereConditions(binder.bind(node.where), block);
     plan = applyWhereConditions(applyPending(plan, applies), conditions, [...written.values()]);
   }
   return { context, block, plan, tables: written, views, binder };
@@ -281,11 +281,11 @@ function sourceTables({ tables, views }: WriteRowSource): readonly DataSource[] 
  */
 function writtenColumn({ tables, views }: WriteRowSource, column: ScopeColumn): WrittenColumn {
   const table = tables.get(column.relation);
-  const direct = table && findBaseColumn([table], column.uid);
+  const direct = table && findBaseColumn([table], column.storedUid ?? column.uid);
   if (direct !== undefined) return direct;
   const view = views.get(column.relation);
   if (view === undefined) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
-  const found = findBaseColumn(view.tables, column.uid);
+  const found = findBaseColumn(view.tables, column.storedUid ?? column.uid);
   if (view.tables.length === 0) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
   if (found === undefined) throw sqlErrors.nonUpdatableColumn(column.name);
   const { database, table: base } = found.target;

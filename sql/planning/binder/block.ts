@@ -22,6 +22,7 @@ import { SelectAliases } from './select-aliases.ts';
 
 /** The services that a clause provides to its subqueries. */
 export interface EnclosingClause {
+  readonly isCondition: boolean;
   /** Present if the clause allows aggregates of its own block. */
   readonly aggregates: AggregateCollector | undefined;
   /** The subquery is inside the arguments of an aggregate of the clause's block. */
@@ -120,6 +121,8 @@ export interface BoundFrom {
 export interface BoundQuery {
   readonly plan: LogicalPlan;
   readonly output: readonly OutputColumn[];
+  /** The columns of the FROM clause, if the query is a single block. */
+  readonly from?: FromScope;
   /** Set if the query reads indexed expressions: those, and for each output column the one that it passes through. */
   readonly passed?: {
     readonly indexed: readonly IndexedExpression[];

@@ -7,7 +7,6 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  legacyCollationVariant,
   type SqlError,
   sqlErrors,
   trimEndSpaces,
@@ -18,8 +17,6 @@ import { type DataType, SPATIAL_TYPES } from '../../../parser/index.ts';
 /** The defaults for a column that declares no character set. */
 export interface CharsetDefaults {
   readonly collation: Collation;
-  /** Whether language-specific collation rules apply. Otherwise the base rules of the collation family are used. */
-  readonly byLanguage?: boolean | undefined;
 }
 
 type ProblemHandler = (error: SqlError) => void;
@@ -209,8 +206,7 @@ function enumOrSetType(column: string, type: DataType, collation: Collation, tol
 function resolveCollation(type: DataType, defaults: CharsetDefaults): Collation {
   const charset = type.charset ?? (type.binaryCollation ? defaults.collation.charset : undefined);
   if (type.collation === undefined && charset !== undefined) return collationForCharset(charset, type.binaryCollation);
-  const named = type.collation === undefined ? defaults.collation : checkedCollation(type.collation, type.charset);
-  return defaults.byLanguage === true ? named : legacyCollationVariant(named);
+  return type.collation === undefined ? defaults.collation : checkedCollation(type.collation, type.charset);
 }
 
 /** Returns the named collation, which must belong to `charset` if one is given. */

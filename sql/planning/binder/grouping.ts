@@ -52,6 +52,8 @@ export interface GroupByPlanInput {
   readonly aggregates: readonly AggregateCall[];
   readonly scope: FromScope;
   readonly stage: BlockExpressions;
+  /** The columns of enclosing queries that the block reads. Each has one value while the block runs. */
+  readonly outerColumns: ReadonlySet<number>;
 }
 
 interface GroupByKey {
@@ -216,7 +218,7 @@ function checkFullGroupBy(
   rewriteOver: ExpressionMap,
 ): void {
   if (loose.length === 0 || !request.context.environment.sqlMode.onlyFullGroupBy) return;
-  const determined = determinedColumns(request.child, request.groupBy);
+  const determined = determinedColumns(request.child, request.groupBy, request.outerColumns);
   const windowCalls = request.stage.windows.windows.flatMap(({ calls }) => calls);
   const checkColumn = (uid: number, position: number, where: string): void => {
     const call = windowCalls.find((candidate) => candidate.uid === uid);

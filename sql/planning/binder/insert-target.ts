@@ -118,8 +118,8 @@ function viewTarget(
   };
 }
 
-function viewColumn({ tables }: MergedView, { uid, name }: ScopeColumn): ViewColumn | undefined {
-  const found = findBaseColumn(tables, uid);
+function viewColumn({ tables }: MergedView, { uid, storedUid, name }: ScopeColumn): ViewColumn | undefined {
+  const found = findBaseColumn(tables, storedUid ?? uid);
   return found && { ...found, name };
 }
 

@@ -53,6 +53,12 @@ function withHint(from: LogicalPlan, { name, argument }: Hint, context: BindCont
   return name === 'READ_FROM_STORAGE' ? withStorageHints(from, text, context) : undefined;
 }
 
+/** Skips the projections that add the virtual columns of a table; see `virtual-columns.ts`. */
+function scanOf(plan: LogicalPlan): LogicalPlan {
+  const isExtension = plan.kind === 'projection' && plan.child.columns.every((column, i) => column === plan.columns[i]);
+  return isExtension ? scanOf(plan.child) : plan;
+}
+
 function isTableNamed(plan: LogicalPlan, table: string): plan is DataSource {
   return plan.kind === 'data-source' && plan.alias.toLowerCase() === table.replace(/^.*\./, '');
 }
@@ -65,7 +71,7 @@ function mapTable(
 ): LogicalPlan | undefined {
   let isChanged = false;
   const visit = (plan: LogicalPlan): LogicalPlan => {
-    if (plan.kind === 'join') return mapChildren(plan, visit);
+    if (plan.kind === 'join' || scanOf(plan) !== plan) return mapChildren(plan, visit);
     const changed = isTableNamed(plan, table) ? change(plan) : undefined;
     isChanged ||= changed !== undefined;
     return changed ?? plan;
@@ -114,7 +120,7 @@ function withJoinOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan
   };
   flatten(from);
   const ordered: LogicalPlan[] = [
-    ...new Set(names.flatMap((name) => tables.find((table) => isTableNamed(table, name)) ?? [])),
+    ...new Set(names.flatMap((name) => tables.find((table) => isTableNamed(scanOf(table), name)) ?? [])),
   ];
   if (tables.length < 2 || names.length !== tables.length || ordered.length !== tables.length) return undefined;
   // Predicate pushdown moves the conditions from the last join to the first one that can evaluate them.

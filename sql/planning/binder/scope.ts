@@ -31,6 +31,10 @@ export interface ScopeColumn extends PlanColumn {
   readonly coercibility?: Coercibility | undefined;
   /** For a column of a view or derived table that passes a table's column through, that column. */
   readonly base?: ScopeColumn | undefined;
+  /** The column is NOT NULL in its table, which is on the inner side of an outer join. */
+  readonly isNullOnlyByJoin?: boolean | undefined;
+  /** For a virtual column that is computed when it is read, the uid of the value that its writer computed. */
+  readonly storedUid?: number | undefined;
   /** Not part of `*` (invisible columns, the hidden row id). */
   readonly hidden: boolean;
 }

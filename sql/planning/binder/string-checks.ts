@@ -25,8 +25,6 @@ interface CheckedStatement {
 }
 
 export class StatementStringChecks implements StringChecks {
-  /** The parameter slots that hold variables of a stored program. */
-  readonly variableSlots = new Set<number>();
   /** The uids of the columns that hold results of stored functions. */
   readonly functionResults = new Set<number>();
   readonly #statement: CheckedStatement;
@@ -79,7 +77,7 @@ export class StatementStringChecks implements StringChecks {
       return { collation, coercibility: 2 };
     const sources = leaves.filter((leaf) => coercibilityOf(leaf) === 2);
     const isOfVariables =
-      sources.length > 0 && sources.every((leaf) => leaf.kind === 'parameter' && this.variableSlots.has(leaf.index));
+      sources.length > 0 && sources.every((leaf) => leaf.kind === 'parameter' && leaf.isVariable === true);
     if (coercibility !== 2 || !isOfVariables || !collation.name.endsWith('_ci')) return undefined;
     return { collation: this.#statement.collationConnection, coercibility: 4 };
   }

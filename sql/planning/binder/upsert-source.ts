@@ -4,10 +4,12 @@
  */
 
 import { memoized } from '../../../base/index.ts';
-import type { FieldType } from '../../../engine/index.ts';
+import { type FieldType, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { nodesOfKind, plainSelectItem } from '../../../parser/index.ts';
+import { reportTolerated } from '../../statement/compatibility.ts';
 import { aggregateCalls } from './ast-walk.ts';
+import type { PlanEnvironment } from './bind-context.ts';
 import { displayName, FromScope, type Relation, type ScopeColumn } from './scope.ts';
 
 export interface UpsertSource {
@@ -34,6 +36,23 @@ export function upsertSource(
   const added = [...named.values()];
   const items = added.map((column) => plainSelectItem(column, column.name.name));
   return { query: { ...query, body: { ...body, items: [...body.items, ...items] } }, added };
+}
+
+/** Reports a name that both the target and `source`, the FROM clause of the query, have. MySQL refuses it. */
+export function reportAmbiguousNames(
+  { checks }: PlanEnvironment,
+  { body }: ast.QueryExpression,
+  assignments: readonly ast.Assignment[],
+  isOwn: (reference: ast.ColumnReference) => boolean,
+  source: FromScope,
+): void {
+  if (assignments.length === 0 || body.kind !== 'select' || isGrouped(body)) return;
+  for (const reference of assignments.flatMap(({ value }) => columnReferencesIn(value))) {
+    const isInSource = source.isAmbiguous(displayName(reference)) || source.find(reference, 'field list') !== undefined;
+    if (!isInSource || !isOwn(reference)) continue;
+    const error = sqlErrors.nonUniq(displayName(reference), 'field list');
+    checks?.set(error.message, (context) => reportTolerated(context, error, 'the column of the target table is used'));
+  }
 }
 
 function isGrouped({ groupBy, items }: ast.Select): boolean {

@@ -129,7 +129,7 @@ function sameConstant(left: ConstantExpression, right: ConstantExpression): bool
 }
 
 /** The functions whose type is an argument of the call. */
-const CASTS: ReadonlySet<string> = new Set(['cast', 'cast as', 'cast to length']);
+const CASTS: ReadonlySet<string> = new Set(['cast', 'cast as', 'cast to length', 'in fixed digits', 'column value']);
 
 function sameCastTarget({ type: left }: CallExpression, { type: right }: CallExpression): boolean {
   return (

@@ -9,7 +9,9 @@ import {
   bareColumnUids,
   columnUids,
   isExecutionConstant,
+  isVolatile,
   readsAnyColumn,
+  readsOnlyColumns,
   substituteColumns,
   uidsOf,
 } from './expressions.ts';
@@ -25,10 +27,22 @@ interface Dependency {
   readonly determined: readonly number[];
 }
 
-export function determinedColumns(plan: LogicalPlan, groupBy: readonly Expression[]): Set<number> {
-  const dependencies: Dependency[] = [];
+/** `outer` holds the columns of enclosing queries, which have one value in all rows. */
+export function determinedColumns(
+  plan: LogicalPlan,
+  groupBy: readonly Expression[],
+  outer: ReadonlySet<number> = new Set(),
+): Set<number> {
+  const dependencies: Dependency[] = [{ determinants: [], determined: [...outer, ...equalToOuterValues(plan, outer)] }];
   collectDependencies(plan, dependencies);
   return closure(dependencies, groupBy);
+}
+
+function equalToOuterValues(plan: LogicalPlan, outer: ReadonlySet<number>): readonly number[] {
+  if (plan.kind !== 'selection' || outer.size === 0) return [];
+  const isFixed = (side: Expression): boolean => readsOnlyColumns(side, outer) && !isVolatile(side);
+  const equalities = plan.conditions.map((condition) => argumentsOf(condition, '='));
+  return equalities.flatMap((sides) => (sides.some(isFixed) ? [...bareColumnUids(sides)] : []));
 }
 
 /** Returns the positions of the group expressions that are functionally dependent on the others. */

@@ -102,6 +102,16 @@ function textHash(type: FieldType): ColumnHash {
       state.hash = hashWeights(state.hash, collation.sortKey(whole));
     };
   }
+  if (name === 'gbk_chinese_ci' && collation.stored !== undefined) {
+    // MySQL hashes the encoded bytes, and gives each one in the ASCII range the weight of that character.
+    return (state, value) => {
+      for (const byte of stored.encode(trimEndSpaces(value as string)))
+        addByte(
+          state,
+          byte <= SPACE || byte >= 0x80 ? byte : collation.sortKey(String.fromCharCode(byte)).charCodeAt(0),
+        );
+    };
+  }
   const isWide = /^(utf8|ucs2|utf16|utf32)/.test(charset) && !name.includes('_unicode_');
   return (state, value) => {
     const text = collation.padSpace || isBytes ? trimEndSpaces(value as string) : (value as string);

@@ -202,7 +202,7 @@ export class RowChanger {
       this.previewGenerated(session, values, rowNumber);
     return chain(triggers.before(session, 'UPDATE', row.values, values), () => {
       afterTriggers?.();
-      checkNulls(this.table, values);
+      checkNulls(this.table, values, session.evaluation);
       if (this.#differsOnlyInGenerated(row.values, values)) values.splice(0, values.length, ...row.values);
       return chain(this.#update(session, row, values, rowNumber), (isChanged) =>
         chain(triggers.after(session, 'UPDATE', row.values, values), () => isChanged),

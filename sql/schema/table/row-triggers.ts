@@ -1,16 +1,25 @@
 /** Runs the BEFORE and AFTER triggers of one table. */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import { type Datum, generatesIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import {
+  type Datum,
+  type EvaluationContext,
+  generatesIds,
+  sqlErrors,
+  type TableInfo,
+  timestampForNull,
+} from '../../../engine/index.ts';
 import type { ProgramInfo, TriggerInfo } from '../../statement/program-info.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Checks NOT NULL columns after the BEFORE triggers, which may have left NULL in them. Throws error 1048. */
-export function checkNulls(table: TableInfo, values: readonly Datum[]): void {
+export function checkNulls(table: TableInfo, values: Datum[], context: EvaluationContext): void {
   for (const column of table.columns) {
     const { offset, type, name, generated } = column;
     if (values[offset] === null && !type.nullable && !generatesIds(column) && generated === undefined) {
-      throw sqlErrors.badNull(name);
+      const now = timestampForNull(type, context);
+      if (now === undefined) throw sqlErrors.badNull(name);
+      values[offset] = now;
     }
   }
 }

@@ -113,7 +113,7 @@ function requireSettable(scope: VariableScope, name: string): SetTarget {
   return { scope, definition };
 }
 
-function convertAssignedValue(session: Session, target: SetTarget, given: TypedValue): Datum {
+export function convertAssignedValue(session: Session, target: SetTarget, given: TypedValue): Datum {
   const { definition } = target;
   const { name } = definition;
   if (SWITCH_LIST_VARIABLES.has(name) && typeof given.value === 'string')

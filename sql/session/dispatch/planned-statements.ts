@@ -30,6 +30,7 @@ import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
 import { isInSystemDump } from './system-table-dump.ts';
+import { variableHintsOf, withHintedVariables } from './variable-hints.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
@@ -120,7 +121,8 @@ export class PlannedStatements {
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
-    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || hasAsOfClause(statement)) {
+    const setsVariables = variableHintsOf(statement, text).length > 0;
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || hasAsOfClause(statement) || setsVariables) {
       return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
@@ -150,6 +152,12 @@ export class PlannedStatements {
   }
 
   runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
+    const hints = variableHintsOf(statement, source);
+    if (hints.length === 0) return this.#planAndRun(statement, source, answer);
+    return withHintedVariables(this.#session, hints, () => this.#planAndRun(statement, source, answer));
+  }
+
+  #planAndRun(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
     if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead({ statement, source }, [], answer);
     const behind = this.#session.transaction.olderSnapshot;
     const { plans } = this.#session;
@@ -160,10 +168,20 @@ export class PlannedStatements {
         : this.#mayYield(statement)
           ? this.#planWithYields(statement, source, plans.request([]), run)
           : chain(plans.plan(statement, source, plans.request([])), run);
-    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.runStatement(statement, source, answer)) : done;
+    return isPromise(done) ? this.#retryOnSchemaChange(done, () => this.#planAndRun(statement, source, answer)) : done;
   }
 
   runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: ResultDestination,
+  ): ValueOrPromise<void> {
+    const hints = (prepared.variableHints ??= variableHintsOf(prepared.statement, prepared.source));
+    if (hints.length === 0) return this.#runPreparedWithRetry(prepared, parameters, answer);
+    return withHintedVariables(this.#session, hints, () => this.#runPreparedWithRetry(prepared, parameters, answer));
+  }
+
+  #runPreparedWithRetry(
     prepared: PreparedStatement,
     parameters: readonly BoundParameter[],
     answer: ResultDestination,
@@ -174,7 +192,7 @@ export class PlannedStatements {
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
     return isPromise(done)
-      ? this.#retryOnSchemaChange(done, () => this.runPrepared(prepared, parameters, answer))
+      ? this.#retryOnSchemaChange(done, () => this.#runPreparedWithRetry(prepared, parameters, answer))
       : done;
   }
 
@@ -189,7 +207,9 @@ export class PlannedStatements {
     // Temporary tables can shadow table names, so a session that has any does not share plans.
     if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
     const schemaVersion = this.#session.planner.schema().version;
-    const settings = this.#session.state.planning.settingsFor(prepared.settings);
+    // A hint also overrides a setting that the statement would keep from PREPARE.
+    const kept = prepared.variableHints?.length === 0 ? prepared.settings : undefined;
+    const settings = this.#session.state.planning.settingsFor(kept);
     const execution = { schemaVersion, settings, parameters, values };
     const known = behind === undefined ? findCachedPlan(prepared.plan, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);

@@ -1,7 +1,7 @@
 /** A session's prepared statements: by id for the binary protocol, and by name for PREPARE. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { ParserMode, Statement } from '../../../parser/index.ts';
+import type { Hint, ParserMode, Statement } from '../../../parser/index.ts';
 import type { StatementSummaries, StatementSummary } from '../monitoring/statement-summaries.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
@@ -28,6 +28,8 @@ export interface PreparedStatement {
   summary?: StatementSummary;
   /** The database for which `summary` was looked up. */
   summarizedIn?: string | null;
+  /** The SET_VAR hints, which the first execution looks for. */
+  variableHints?: readonly Hint[];
 }
 
 export function summaryOf(

@@ -109,7 +109,6 @@ const IGNORED: readonly IgnoredVariables[] = [
     names: ['session_track_gtids', 'session_track_transaction_info'],
     instead: 'this state is not reported to clients',
   },
-  { names: ['explicit_defaults_for_timestamp'], instead: 'TIMESTAMP columns get no implicit attributes' },
   { names: ['sql_generate_invisible_primary_key'], instead: 'no primary key is added to new tables' },
   { names: ['sql_auto_is_null'], instead: 'IS NULL does not find the last inserted row' },
   { names: ['updatable_views_with_limit'], instead: 'views can be updated with LIMIT' },

@@ -37,6 +37,11 @@ const TOLERATED: readonly (readonly [statement: string, errno: number, result: s
   ["SELECT COUNT(*) INTO @result FROM t WHERE m = '😀'", 1267, '0'],
   ["CALL find('key')", 1267, '1'],
   ["SELECT word() <> 'key' INTO @result", 1267, '0'],
+  [
+    "INSERT INTO t (id) SELECT id FROM (SELECT 1 id, 'new' g) s ON DUPLICATE KEY UPDATE g = (@result := g)",
+    1052,
+    'Key',
+  ],
 ];
 
 for (const [statement, errno, result] of TOLERATED) {
@@ -52,4 +57,26 @@ for (const [statement, errno, result] of TOLERATED) {
 test('a case-sensitive variable never gives way to the collation of a column', async () => {
   await run('CREATE PROCEDURE exact(v CHAR(3) CHARSET utf8mb4 COLLATE utf8mb4_0900_as_cs) DELETE FROM t WHERE g = v');
   await assert.rejects(sql.query("CALL exact('KEY')"), { errno: 1267 });
+});
+
+test('qualified names, and the names of a grouped source, are not ambiguous in ON DUPLICATE KEY UPDATE', async () => {
+  for (const rest of ['ON DUPLICATE KEY UPDATE g = IFNULL(t.g, s.g)', 'GROUP BY id ON DUPLICATE KEY UPDATE g = g']) {
+    await run(`INSERT INTO t (id) SELECT id FROM t s ${rest}`);
+    assert.deepEqual(await warningNumbers(), []);
+  }
+});
+
+test('REFERENCES in a column definition warns, and creates no foreign key under strict compatibility', async () => {
+  for (const [mode, errno, keys] of [
+    ['ON', 1618, '0'],
+    ['OFF', 1235, '2'],
+  ] as const) {
+    await run(`SET shoal_strict_compatibility = ${mode}`);
+    for (const statement of ['CREATE TABLE c (a INT REFERENCES t (id))', 'ALTER TABLE c ADD b INT REFERENCES t (id)']) {
+      await run(statement);
+      assert.deepEqual(await warningNumbers(), [errno]);
+    }
+    assert.deepEqual(await rowsOf('SELECT COUNT(*) FROM information_schema.referential_constraints'), [keys]);
+    await run('DROP TABLE c');
+  }
 });

@@ -32,10 +32,8 @@ export function rewriteForMysqlSemantics(text: string, mode: ParserMode, rules: 
   const engine = optionsOf(node).findLast((option) => option.kind === 'engine')?.name ?? (before && engineOf(before));
   const hasForeignKeys = !ENGINES_WITHOUT_FOREIGN_KEYS.test(engine ?? '');
   if (!hasForeignKeys) discardForeignKeys(editor, node, before);
-  if (!hasForeignKeys || server.version < INLINE_REFERENCES_MIN_VERSION[server.product]) {
-    for (const option of columnDefinitionsOf(node).flatMap(({ options }) => options))
-      if (option.kind === 'references') editor.omit(option);
-  }
+  if (!hasForeignKeys || server.version < INLINE_REFERENCES_MIN_VERSION[server.product])
+    omitInlineReferences(editor, node);
   if (!rules.hasExplicitDefaults) addTimestampAttributes(editor, node, before);
   if (node.kind === 'alter-table' && before !== undefined && database !== undefined) {
     if (server.product === 'mysql' && server.version >= GENERATED_KEY_MIN_VERSION)
@@ -47,6 +45,11 @@ export function rewriteForMysqlSemantics(text: string, mode: ParserMode, rules: 
     }
   }
   return editor.isEdited ? editor.toString() : undefined;
+}
+
+export function omitInlineReferences(editor: DdlTextEditor, node: TableStatement): void {
+  for (const option of columnDefinitionsOf(node).flatMap(({ options }) => options))
+    if (option.kind === 'references') editor.omit(option);
 }
 
 function lowerName({ name }: { readonly name: string }): string {
@@ -97,7 +100,11 @@ function hasOption({ options }: ddl.ColumnDefinition, ...kinds: readonly ddl.Col
  * Without explicit defaults, a TIMESTAMP is NOT NULL unless it is declared NULL. The table's first one is then set to the
  * current time by inserts and updates, and the others default to zero.
  */
-function addTimestampAttributes(editor: DdlTextEditor, node: TableStatement, before: TableInfo | undefined): void {
+export function addTimestampAttributes(
+  editor: DdlTextEditor,
+  node: TableStatement,
+  before: TableInfo | undefined,
+): void {
   const first = resultingColumns(node, before).find(({ isTimestamp }) => isTimestamp)?.name;
   for (const column of columnDefinitionsOf(node)) {
     if (column.type.name !== 'timestamp' || hasOption(column, 'null')) continue;

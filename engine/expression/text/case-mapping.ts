@@ -1,0 +1,34 @@
+/**
+ * Unicode's simple case mapping, which MySQL uses: each character maps to exactly one, whatever surrounds it, so ß stays
+ * ß. JavaScript has the full mapping. A character also stays if the character set lacks its counterpart.
+ */
+
+import type { Charset } from '../../charset/collation.ts';
+
+/** The Greek letters with an iota subscript, which the full mapping writes as two capitals. */
+const CAPITALS_WITH_IOTA = 'ᾈᾉᾊᾋᾌᾍᾎᾏᾘᾙᾚᾛᾜᾝᾞᾟᾨᾩᾪᾫᾬᾭᾮᾯᾼῌῼ';
+const SIMPLE_UPPER: ReadonlyMap<string, string> = new Map(
+  [...CAPITALS_WITH_IOTA].map((capital) => [capital.toLowerCase(), capital]),
+);
+
+export function toUpper(text: string, charset: Charset): string {
+  const whole = text.toUpperCase();
+  if (whole.length === text.length && charset.canEncode(whole)) return whole;
+  return mapCharacters(text, charset, (character) => SIMPLE_UPPER.get(character) ?? character.toUpperCase());
+}
+
+export function toLower(text: string, charset: Charset): string {
+  const whole = text.toLowerCase();
+  // The full mapping has another sigma at the end of a word.
+  if (whole.length === text.length && !text.includes('Σ') && charset.canEncode(whole)) return whole;
+  return mapCharacters(text, charset, (character) => (character === 'İ' ? 'i' : character.toLowerCase()));
+}
+
+function mapCharacters(text: string, charset: Charset, map: (character: string) => string): string {
+  let result = '';
+  for (const character of text) {
+    const mapped = map(character);
+    result += mapped.length === character.length && charset.canEncode(mapped) ? mapped : character;
+  }
+  return result;
+}
