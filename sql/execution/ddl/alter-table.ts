@@ -48,6 +48,7 @@ import { OnlineJob, tableBeforeJob, toJobError } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
+import { checkRowsForGlobalIndex } from './partitions/misplaced-rows.ts';
 import { checkForeignKeyIndexesKept, replaceTable } from './reference-check.ts';
 import { asInsertEvaluation, rowMapping } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
@@ -142,6 +143,7 @@ async function validateAlteredTable(context: DdlContext, node: ddl.AlterTable, c
   await checkPartitionedReplica(context, before, after);
   await checkZeroDates(context, before, after);
   await checkNewGeometries(context, before, after);
+  await checkRowsForGlobalIndex(context, change);
 }
 
 /** Updates the form in which the statement is written to the binlog. */

@@ -8,15 +8,7 @@
  */
 
 import type { Key, KvPair } from '../../../base/index.ts';
-import {
-  type Datum,
-  type Handle,
-  isCascading,
-  SpillableRowBuffer,
-  sqlErrors,
-  type TableInfo,
-  Values,
-} from '../../../engine/index.ts';
+import { type Datum, type Handle, isCascading, SpillableRowBuffer, sqlErrors, Values } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
@@ -28,9 +20,10 @@ import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { type NewRow, TableWriter } from '../../schema/table/table-writer.ts';
 import { KEYS_PER_LOCK_REQUEST, WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
+import { ColumnMatching } from '../ddl/column-matching.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
 import { rebaseAutoIds } from './replay-plan.ts';
-import { declaredColumns, type FlashbackTarget } from './rewind-target.ts';
+import type { FlashbackTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -105,15 +98,6 @@ interface FlashbackContext {
   readonly catalog: Catalog;
 }
 
-function columnOffsetsIn(other: TableInfo, table: TableInfo): readonly number[] {
-  const offsets = new Map(declaredColumns(other).map(({ name, offset }) => [name, offset]));
-  return table.columns.map(({ name }) => offsets.get(name) ?? -1);
-}
-
-function reorderColumnValues({ values }: StoredRow, offsets: readonly number[]): Datum[] {
-  return offsets.map((offset) => values[offset] ?? null);
-}
-
 /** The work on one table. */
 class TableFlashback {
   inserted = 0;
@@ -126,9 +110,8 @@ class TableFlashback {
   readonly #writer: TableWriter;
   /** It only decodes the old rows. */
   readonly #pastTableWriter: TableWriter;
-  /** For each column of one version of the table, its offset in the other. It is -1 for the column of a functional index. */
-  readonly #pastColumnOffsets: readonly number[];
-  readonly #currentColumnOffsets: readonly number[];
+  readonly #fromPast: ColumnMatching;
+  readonly #toPast: ColumnMatching;
   /** The values that were written and those that were removed, if foreign keys need to be checked for them. */
   readonly #writtenRows: SpillableRowBuffer | undefined;
   readonly #removedRows: SpillableRowBuffer | undefined;
@@ -142,8 +125,8 @@ class TableFlashback {
     this.#session = parts.writing;
     this.#writer = changer.writer;
     this.#pastTableWriter = new TableWriter(past);
-    this.#pastColumnOffsets = columnOffsetsIn(past, table);
-    this.#currentColumnOffsets = columnOffsetsIn(table, past);
+    this.#fromPast = new ColumnMatching(past, table);
+    this.#toPast = new ColumnMatching(table, past);
     const types = table.columns.map(({ type }) => type);
     const buffer = (): SpillableRowBuffer => new SpillableRowBuffer(types, checking.evaluation);
     this.#writtenRows = changer.foreignKeys.isParentNeeded(checking) ? buffer() : undefined;
@@ -166,10 +149,8 @@ class TableFlashback {
   #keyInOtherVersion(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
     if (this.#writer.codec.hasRowId) return undefined;
-    const values = reorderColumnValues(
-      this.#decode(from, pair),
-      from === this.#pastTableWriter ? this.#pastColumnOffsets : this.#currentColumnOffsets,
-    );
+    const matching = from === this.#pastTableWriter ? this.#fromPast : this.#toPast;
+    const values = matching.reorder(this.#decode(from, pair).values);
     return to.codec.recordKey(to.codec.handle(values, 0n, this.#session.evaluation.timeZone));
   }
 
@@ -179,10 +160,8 @@ class TableFlashback {
 
   /** Returns the values of an old row for the current table, whose functional indexes may be others. */
   #oldValues(pair: KvPair): Datum[] {
-    const values = reorderColumnValues(this.#decode(this.#pastTableWriter, pair), this.#pastColumnOffsets);
-    for (const { offset, value } of this.changer.rules.generated)
-      if (this.#pastColumnOffsets[offset] === -1) values[offset] = value(values, this.#session.evaluation, 1);
-    return values;
+    const { values } = this.#decode(this.#pastTableWriter, pair);
+    return this.#fromPast.convert(values, this.changer.rules, this.#session.evaluation);
   }
 
   async #removeChangedRows(page: readonly KvPair[]): Promise<void> {

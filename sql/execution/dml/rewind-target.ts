@@ -53,8 +53,8 @@ function incompatibleSchemaChange(past: TableInfo, table: TableInfo): string | u
   return table.checks.some(({ enforced, text }) => enforced && !wasEnforced(text)) ? 'CHECK constraints' : undefined;
 }
 
-/** The hidden columns of functional indexes belong to their indexes, and are computed again. */
-export function declaredColumns({ columns }: TableInfo): readonly ColumnInfo[] {
+/** The hidden columns of functional indexes belong to their indexes. */
+function declaredColumns({ columns }: TableInfo): readonly ColumnInfo[] {
   return columns.filter(({ isIndexExpression }) => isIndexExpression !== true);
 }
 

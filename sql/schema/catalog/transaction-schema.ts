@@ -2,8 +2,8 @@
  * Chooses the schema for the consistent (non-locking) reads of a transaction that took its snapshot before the latest
  * schema change. Names resolve in the latest schema, but the data is read at the snapshot, so:
  * - An index that was not yet public at the snapshot may lack entries there, and is treated as absent (state 'none').
- * - A table that was created after the snapshot, or whose columns or partitions changed after it, raises error 1412, as
- *   in InnoDB.
+ * - A table that was created after the snapshot, or that was rebuilt or got other columns after it, raises error 1412,
+ *   as in InnoDB. If only some partitions were dropped or replaced, it is read with its old definition.
  * - The exception is a table that the transaction has already read, where MySQL would have blocked the DDL. The
  *   transaction keeps reading that table with its old definition until it writes to it. From then on it reads it with the
  *   new definition. If the DDL has replaced the rows, that is impossible, and it fails with a deadlock, as in MySQL.
@@ -11,7 +11,14 @@
  * Locking reads and writes use the latest data and the latest schema.
  */
 
-import { type IndexInfo, physicalIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import {
+  type ColumnInfo,
+  type IndexInfo,
+  physicalIds,
+  sqlErrors,
+  stableTableId,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
 
@@ -46,6 +53,8 @@ export class TransactionSchema extends CatalogSnapshot {
     // has written the new one.
     const isFilledSince = before !== undefined && before.id === table.filledFrom && hasSameColumns(before, table);
     if (old === undefined && isFilledSince && !this.#history.hasWritten(table.id)) return before;
+    if (before !== undefined && hasLostSomePartitions(before, table) && !this.#history.hasWritten(table.id))
+      return before;
     if (old === undefined || !hasSameRowStorage(old, table)) throw sqlErrors.tableDefChanged();
     return withoutNewerIndexes(old, table);
   }
@@ -82,6 +91,14 @@ function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
  */
 function hasSameRowStorage(old: TableInfo, now: TableInfo): boolean {
   return hasSameColumns(old, now) && hasSamePartitions(old, now);
+}
+
+function hasLostSomePartitions(old: TableInfo, now: TableInfo): boolean {
+  if (stableTableId(old) !== stableTableId(now) || hasSamePartitions(old, now)) return false;
+  const kept = new Set(physicalIds(now));
+  const isUnchanged = ({ id, name }: ColumnInfo, i: number): boolean =>
+    id === now.columns[i]?.id && name === now.columns[i].name;
+  return hasSameColumns(old, now) && old.columns.every(isUnchanged) && physicalIds(old).some((id) => kept.has(id));
 }
 
 function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {

@@ -34,6 +34,9 @@ const FAMILIES = {
 } as const;
 type Family = keyof typeof FAMILIES;
 
+/** Under PAD SPACE, a string that continues with a control character sorts before its own prefix. */
+export const CONTROL_STRINGS: readonly string[] = ["'a'", "'a\r'", "'a\n'", "'a\tx'", "'a \u0001'", "'\u001a'"];
+
 const VALUES: Readonly<Record<Family, readonly string[]>> = {
   number: ['2', '7', '65', '1.5'],
   float: ['0.1', '1.2345678', '-1e-7'],
@@ -41,7 +44,7 @@ const VALUES: Readonly<Record<Family, readonly string[]>> = {
   date: ["'2026-03-01 05:00:00'", "'2026-02-28 23:59:59.9996'", "'2001-09-09'", "'0000-00-00'", "'2023-02-31'"],
   time: ["'-00:00:00.55'", "'12:30:00'"],
   year: ['2024'],
-  text: ["'it''s'", "'😀'", "'表'", "'a\\\\b'", "'€\t'", "'NULL'"],
+  text: ["'it''s'", "'😀'", "'表'", "'a\\\\b'", "'€\t'", "'NULL'", ...CONTROL_STRINGS],
   bytes: ["X'5C4E'", "X'0A09'"],
   members: ["'b'", '1', '2', '3'],
   json: [

@@ -12,7 +12,7 @@ import {
   localLiteral,
   NAMED_ZONES,
 } from '../../fuzz/conditions.ts';
-import { type Column, drawDefinition, drawExpression, drawKeyPart, drawType } from './columns.ts';
+import { CONTROL_STRINGS, type Column, drawDefinition, drawExpression, drawKeyPart, drawType } from './columns.ts';
 
 /** Every table has the columns `id`, `at` (a TIMESTAMP) and `n` (a small integer), which DDL does not change. */
 export interface Table {
@@ -71,7 +71,7 @@ export class RandomSchema {
       ['INT', INTEGER_IDS],
       ['INT', [...INTEGER_IDS, '-2147483648']],
       ['BIGINT UNSIGNED', [...INTEGER_IDS, '9223372036854775808']],
-      [`VARCHAR(8) COLLATE ${drawCollation(choices)}`, [...EQUAL_STRINGS.flat(), "'x'", "'y'", "'z'"]],
+      [`VARCHAR(8) COLLATE ${drawCollation(choices)}`, [...EQUAL_STRINGS.flat(), ...CONTROL_STRINGS, "'x'", "'y'"]],
       ['TIMESTAMP', choices.some(12, () => instantLiteral(drawInstant(choices, this.zone)))],
     ]);
   }

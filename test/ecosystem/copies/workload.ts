@@ -9,6 +9,7 @@ import { globalIndexStatements } from './global-indexes.ts';
 import { drawRowChanges, intoValues, linkRows } from './row-changes.ts';
 import { RandomSchema, type Step } from './schema.ts';
 import { drawSchemaChange } from './schema-changes.ts';
+import { Twins } from './twins.ts';
 import { drawVectorChanges, drawVectorTable } from './vectors.ts';
 
 const FIRST_ROWS = 12;
@@ -39,10 +40,12 @@ export class Workload {
   refused = 0;
   readonly #source: SourceKind;
   readonly #settings: string;
+  readonly #twins: Twins;
 
   constructor(seed: number, systemZone: string, source: SourceKind) {
     this.seed = seed;
     this.#source = source;
+    this.#twins = new Twins(seed, source === 'Shoal');
     this.schema = new RandomSchema(seed, systemZone);
     const { choices, conditions } = this.schema;
     const image = choices.of(['FULL', 'FULL', 'MINIMAL', 'NOBLOB']);
@@ -70,6 +73,7 @@ export class Workload {
           ...references.map(({ table, column }) => linkRows(schema, table, column)),
         ]);
         await this.#useGlobalIndexes(connection, 'begin');
+        await this.#twins.begin((sql) => this.#require(connection, sql));
         await this.#change(connection, STEPS_BEFORE_SNAPSHOT);
         await this.#runVectors(connection, drawVectorTable);
       },
@@ -81,6 +85,7 @@ export class Workload {
     return this.#inSession(port, [], async (connection) => {
       await this.#runVectors(connection, drawVectorChanges);
       await this.#useGlobalIndexes(connection, 'finish');
+      await this.#twins.finish((sql) => this.#require(connection, sql));
       await this.#change(connection, STEPS_AFTER_SNAPSHOT);
     });
   }
@@ -91,10 +96,17 @@ export class Workload {
 
   async #useGlobalIndexes(connection: Connection, part: 'begin' | 'finish'): Promise<void> {
     if (this.#source !== 'Shoal' || this.seed % 3 !== 0) return;
-    for (const sql of globalIndexStatements(this.schema.database, this.seed, part)) {
-      await connection.query(sql);
-      this.accepted.push(sql);
-    }
+    for (const sql of globalIndexStatements(this.schema.database, this.seed, part))
+      await this.#require(connection, sql);
+  }
+
+  /** Runs a statement that the source must accept, and returns its rows. */
+  async #require(connection: Connection, sql: string): Promise<unknown> {
+    const [rows] = await connection.query(sql).catch((cause: Error) => {
+      throw new Error(`${sql}: ${cause.message}`, { cause });
+    });
+    this.accepted.push(sql);
+    return rows;
   }
 
   async #inSession(
@@ -104,10 +116,7 @@ export class Workload {
   ): Promise<void> {
     const connection = await connect(port);
     try {
-      for (const sql of [this.#settings, ...first, `USE ${this.schema.database}`]) {
-        await connection.query(sql);
-        this.accepted.push(sql);
-      }
+      for (const sql of [this.#settings, ...first, `USE ${this.schema.database}`]) await this.#require(connection, sql);
       await work(connection);
     } finally {
       connection.destroy();

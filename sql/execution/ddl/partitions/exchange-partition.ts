@@ -1,14 +1,13 @@
 /**
  * ALTER TABLE … EXCHANGE PARTITION … WITH TABLE, which swaps the key ranges of the partition and the table. If their
- * definitions match but use different column or index ids, or if an index is global, the rows of both are copied
- * instead.
+ * definitions match but are stored differently, as with other column ids or a global index, the rows of both are
+ * copied instead.
  */
 
 import type { TableId } from '../../../../base/index.ts';
 import {
   type ColumnInfo,
   type IndexInfo,
-  isGlobalIndex,
   type PartitioningInfo,
   type PartitionPart,
   partitionLeaves,
@@ -18,19 +17,22 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { rowBinder } from '../../../planning/binder/table-expression.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
-import { partitionFunction } from '../../../schema/partition/partition-function.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
-import { copyTable } from '../backfill.ts';
+import { tableRules } from '../../../schema/table/table-rules.ts';
+import { copyTable, type RowMapping } from '../backfill.ts';
+import { ColumnMatching, isMatchingColumn } from '../column-matching.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
 import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
-import { scanRows } from '../scan-rows.ts';
+import { asInsertEvaluation } from '../row-mapping.ts';
 import { showCreateTable } from '../show-create.ts';
 import { clearIdCaches } from '../table-statements.ts';
+import { checkRowsFitPartition } from './misplaced-rows.ts';
 import { replacePartitions } from './replace-partitions.ts';
 
 type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partition' }>;
@@ -48,7 +50,7 @@ export async function exchangePartition(
   checkTablesExchangeable(context, table, other);
   const old = (partitionLeaves(partitioning)[at] as { readonly id: TableId }).id;
   const pair = { database, table, partitioning, at, old, other };
-  if (hasSameIds(table, other.table) && !table.indexes.some(isGlobalIndex)) await swapRanges(context, pair, action);
+  if (isStoredAlike(table, other.table)) await swapRanges(context, pair, action);
   else await exchangeByCopying(context, pair);
   clearIdCaches(context, other.table);
   context.catalog.statistics.forget(table.id);
@@ -68,19 +70,21 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
   const other = pair.other.table;
   const { withoutWriters = (alone) => alone() } = context;
   return withoutWriters(async () => {
-    if (validation) await checkRows(context, table, at, other);
+    if (validation) await checkRowsFitPartition(context, table, at, other);
     const counters = await mergeIdCounters(context, pair);
     await changeSchema(context, (schema) => {
-      // Rows keep the values of dropped columns, so neither table may use those ids again.
+      // The ranges keep the values of dropped columns and the entries of dropped indexes, so those ids stay in use.
+      const nextIndexId = Math.max(table.nextIndexId, other.nextIndexId);
       const nextColumnId = Math.max(table.nextColumnId, other.nextColumnId);
       requireUnchanged(schema, table);
       const after = {
         ...withoutInstantChanges(table),
         nextColumnId,
+        nextIndexId,
         partitioning: withLeafId(partitioning, at, other.id),
       };
       schema.putTable(writableDatabase(schema, context, database).info, after);
-      publishExchangedTable(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
+      publishExchangedTable(context, schema, pair, { ...other, id: old, nextColumnId, nextIndexId }, counters);
     });
   });
 }
@@ -92,10 +96,15 @@ function exchangeByCopying(context: DdlContext, pair: ExchangedPair): Promise<vo
   let counters: readonly IdCounter[] = [];
   const copyRows = async (after: TableInfo): Promise<void> => {
     // A copy routes each row by the partition function, so it needs validation even under WITHOUT VALIDATION.
-    await checkRows(context, table, at, other);
+    await checkRowsFitPartition(context, table, at, other);
     const nextRowId = () => context.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
-    await copyTable(context, { from: other, to: after, map: (row) => [...row], nextRowId });
-    await copyTable(context, { from: table, to: otherCopy, map: (row) => [...row], rows: [recordRange(old)] });
+    await copyTable(context, { from: other, to: after, map: exchangeMapping(context, other, table), nextRowId });
+    await copyTable(context, {
+      from: table,
+      to: otherCopy,
+      map: exchangeMapping(context, table, other),
+      rows: [recordRange(old)],
+    });
     counters = await mergeIdCounters(context, pair);
   };
   const publish = (schema: SchemaEdit): void => {
@@ -113,6 +122,13 @@ function exchangeByCopying(context: DdlContext, pair: ExchangedPair): Promise<vo
     },
     exchange: { other, copyRows, publish },
   });
+}
+
+function exchangeMapping({ environment, statement }: DdlContext, from: TableInfo, to: TableInfo): RowMapping {
+  const matching = new ColumnMatching(from, to);
+  const rules = tableRules(to, rowBinder(environment));
+  const evaluation = asInsertEvaluation(statement.evaluation);
+  return (row) => matching.convert(row, rules, evaluation);
 }
 
 interface IdCounter {
@@ -203,28 +219,32 @@ function checkTablesExchangeable(
 function tableStructureText(table: TableInfo): string {
   const checks = table.checks.map((check) => ({ ...check, name: '' }));
   const indexes = table.indexes.map((index) => ({ ...index, global: false }));
-  const layout = { indexes, shardRowIdBits: undefined, preSplitRegions: undefined };
+  // Whether a definition names its collation depends on how it was written or dumped.
+  const columns = table.columns.map((column) => ({ ...column, namesCollation: true }));
+  const layout = { columns, indexes, shardRowIdBits: undefined, preSplitRegions: undefined };
   return showCreateTable('', { ...table, ...layout, name: '', comment: '', partitioning: undefined, checks }, 1n);
 }
 
-/** Returns whether both tables encode rows and index entries identically. */
-function hasSameIds(table: TableInfo, other: TableInfo): boolean {
-  const isSameColumn = (column: ColumnInfo, i: number): boolean =>
-    column.id === other.columns[i]?.id &&
-    column.originDefault === undefined &&
-    other.columns[i]?.originDefault === undefined;
-  const isSameIndex = ({ id }: IndexInfo, i: number): boolean => id === other.indexes[i]?.id;
-  return table.columns.every(isSameColumn) && table.indexes.every(isSameIndex);
+/** Returns whether two tables of the same structure encode rows and index entries identically. */
+function isStoredAlike(table: TableInfo, other: TableInfo): boolean {
+  const hasTwin = (column: ColumnInfo): boolean =>
+    other.columns.some(
+      (each) => each.id === column.id && isMatchingColumn(each, column) && isMatchingColumn(column, each),
+    );
+  return (
+    [...table.columns, ...other.columns].every(({ originDefault }) => originDefault === undefined) &&
+    table.columns.every(hasTwin) &&
+    indexFormats(table) === indexFormats(other)
+  );
 }
 
-async function checkRows(context: DdlContext, table: TableInfo, at: number, other: TableInfo): Promise<void> {
-  const { timeZone } = context.statement.evaluation;
-  const place = partitionFunction(table);
-  await scanRows(context, other, other.columns, (rows) => {
-    for (const row of rows) {
-      const leaf = place.leafOf(row, timeZone);
-      if (leaf < 0) throw place.noPartitionError(row, timeZone);
-      if (leaf !== at) throw sqlErrors.rowDoesNotMatchPartition();
-    }
-  });
+/** Describes all attributes of the indexes, including those that SHOW CREATE TABLE omits. */
+function indexFormats({ columns, indexes }: TableInfo): string {
+  const describe = ({ columns: parts, implied: _, ...attributes }: IndexInfo): unknown => [
+    Object.entries(attributes)
+      .filter(([, value]) => value !== undefined && value !== false)
+      .sort(),
+    parts.map(({ columnOffset }) => columns[columnOffset]?.id),
+  ];
+  return JSON.stringify(indexes.map(describe));
 }
