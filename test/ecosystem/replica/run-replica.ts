@@ -15,6 +15,7 @@ import { isOnTikv } from '../../support/tikv.ts';
 import { AttachedReplica } from './attached-replica.ts';
 import { runRandomChanges } from './random-changes.ts';
 import { readScenarios, runScenario } from './scenarios.ts';
+import { checkSystemNames } from './system-names.ts';
 
 interface Check {
   readonly name: string;
@@ -36,6 +37,8 @@ function* checksOf(args: readonly string[]): Generator<Check> {
   const random = new RandomRun({ ...values, steps: values.tables, defaultSteps: 15 });
   for (const scenario of readScenarios().filter(({ name }) => name.includes(values.only)))
     yield { name: scenario.name, options: { only: scenario.name }, run: (...on) => runScenario(scenario, ...on) };
+  if ('system-names'.includes(values.only))
+    yield { name: 'system-names', options: { only: 'system-names' }, run: checkSystemNames };
   if (!'random'.includes(values.only)) return;
   console.log(`seeds from ${random.seed}`);
   for (const seed of random.seeds()) {

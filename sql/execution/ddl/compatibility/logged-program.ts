@@ -8,6 +8,7 @@ import type { EventInfo } from '../../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { localTimeText } from '../program-text.ts';
 import { vectorFunctionError } from './logged-vectors.ts';
+import { shoalOnlyNameError } from './shoal-only-names.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
@@ -60,7 +61,10 @@ export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
 export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (job === undefined) return;
   const { statement: node, firstExtension } = new DdlTextEditor(job.query, statement.evaluation.sqlMode);
-  const refusal = firstExtension === undefined ? mysqlQueryError(node) : sqlErrors.syntaxOfShoalOnly(firstExtension);
+  const refusal =
+    firstExtension === undefined
+      ? (mysqlQueryError(node) ?? shoalOnlyNameError(node, statement.currentDatabase()))
+      : sqlErrors.syntaxOfShoalOnly(firstExtension);
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
 }
 
