@@ -29,6 +29,7 @@ export { groupByText, printExpression, printQuery, printReference } from './prin
 export { printTypeLength } from './print-expression.ts';
 export { isSameUnion } from './query/unions.ts';
 export {
+  escapeControlCharacters,
   escapeQuotes,
   quoteAccount,
   quoteAnsiIdentifier,

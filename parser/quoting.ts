@@ -64,10 +64,15 @@ export function quoteHexString(text: string): string {
 
 /** Quotes a string as SHOW CREATE prints comments, defaults and the elements of ENUM and SET. */
 export function quoteShowCreateString(text: string): string {
-  return encloseInQuotes(text.replace(/[\0\n\\]/g, withBackslash), "'");
+  return escapeControlCharacters(quotePartitionValue(text));
 }
 
-/** Quotes a string as a partition's bound is stored and printed. Control characters are not escaped. */
+/** Escapes the control characters that SHOW CREATE escapes, in text that is already quoted. */
+export function escapeControlCharacters(literal: string): string {
+  return literal.replace(/[\0\n\r]/g, withBackslash);
+}
+
+/** Quotes a string as a partition's bound is stored. Control characters are not escaped. */
 export function quotePartitionValue(text: string): string {
   return encloseInQuotes(text.replaceAll('\\', withBackslash), "'");
 }

@@ -1,7 +1,13 @@
 /** PARTITION BY … as SHOW CREATE TABLE prints it. */
 
 import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } from '../../../../engine/index.ts';
-import { escapeQuotes, NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../../../parser/index.ts';
+import {
+  escapeControlCharacters,
+  escapeQuotes,
+  NONRESERVED_WORDS,
+  quoteIdentifier,
+  RESERVED_WORDS,
+} from '../../../../parser/index.ts';
 import { MAXVALUE } from '../../../schema/partition/partition-value.ts';
 import { policyOf } from '../../../schema/placement/placed-table.ts';
 
@@ -39,7 +45,7 @@ function ruleText({ method, linear, expression, columns, algorithm }: PartitionR
 }
 
 function definitionText(rule: PartitioningInfo, partition: PartitionInfo, showsParts: boolean): string {
-  const head = `PARTITION ${partitionName(partition.name)}${valuesText(rule, partition.values)}`;
+  const head = `PARTITION ${partitionName(partition.name)}${valuesText(rule, partition.values.map(escapeControlCharacters))}`;
   if (!showsParts) return `${head}${optionsText(partition)}`;
   const parts = partition.subpartitions.map((part) => `SUBPARTITION ${partitionName(part.name)}${optionsText(part)}`);
   return `${head}\n (${parts.join(',\n  ')})`;
