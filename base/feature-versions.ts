@@ -80,6 +80,10 @@ export const FEATURES = {
   'padded-keys': 26,
   /** Columns in gbk_chinese_ci and gb18030_chinese_ci have their keys in pinyin order. */
   'pinyin-collations': 26,
+  /** The binlog extends a global primary key by the partition columns. */
+  'extended-logged-keys': 26,
+  /** A column definition may name its VECTOR FORMAT, and SHOW CREATE TABLE prints it. */
+  'declared-vector-formats': 26,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

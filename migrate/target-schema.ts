@@ -155,7 +155,9 @@ async function createDatabases(migration: Migration, { databases }: Schema): Pro
 
 async function fingerprintOf(target: Connection, table: Table): Promise<string> {
   const { definition } = await showCreateTable(target, table);
-  return createHash('sha256').update(table.definition).update(definition).digest('hex');
+  // The copied rows may decide the format of a vector column.
+  const stable = replaceInBytes(definition, / \/\*T!\[vector_format].*?\*\//g, '');
+  return createHash('sha256').update(table.definition).update(stable).digest('hex');
 }
 
 /** Gives the target the databases and tables of the schema. A table that is unchanged on both sides keeps its rows. */

@@ -68,6 +68,7 @@ export type ColumnOption =
   | CheckConstraint
   | { readonly kind: 'visible' }
   | { readonly kind: 'invisible' }
+  | { readonly kind: 'vector-format'; readonly format: 'text' | 'binary' }
   | { readonly kind: 'srid'; readonly srid: number }
   | {
       readonly kind: 'auto-random';

@@ -177,6 +177,8 @@ export class DefinitionParser extends DmlParser {
       return { kind: 'engine-attribute', text: this.stringText(), secondary };
     if (this.accept('VISIBLE')) return { kind: 'visible' };
     if (this.accept('INVISIBLE')) return { kind: 'invisible' };
+    if (this.acceptAll('VECTOR', 'FORMAT'))
+      return { kind: 'vector-format', format: this.expectKeyword('TEXT', 'BINARY') };
     if (this.accept('SRID')) return { kind: 'srid', srid: this.integer() };
     return this.is('AUTO_RANDOM') ? this.#parseAutoRandom() : undefined;
   }
@@ -305,7 +307,17 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected keyParts(): KeyPart[] {
-    return this.listInParentheses(() => this.#parseKeyPart());
+    let count = 0;
+    return this.listInParentheses(() => (count++ > 0 && this.#skipIgnoredKeyPart() ? [] : this.#parseKeyPart())).flat();
+  }
+
+  /** The binlog marks the parts that only MySQL's key has with IGNORE in a comment. */
+  #skipIgnoredKeyPart(): boolean {
+    if (!this.is('IGNORE') || !isInTidbComment(this.source, this.start)) return false;
+    const from = this.index++;
+    this.identifier();
+    this.recordClause(from, 'extension');
+    return true;
   }
 
   #parseKeyPart(): KeyPart {

@@ -10,6 +10,7 @@ export type { FragmentRequest, NodeTransport } from './columnar/nodes/node-links
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
+export { addedPrimaryKeyParts } from './execution/ddl/compatibility/logged-primary-key.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
 export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
 export { ColumnarUnavailableError, deserializeError, serializeError } from './offload/failure.ts';

@@ -1,6 +1,7 @@
 /** Describes a table for row events: its columns as consumers see them, the encoding of their values, and its keys. */
 
 import type { ColumnInfo, FieldType, IndexColumn, IndexInfo, TableInfo } from '../../engine/index.ts';
+import { addedPrimaryKeyParts } from '../../sql/index.ts';
 import { type ColumnFormat, columnFormat } from './column-format.ts';
 import { mariaDbColumn } from './mariadb.ts';
 
@@ -59,7 +60,7 @@ export function tableFormat(database: string, table: TableInfo, isForMariaDb = f
       isVisible: !column.invisible,
       ...(isForMariaDb ? mariaDbColumn(column) : defaultColumnFormat(column)),
     })),
-    primaryKey: (primary?.columns ?? []).map((part) => ({
+    primaryKey: [...(primary?.columns ?? []), ...addedPrimaryKeyParts(table)].map((part) => ({
       column: positionOf(part),
       prefix: Math.max(0, part.prefixLength),
     })),

@@ -56,6 +56,7 @@ async function open(flags: LoginFlags, session: ConnectionOptions, ssl: SslOptio
     return await createConnection({
       ...{ host, port, user, stream, rowsAsArray: true, multipleStatements: false },
       ...(password !== undefined && { password }),
+      connectAttributes: { program_name: 'shoal' },
       ...session,
       ...(ssl !== undefined && { ssl }),
       typeCast: (field) => field.buffer(),

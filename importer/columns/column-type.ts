@@ -184,7 +184,7 @@ export function declaredType(name: string, type: string, profile: ColumnProfile,
         `Column ${quoteForMessage(name)} has the type ${type}, so values such as ${describeExample(example)} ${effect}.`,
       );
   };
-  if (BINARY_TYPE.test(base) && examples.hex !== undefined && examples.notHex === undefined) {
+  if ((BINARY_TYPE.test(base) || base === 'vector') && examples.hex !== undefined && examples.notHex === undefined) {
     // The server decodes them in a SET clause, which a statement that creates its table cannot have.
     if (context.settings.append !== true)
       refuse(examples.hex, `needs an existing table and ${context.settings.option('append', true)} to decode`);

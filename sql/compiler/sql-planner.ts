@@ -23,7 +23,7 @@ import {
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
 import { showCreateTable, showCreateView, showDatabaseWithPolicy } from '../execution/ddl/show-create.ts';
-import { hasUndecidedFormat, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
+import { hasUndecidedFormat, withShownFormats, writeAndStoreVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
@@ -528,6 +528,7 @@ export class SqlPlanner implements StatementPlanner {
     name: string,
     currentDatabase: string | null,
     zone: TimeZone,
+    dialect: 'shoal' | 'cdc',
   ): Promise<ShowCreateResult> {
     const table = this.schema().table(database, name);
     if (table === undefined) {
@@ -549,7 +550,8 @@ export class SqlPlanner implements StatementPlanner {
     }
     const { ids } = this.#catalogOf(table);
     const nextId = table.columns.some(generatesIds) ? await ids.peek(autoIncrementKey(table.databaseId, table.id)) : 1n;
-    return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), nextId, 'shoal') };
+    const shown = await withShownFormats(this.catalog, tableInZone(table, zone));
+    return { kind: 'table', text: showCreateTable(database, shown, nextId, dialect) };
   }
 
   /** Throws 1049. */

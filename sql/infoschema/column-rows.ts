@@ -2,7 +2,7 @@
 
 import { type ColumnInfo, type Datum, declaredName, type FieldType, type TableInfo } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
-import { typeText } from '../execution/ddl/show-create.ts';
+import { typeText, vectorFormatName } from '../execution/ddl/show-create.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { columnInZone } from '../schema/table/zoned-default.ts';
 import {
@@ -16,7 +16,7 @@ import {
 } from './column-text.ts';
 import { applyFilters } from './name-index.ts';
 import { type ColumnGetters, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
-import { findTable, matchingTables } from './wanted-tables.ts';
+import { describedTables, findTable } from './wanted-tables.ts';
 
 interface ColumnWithTable {
   readonly schema: string;
@@ -57,12 +57,13 @@ const COLUMNS: ColumnGetters<ColumnWithTable> = {
   COLUMN_COMMENT: ({ column }) => column.comment,
   GENERATION_EXPRESSION: ({ column }) => escapeQuotes(column.generated?.text ?? ''),
   SRS_ID: ({ type }) => type.geometry?.srid ?? null,
+  VECTOR_FORMAT: ({ type }) => vectorFormatName(type) ?? null,
 };
 
 export function* columns(context: VirtualContext): Generator<VirtualRow> {
   const rowOf = rowBuilder(context, COLUMNS);
   const filters = context.filters('COLUMN_NAME');
-  for (const { schema, table, isVirtual } of matchingTables(context)) {
+  for (const { schema, table, isVirtual } of describedTables(context)) {
     const mayBeBroken = table.view !== undefined && !isVirtual;
     if (mayBeBroken && !isViewValid(table, schema, (...place) => findTable(context, ...place))) continue;
     const visible: ColumnWithTable[] = [];

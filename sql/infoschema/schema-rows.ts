@@ -15,7 +15,14 @@ import {
   type VirtualContext,
   type VirtualRow,
 } from './virtual-rows.ts';
-import { findTable, indexesOf, matchingSchemas, matchingTables, storedTables } from './wanted-tables.ts';
+import {
+  describedTables,
+  findTable,
+  indexesOf,
+  matchingSchemas,
+  matchingTables,
+  storedTables,
+} from './wanted-tables.ts';
 
 const CATALOG = 'def';
 
@@ -50,7 +57,7 @@ const INDEX_TYPES = {
 } as const;
 
 function* statistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, isVirtual } of matchingTables(context)) {
+  for (const { schema, table, isVirtual } of describedTables(context)) {
     if (table.indexes.length === 0) continue;
     const isEstimated = !isVirtual && context.selected.has('CARDINALITY');
     const distinct = isEstimated ? context.statistics.summary(table).distinct : () => 0;
@@ -140,7 +147,7 @@ function isHidden({ statement }: VirtualContext, schema: string, table: string, 
 
 function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
   const rowOf = rowBuilder(context, KEY_COLUMN_USAGE);
-  for (const { schema, table } of matchingTables(context)) {
+  for (const { schema, table } of describedTables(context)) {
     for (const index of indexesOf(table)) {
       if (!index.unique && !index.primary) continue;
       for (const [position, { columnOffset }] of index.columns.entries()) {
@@ -159,7 +166,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* tableConstraints(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table } of matchingTables(context)) {
+  for (const { schema, table } of describedTables(context)) {
     const row = (name: string, type: string, enforced = true): VirtualRow => ({
       CONSTRAINT_CATALOG: CATALOG,
       CONSTRAINT_SCHEMA: schema,

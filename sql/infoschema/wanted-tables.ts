@@ -2,6 +2,7 @@
 
 import { memoized } from '../../base/index.ts';
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
+import { tableForCdc } from '../execution/ddl/compatibility/cdc-table.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { NameIndex } from './name-index.ts';
@@ -74,6 +75,13 @@ export function* matchingTables(
     const isVisible = (name: string): boolean => access.seesTable(schema, name);
     for (const table of tables().matching(filters, isVisible)) yield { schema, table, isVirtual };
   }
+}
+
+/** Like `matchingTables`, with the columns and keys that the session's SHOW CREATE TABLE has. */
+export function* describedTables(context: VirtualContext): Generator<TableInSchema> {
+  const isForCdc = context.statement.variable('shoal_cdc_mode').value === 1;
+  for (const found of matchingTables(context))
+    yield isForCdc && found.table.view === undefined ? { ...found, table: tableForCdc(found.table) } : found;
 }
 
 /** Like `matchingTables`, without the system schemas. */

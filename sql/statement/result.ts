@@ -25,10 +25,14 @@ export interface OkResult {
   readonly info: string;
 }
 
-/** Applies `format`, the value of shoal_vector_format. BINARY describes vectors as the BLOBs that hold them. */
-export function inVectorFormat(columns: readonly ResultColumn[], format: TypedValue): readonly ResultColumn[] {
-  if (format.value === 'TEXT')
-    return columns.map((column) => ({ ...column, type: withVectorFormat(column.type, 'text') }));
-  if (format.value !== 'BINARY') return columns;
-  return columns.map((column) => ({ ...column, type: { ...column.type, vector: undefined } }));
+/** Applies the session's shoal_vector_format and shoal_cdc_mode. BINARY describes vectors as the BLOBs that hold them. */
+export function inVectorFormat(
+  columns: readonly ResultColumn[],
+  variable: (name: string) => TypedValue,
+): readonly ResultColumn[] {
+  const { value } = variable('shoal_vector_format');
+  if (value === 'BINARY') return columns.map((column) => ({ ...column, type: { ...column.type, vector: undefined } }));
+  if (value !== 'TEXT' && variable('shoal_cdc_mode').value !== 1) return columns;
+  const format = value === 'TEXT' ? 'text' : 'binary';
+  return columns.map((column) => ({ ...column, type: withVectorFormat(column.type, format) }));
 }

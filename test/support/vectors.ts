@@ -50,6 +50,7 @@ export async function untilIndexed(
 /** Converts the result of SHOW CREATE TABLE to what a MySQL replica shows for the same table. */
 export function withVectorsAsBlobs(definition: string): string {
   return definition
+    .replace(/ \/\*T!\[vector_format].*?\*\//g, '')
     .replace(/` vector(\(\d+\))?( DEFAULT NULL)?/g, '` longblob')
     .replace(/VECTOR INDEX (`\w+`) \(\(\w+\((`\w+`)\)\)\)/g, 'KEY $1 ($2(1))');
 }

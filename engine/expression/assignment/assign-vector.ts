@@ -19,6 +19,13 @@ const PACKED_FLOATS_NOTE: SqlWarning = {
  */
 const inputFormatByVector = new WeakMap<Uint8Array, VectorFormat>();
 
+/** Other statements may share `vector`, so the form is recorded for a new view of its bytes. */
+export function withInputFormat(vector: Uint8Array, form: VectorFormat): Uint8Array {
+  const view = vector.subarray();
+  inputFormatByVector.set(view, form);
+  return view;
+}
+
 /** Raises a note, once per statement, if the session reads a column of this format as text. */
 export function notePackedFloats(context: AssignmentSite['context'], columnFormat: VectorInfo['format']): void {
   const { session } = context;
@@ -57,11 +64,7 @@ export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: 
       if (form === undefined) return vector;
       const format = formatAfterWrite(context, to.vector!, form);
       if (isPacked && notesPackedFloats) notePackedFloats(context, format);
-      if (to.vector!.format === form) return vector;
-      // Other statements may share `vector`, so the form is recorded for a new view of its bytes.
-      const assigned = vector.subarray();
-      inputFormatByVector.set(assigned, form);
-      return assigned;
+      return to.vector!.format === form ? vector : withInputFormat(vector, form);
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
       throw new SqlError(error.errno, error.sqlState, `${error.message} for column '${column.name}' at row ${row}`);

@@ -11,6 +11,7 @@ import {
 } from '../../embedding/vector-value.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
+import { withInputFormat } from '../assignment/assign-vector.ts';
 import { castToVector } from '../cast/vector-cast.ts';
 import type { FunctionDefinition, ResultTypeRule } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
@@ -125,9 +126,10 @@ export const vectorFunctions: readonly FunctionDefinition[] = [
     vectorFunction('vec_dims', 1, nullableIfArgumentsNullable(bigintType()), (_context, vector) => dimensionOf(vector)),
     'vector_dim',
   ),
+  vectorFunction('vec_from_text', 1, VECTOR_RESULT_TYPE, (_context, vector) => vector),
+  // In MySQL and MariaDB these produce packed floats, which their programs expect to read back.
   ...withAliases(
-    vectorFunction('vec_from_text', 1, VECTOR_RESULT_TYPE, (_context, vector) => vector),
-    'string_to_vector',
+    vectorFunction('string_to_vector', 1, VECTOR_RESULT_TYPE, (_context, vector) => withInputFormat(vector, 'binary')),
     'to_vector',
     'vec_fromtext',
   ),

@@ -208,7 +208,11 @@ function redefineColumn(
   const defined = inPrimary ? asKeyColumn(built.column) : built.column;
   // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
   const originDefault = sameStoredFormat(old.type, defined.type) ? old.originDefault : undefined;
-  const type = old.type.vector === undefined ? defined.type : withVectorFormat(defined.type, old.type.vector.format);
+  const namesFormat = action.column.options.some(({ kind }) => kind === 'vector-format');
+  const type =
+    old.type.vector === undefined || namesFormat
+      ? defined.type
+      : withVectorFormat(defined.type, old.type.vector.format);
   const column = { ...defined, type, originDefault };
   for (const { info, parts } of draft.indexes) {
     const part = parts.find((candidate) => candidate.columnId === old.id);

@@ -82,10 +82,7 @@ export function buildColumn(
   const named = columnType(name, withCollation(context, declared), { collation }, tolerate);
   const given = { ...named, collation: columnCollation(context, named.collation) };
   const plain = withNullability(definition, given, primaryKey !== undefined || autoIncrement);
-  const type = withVectorFormat(
-    withSrid(definition, plain),
-    context.features.has('vector-formats') ? 'undecided' : undefined,
-  );
+  const type = withDeclaredFormat(context, definition, withSrid(definition, plain));
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
   if (generated !== undefined) checkGeneratedOptions(definition);
   const onUpdate = optionOf(definition, 'on-update-now');
@@ -263,4 +260,14 @@ function currentTimestampDefault(name: string, type: FieldType, value: ast.Funct
   const given = digits?.kind === 'integer' ? Number(digits.value) : 0;
   if (given !== type.scale) throw sqlErrors.invalidDefault(name);
   return { kind: 'expression', text: given === 0 ? 'CURRENT_TIMESTAMP' : `CURRENT_TIMESTAMP(${given})` };
+}
+
+/** Throws 1063 for a VECTOR FORMAT on another type. */
+function withDeclaredFormat({ features }: DdlContext, definition: ddl.ColumnDefinition, type: FieldType): FieldType {
+  const option = optionOf(definition, 'vector-format');
+  if (option === undefined) return withVectorFormat(type, features.has('vector-formats') ? 'undecided' : undefined);
+  if (type.vector === undefined) throw sqlErrors.wrongFieldSpec(definition.name.name);
+  if (!features.has('declared-vector-formats'))
+    throw sqlErrors.notSupportedYet('VECTOR FORMAT before the upgrade of the cluster is complete');
+  return withVectorFormat(type, option.format);
 }

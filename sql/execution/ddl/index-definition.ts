@@ -17,7 +17,7 @@ import { addExpressionColumn, FUNCTIONAL_INDEX, type IndexedTable, unusedName } 
 import { buildVectorIndex, isVectorRequest } from './vector-index.ts';
 
 const MAX_KEY_BYTES = 3072;
-const MAX_KEY_PARTS = 16;
+export const MAX_KEY_PARTS = 16;
 const MAX_NAME_LENGTH = 64;
 
 export interface IndexRequest {

@@ -25,7 +25,7 @@ export function withSourceColumnAttributes(
 ): ColumnInfo {
   const column = {
     ...defined,
-    type: withVectorFormat(defined.type, selected.type.vector?.format),
+    type: withVectorFormat(defined.type, selected.type.vector?.format ?? (defined.type.vector?.format && 'text')),
     namesCollation: undefined,
   };
   const table = origin && tableOfOrigin(environment, origin);

@@ -22,6 +22,7 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { isUniqueAcrossPartitions } from '../../schema/partition/partition-function.ts';
 import { policyOf } from '../../schema/placement/placed-table.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
+import { addedPrimaryKeyParts } from './compatibility/logged-primary-key.ts';
 import { sortedByName } from './constraint-names.ts';
 import { partitionText } from './partitions/show-partitions.ts';
 import { engineOf, showCreateOptions } from './table-options.ts';
@@ -69,21 +70,27 @@ export function ttlText(table: TableInfo): string {
   return options.map((option) => ` /*T![ttl] ${option} */`).join('');
 }
 
-/** 'mysql', the default, is for the binlog, whose statements MySQL 8.0 must be able to run. */
-type Dialect = 'shoal' | 'mysql';
+/**
+ * 'mysql', the default, is for the binlog, whose statements MySQL 8.0 must be able to run. 'cdc' has the same columns and
+ * keys, and all else that 'shoal' has in comments.
+ */
+type Dialect = 'shoal' | 'cdc' | 'mysql';
 
 /**
  * Returns a definition that MySQL accepts. `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is
- * omitted if it is 1. The dialect 'shoal' adds AUTO_ID_CACHE, the TTL and the placement policies.
+ * omitted if it is 1. The dialect 'mysql' omits AUTO_ID_CACHE, the TTL, vector formats and placement policies.
  */
-export function showCreateTable(database: string, table: TableInfo, nextId: bigint, dialect?: Dialect): string {
-  const placement = dialect === 'shoal' ? placementText : () => '';
-  const extensions = dialect === 'shoal' ? autoIdCacheClause(table) + ttlText(table) : '';
+export function showCreateTable(
+  database: string,
+  table: TableInfo,
+  nextId: bigint,
+  dialect: Dialect = 'mysql',
+): string {
+  const placement = dialect !== 'mysql' ? placementText : () => '';
+  const extensions = dialect !== 'mysql' ? autoIdCacheClause(table) + ttlText(table) : '';
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
-    ...table.indexes
-      .filter(({ state }) => state === 'public')
-      .map((index) => (dialect === 'shoal' ? indexLine(table, index, dialect) : indexLineForBinlog(table, index))),
+    ...table.indexes.filter(({ state }) => state === 'public').map((index) => shownIndexLine(table, index, dialect)),
     ...sortedByName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
     ...sortedByName(table.checks).map(
       (check) =>
@@ -173,9 +180,14 @@ export function typeText(type: FieldType): string {
   }
 }
 
+/** Returns TEXT or BINARY, or undefined unless the type is a vector whose format is decided. */
+export function vectorFormatName({ vector }: FieldType): string | undefined {
+  return vector === undefined || vector.format === 'undecided' ? undefined : (vector.format ?? 'text').toUpperCase();
+}
+
 export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialect = 'mysql'): string {
   const { type } = column;
-  const isBlob = type.vector !== undefined && dialect === 'mysql';
+  const isBlob = type.vector !== undefined && dialect !== 'shoal';
   const parts = [quoteIdentifier(column.name), isBlob ? `longblob /*T![vector] ${typeText(type)} */` : typeText(type)];
   if (type.class === 'string' || type.class === 'enum' || type.class === 'set')
     parts.push(...collationClauses(table, column));
@@ -194,6 +206,8 @@ export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialec
   if (column.autoRandom !== undefined) parts.push(autoRandomText(column.autoRandom));
   if (column.invisible) parts.push('/*!80023 INVISIBLE */');
   if (column.comment !== '') parts.push(`COMMENT ${quoteShowCreateString(column.comment)}`);
+  const format = dialect === 'mysql' ? undefined : vectorFormatName(type);
+  if (format !== undefined) parts.push(`/*T![vector_format] VECTOR FORMAT ${format} */`);
   return parts.join(' ');
 }
 
@@ -240,17 +254,24 @@ export const GLOBAL_INDEX_COMMENT = '/*T![global_index]';
 /** Stands for PRIMARY KEY, but names an ordinary index for MySQL. */
 export const GLOBAL_PRIMARY_AS_PLAIN_KEY = `${GLOBAL_INDEX_COMMENT} PRIMARY */ KEY \`_global_primary\``;
 
-/**
- * Formats an index for the binlog. A key that MySQL cannot enforce is demoted: Shoal reads it as unique, and MySQL as an
- * ordinary index.
- */
-export function indexLineForBinlog(
-  table: TableInfo,
-  index: IndexInfo,
-  isDemoted = isUniqueAcrossPartitions(table, index),
-): string {
-  const line = indexLine(table, index);
-  if (!isDemoted) return line;
+function shownIndexLine(table: TableInfo, index: IndexInfo, dialect: Dialect): string {
+  // A snapshot needs a primary key even where the binlog has none.
+  const isAsDeclared = dialect === 'shoal' || (dialect === 'cdc' && index.primary && isDemoted(table, index));
+  return isAsDeclared ? indexLine(table, index, dialect) : indexLineForBinlog(table, index);
+}
+
+/** Returns whether the binlog gives MySQL an ordinary index, which Shoal reads as the unique key. */
+export function isDemoted(table: TableInfo, index: IndexInfo): boolean {
+  return isUniqueAcrossPartitions(table, index) && !(index.primary && addedPrimaryKeyParts(table).length > 0);
+}
+
+/** Formats an index for the binlog. A key that MySQL cannot enforce is extended by parts that Shoal ignores, or demoted. */
+export function indexLineForBinlog(table: TableInfo, index: IndexInfo): string {
+  const added = (index.primary ? addedPrimaryKeyParts(table) : []).map(
+    ({ columnOffset }) => `${GLOBAL_INDEX_COMMENT} IGNORE */ ${quoteIdentifier(table.columns[columnOffset]!.name)}`,
+  );
+  const line = indexLine(table, index, 'mysql', added);
+  if (!isDemoted(table, index)) return line;
   return index.primary
     ? line.replace('PRIMARY KEY', GLOBAL_PRIMARY_AS_PLAIN_KEY)
     : line.replace('UNIQUE', `${GLOBAL_INDEX_COMMENT} UNIQUE */`);
@@ -261,14 +282,19 @@ function indexScopeText(index: IndexInfo): string {
   return `${index.primary ? ' /*T![clustered_index] NONCLUSTERED */' : ''} ${GLOBAL_INDEX_COMMENT} GLOBAL */`;
 }
 
-export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect = 'mysql'): string {
+export function indexLine(
+  table: TableInfo,
+  index: IndexInfo,
+  dialect: Dialect = 'mysql',
+  addedParts: readonly string[] = [],
+): string {
   const columns = index.columns.map((part) => {
     const column = table.columns[part.columnOffset];
     const isExpression = column?.isIndexExpression === true;
     const name = isExpression ? `(${column.generated?.text})` : quoteIdentifier(column?.name ?? '');
     return `${name}${part.prefixLength >= 0 ? `(${part.prefixLength})` : ''}${part.descending ? ' DESC' : ''}`;
   });
-  const list = `(${columns.join(',')})`;
+  const list = `(${[...columns, ...addedParts].join(',')})`;
   const using = index.namesBtree === true ? ' USING BTREE' : '';
   const comment = index.comment === '' ? '' : ` COMMENT ${quoteShowCreateString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;

@@ -146,7 +146,9 @@ export async function createAndPopulateTable(
       if (isNameTaken(context, schema, node)) return false;
       checkDanglingReferences(schema, database, table);
       await publish(schema.transaction);
-      schema.putTable(info, withDecidedFormats(table, formats));
+      const decided = withDecidedFormats(table, formats);
+      if (formats.size > 0) logCreatedTable(context, database, decided);
+      schema.putTable(info, decided);
       const notes = statement.changeNotes?.statement;
       const { transaction } = schema;
       if (notes !== undefined) putBinlogMetadata(transaction, transaction.beginStatement(), notes);

@@ -6,6 +6,7 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import {
+  isVector,
   notePackedFloats,
   type TableInfo,
   type VectorFormat,
@@ -46,6 +47,13 @@ export async function writeAndStoreVectorFormats<T>(
     }
   }
   return result;
+}
+
+/** Hides the formats from SHOW CREATE TABLE while some server of the cluster could not read them back. */
+export async function withShownFormats({ features }: Catalog, table: TableInfo): Promise<TableInfo> {
+  if (!table.columns.some(isVector) || (await features.isActive('declared-vector-formats'))) return table;
+  const columns = table.columns.map((column) => ({ ...column, type: withVectorFormat(column.type, 'undecided') }));
+  return { ...table, columns };
 }
 
 type DecidedFormats = ReadonlyMap<VectorInfo, VectorFormat>;
@@ -95,10 +103,8 @@ async function storeFormat(
     if (table.job !== undefined) return 'undecided';
     const columns = table.columns.with(old.offset, { ...old, type: withVectorFormat(old.type, format) });
     schema.putTable(schema.databases().get(database)!.info, { ...table, columns });
-    // A replica returns text without being told.
-    const clause = format === 'binary' ? vectorFormatText(column, format) : '';
     job?.setBinlogRewrite({
-      statements: extensionStatements({ database, name: table.name }, table, clause),
+      statements: extensionStatements({ database, name: table.name }, table, vectorFormatText(column, format)),
       sqlMode: '',
     });
     return format;

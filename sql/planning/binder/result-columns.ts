@@ -80,9 +80,7 @@ function timestampFlags({ default: value, onUpdateNow }: ColumnInfo): number {
 
 export function resultColumns(output: readonly OutputColumn[], environment: PlanEnvironment): readonly ResultColumn[] {
   const columns = output.map(resultColumn);
-  return columns.some(isVector)
-    ? inVectorFormat(columns, environment.variable('session', 'shoal_vector_format'))
-    : columns;
+  return columns.some(isVector) ? inVectorFormat(columns, (name) => environment.variable('session', name)) : columns;
 }
 
 function resultColumn(output: OutputColumn): ResultColumn {

@@ -37,6 +37,8 @@ export interface SessionAccess extends StatementAccess {
    */
   activateRoles(roles: readonly string[] | undefined): void;
   roleText(): string;
+  /** Returns whether the privilege is held at any level, on any object. */
+  holdsAnywhere(privilege: string): boolean;
 }
 
 export class AccountAccess implements SessionAccess, Principal {
@@ -158,6 +160,10 @@ export class AccountAccess implements SessionAccess, Principal {
     return this.rights.global.has(privilege) || this.databasePrivileges(database).has(privilege);
   }
 
+  holdsAnywhere(privilege: string): boolean {
+    return this.rights.holdsAnywhere(privilege);
+  }
+
   holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
     return hasRoutinePrivilege(this, routine, privilege);
   }
@@ -206,6 +212,7 @@ export const fullAccess: SessionAccess = {
   check: () => undefined,
   hasGlobalPrivilege: () => true,
   hasDatabasePrivilege: () => true,
+  holdsAnywhere: () => true,
   holdsOnRoutine: () => true,
   seesDatabase: () => true,
   seesTable: () => true,

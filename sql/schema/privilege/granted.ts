@@ -24,6 +24,10 @@ export function globalPrivileges(accounts: readonly Account[]): Privileges {
   return new Set(grants.flatMap(privilegesOf));
 }
 
+export function isGrantedAnywhere(accounts: readonly Account[], privilege: string): boolean {
+  return accounts.some(({ grants }) => grants.some((grant) => privilegesOf(grant).includes(privilege)));
+}
+
 /** Matches a database name against a pattern, in which `%` and `_` are wildcards unless escaped with a backslash. */
 export function databaseMatches(pattern: string, database: string): boolean {
   if (pattern === database) return true;

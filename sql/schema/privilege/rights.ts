@@ -10,6 +10,7 @@ import {
   databasePrivileges,
   globalPrivileges,
   hasTableGrants,
+  isGrantedAnywhere,
   NO_PRIVILEGES,
   type Privileges,
   patternCovers,
@@ -91,6 +92,11 @@ export class EffectivePrivileges {
       this.#tables.set(key, found);
     }
     return found || undefined;
+  }
+
+  holdsAnywhere(privilege: string): boolean {
+    const { own, roles } = this.#source;
+    return this.global.has(privilege) || isGrantedAnywhere([...own.slice(0, 1), ...roles], privilege);
   }
 
   /** Returns whether some global privilege applies to every database. */

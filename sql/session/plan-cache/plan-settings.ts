@@ -34,6 +34,7 @@ const PLAN_VARIABLES = [
   'end_markers_in_json',
   'optimizer_switch',
   'windowing_use_high_precision',
+  'shoal_cdc_mode',
   'shoal_copied_rows',
   'shoal_coprocessor',
   'shoal_disabled_optimizer_rules',

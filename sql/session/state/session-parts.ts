@@ -5,11 +5,11 @@
 
 import { InterruptibleWaits, memoryShares } from '../../../base/index.ts';
 import { findCollation } from '../../../engine/index.ts';
-import type { ConnectionIdentity } from '../../protocol/mysql/session-port.ts';
 import { Capability } from '../../protocol/mysql/wire/constants.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { normalizeSqlMode } from '../variables/sql-mode.ts';
 import { type ComputedVariable, SessionVariables } from '../variables/variable-store.ts';
+import { detectCdcSession } from './cdc-mode.ts';
 import type { Session } from './session.ts';
 import { SessionState } from './session-state.ts';
 import { TransactionControl } from './transaction-control.ts';
@@ -36,13 +36,15 @@ export function createSessionState(session: Session): SessionState {
   });
   if (identity.database !== undefined) state.useDatabase(identity.database);
   state.applyHandshakeCollation(findCollation(identity.collationId));
-  applyClientFlags(state, identity);
+  applyLoginSettings(state, session);
   return state;
 }
 
-/** Sets the variables that the capability flags of the handshake imply. */
-export function applyClientFlags(state: SessionState, { capabilities }: ConnectionIdentity): void {
+/** Sets the variables that the account and the capability flags of the handshake imply. */
+export function applyLoginSettings(state: SessionState, { identity, login }: Session): void {
   const { variables } = state;
+  const { capabilities } = identity;
+  detectCdcSession(variables, login.access, identity);
   if ((capabilities & Capability.IGNORE_SPACE) !== 0) {
     variables.setByName('sql_mode', normalizeSqlMode(`${variables.getByName('sql_mode')},IGNORE_SPACE`));
   }

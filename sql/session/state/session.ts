@@ -22,7 +22,7 @@ import { PlanRunner } from './plan-runner.ts';
 import type { ProgramRunner, StatementRunner } from './runners.ts';
 import type { ServerContext } from './server-context.ts';
 import { SessionFunctionsView } from './session-functions.ts';
-import { applyClientFlags, createSessionState, openTransactionControl } from './session-parts.ts';
+import { applyLoginSettings, createSessionState, openTransactionControl } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionProcess } from './session-process.ts';
 import type { SessionState } from './session-state.ts';
@@ -165,7 +165,7 @@ export class Session implements RunningSession {
     this.state.reset();
     // As in MySQL, the server's character sets apply from here on. Client libraries set theirs again.
     this.state.resultCollationId = undefined;
-    applyClientFlags(this.state, this.identity);
+    applyLoginSettings(this.state, this);
   }
 
   close(): ValueOrPromise<void> {

@@ -100,6 +100,7 @@ export interface StatementPlanner {
     table: string,
     currentDatabase: string | null,
     zone: TimeZone,
+    dialect: 'shoal' | 'cdc',
   ): ValueOrPromise<ShowCreateResult>;
   /** Throws 1049. */
   showCreateDatabase(database: string, ifNotExists: boolean): string;

@@ -562,6 +562,8 @@ sha256_password_auto_generate_rsa_keys|g|bool!|ON
 sha256_password_private_key_path|g|str!|private_key.pem
 sha256_password_proxy_users|g|bool|OFF
 sha256_password_public_key_path|g|str!|public_key.pem
+shoal_cdc_detection|g|bool|ON
+shoal_cdc_mode|s|bool|OFF
 shoal_copied_rows|s|bool|OFF
 shoal_coprocessor|b|enum|AUTO|AUTO,OFF,ON
 shoal_disabled_optimizer_rules|b|set||${OPTIMIZER_RULES.join(',')}

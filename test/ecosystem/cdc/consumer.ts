@@ -11,7 +11,9 @@ export interface Source {
   readonly port: number;
   readonly user: string;
   readonly password: string;
-  /** Where the log ended before the first table was made. */
+  /** Whether it is Shoal, and thus has the tables of workload/extension-tables.sql. */
+  readonly hasExtensions: boolean;
+  /** Where the log ended before the first row was written. */
   readonly start: LogPosition;
 }
 
@@ -63,7 +65,7 @@ export interface ConsumerKind {
   readonly needs: Needs;
   /** A global variable that it needs; sources that do not know it are not for this consumer. */
   readonly setting?: string;
-  /** Starts from a snapshot of the tables. Other consumers start before the first table is created. */
+  /** Starts from a snapshot of the tables. Other consumers start before the first row is written. */
   readonly takesSnapshot?: boolean;
   /** It reads table definitions from the source when rows arrive, so it must catch up before any DDL. */
   readonly readsDefinitionsLate?: boolean;

@@ -6,7 +6,7 @@
  * consumer's copy is compared with the source tables, row by row.
  */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -14,7 +14,6 @@ import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { folders } from '../clients/folders.ts';
-import { statementsOf } from '../clients/statements.ts';
 import { prepareAll } from '../tools.ts';
 import { contentsOf, differences } from './compare.ts';
 import { type Consumer, type ConsumerKind, FOLLOWED, type IsLeftOut, type Source } from './consumer.ts';
@@ -22,12 +21,12 @@ import { consumerKinds } from './consumers.ts';
 import { SMALL_SERVER } from './mysql-replica.ts';
 import { openSource, prepareSource, type RunningSource } from './source.ts';
 import { isOfCluster, runTraffic, SUM_OF_BALANCES } from './traffic.ts';
+import { copyEarlyTables, type TableSet, workloadStatements } from './workload.ts';
 
 const POLL_MS = 100;
 const NEW_COLLATIONS = 'SET NAMES utf8mb4';
 const OLD_COLLATIONS = `${NEW_COLLATIONS} COLLATE utf8mb4_general_ci, collation_server = utf8mb4_general_ci`;
 const SESSIONS = 4;
-const workload = join(folders.sources, '..', 'cdc', 'workload');
 
 interface Follower {
   readonly kind: ConsumerKind;
@@ -80,18 +79,23 @@ class Run {
           isLeftOut: leftOutBy(kind),
         });
         this.followers.push({ kind, consumer });
+        if (this.#source.hasExtensions && kind.takesSnapshot !== true)
+          await copyEarlyTables(this.#source, consumer.copy);
       }),
     );
   }
 
   /** Runs the statements of a file in order, with concurrent traffic if all consumers can handle that. */
-  async work(file: string, options: { readonly traffic: boolean } = { traffic: true }): Promise<void> {
+  async work(
+    file: string,
+    options: { readonly traffic: boolean; readonly set?: TableSet } = { traffic: true },
+  ): Promise<void> {
     const late = this.followers.filter(({ kind }) => kind.readsDefinitionsLate === true);
     const traffic = async (): Promise<void> => {
       if (options.traffic) await this.endure();
     };
     const statements = async (): Promise<void> => {
-      for (const statement of statementsOf(readFileSync(join(workload, file), 'utf8'))) {
+      for (const statement of workloadStatements(file, options.set)) {
         if (late.length > 0 && /^(ALTER|DROP|RENAME)/.test(statement)) await this.catchUp(late);
         await this.#say(statement).catch((error: unknown) => {
           throw new Error(`${file}: ${statement.slice(0, 200)}: ${String(error)}`);
@@ -100,6 +104,11 @@ class Run {
     };
     if (late.length === 0) await Promise.all([traffic(), statements()]);
     else await traffic().then(statements);
+  }
+
+  async useExtensions(set: TableSet, ...steps: readonly ('tables' | 'rows' | 'changes')[]): Promise<void> {
+    if (!this.#source.hasExtensions) return;
+    for (const step of steps) await this.work(`extension-${step}.sql`, { traffic: false, set });
   }
 
   /**
@@ -160,6 +169,7 @@ class Run {
   /** Compares a copy, alters one row of it and compares again: that must be noticed. */
   async verify({ kind, consumer, problem }: Follower): Promise<readonly string[]> {
     if (problem !== undefined) return [problem];
+    if (this.#source.hasExtensions) await this.#connection.query('SET shoal_cdc_mode = ON');
     const isLeftOut = leftOutBy(kind);
     const compare = async (): Promise<string[]> => {
       const source = { connection: this.#connection, prefix: FOLLOWED };
@@ -248,10 +258,13 @@ async function connect(url: string): Promise<Connection> {
 async function follow(run: Run, kinds: readonly ConsumerKind[]): Promise<void> {
   await run.begin(kinds.filter(({ takesSnapshot }) => takesSnapshot !== true));
   await run.work('begin.sql', { traffic: false });
+  await run.useExtensions('early', 'rows');
   await run.begin(kinds.filter(({ takesSnapshot }) => takesSnapshot === true));
   await run.endure();
   await run.catchUp();
   const endWatch = run.watch();
+  await run.useExtensions('early', 'changes');
+  await run.useExtensions('late', 'tables', 'rows', 'changes');
   await run.work('changes.sql');
   await run.catchUp();
   await run.without('most', () => run.work('meanwhile.sql'));
@@ -287,9 +300,9 @@ export async function runCdc(args: readonly string[]): Promise<number> {
     missing[i] ??= await isSet().then(() => undefined, String);
     if (missing[i] !== undefined) console.log(`${name}: failed to start, ${missing[i]}`);
   }
-  const source = await prepareSource(connection, new URL(running.url));
   const prologue = wanted.some(({ knowsOldCollations }) => knowsOldCollations) ? OLD_COLLATIONS : NEW_COLLATIONS;
   await connection.query(prologue);
+  const source = await prepareSource(connection, new URL(running.url));
   const run = new Run(running, connection, source, {
     prologue,
     transactions: Number(values.transactions),

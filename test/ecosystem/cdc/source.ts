@@ -12,9 +12,11 @@ import { startServer } from '../../support/server-process.ts';
 import { SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import type { LogPosition, Source } from './consumer.ts';
 import { startWithGtids } from './mysql-replica.ts';
+import { createEarlyTables, hasExtensions } from './workload.ts';
 
 const FOLLOWER = { user: 'follower', password: 'secret' } as const;
-const PRIVILEGES = 'SELECT, RELOAD, SHOW DATABASES, LOCK TABLES, REPLICATION SLAVE, REPLICATION CLIENT';
+/** The privileges of the account in docs/binlog.md. */
+const PRIVILEGES = 'SELECT, RELOAD, REPLICATION SLAVE, REPLICATION CLIENT';
 const LOG_FILE_BYTES = 1024 * 1024;
 /** They split while consumers read. */
 const SMALL_REGIONS = {
@@ -132,5 +134,7 @@ export async function prepareSource(connection: Connection, url: URL): Promise<S
   // a server that has seen the password needs no RSA key for the next login without TLS
   const first = await mysql.createConnection({ ...address, ...FOLLOWER });
   await first.end();
-  return { ...address, ...FOLLOWER, start: await logPosition(connection) };
+  const isShoal = await hasExtensions(connection);
+  if (isShoal) await createEarlyTables(connection);
+  return { ...address, ...FOLLOWER, hasExtensions: isShoal, start: await logPosition(connection) };
 }

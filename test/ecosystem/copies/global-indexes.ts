@@ -23,6 +23,21 @@ const KEY_CHANGES = [
   'DROP TABLE keyed',
   'FLASHBACK TABLE keyed',
   'UPDATE keyed SET a = a + 1',
+  'CREATE TABLE wide (a INT PRIMARY KEY GLOBAL, b INT, p INT NOT NULL) PARTITION BY HASH (p) PARTITIONS 2',
+  'INSERT INTO wide VALUES (1, 1, 1), (2, 2, 2)',
+  'CREATE TABLE narrow (a INT PRIMARY KEY, b INT, p INT NOT NULL) SELECT 4 a, 4 b, 4 p',
+  'ALTER TABLE wide EXCHANGE PARTITION p0 WITH TABLE narrow',
+  'ALTER TABLE wide MODIFY p INT',
+  'INSERT INTO wide VALUES (5, 5, NULL)',
+  'UPDATE wide SET p = a + 1',
+  'ALTER TABLE wide MODIFY p INT NOT NULL FIRST',
+  'CREATE TABLE wide_copy LIKE wide',
+  'ALTER TABLE wide_copy DROP a',
+  'INSERT INTO wide_copy VALUES (1, 1), (1, 2)',
+  'ALTER TABLE wide MODIFY b INT NOT NULL PARTITION BY KEY (b, p) PARTITIONS 2',
+  'UPDATE wide SET b = b + 1',
+  'DELETE FROM wide WHERE a = 4',
+  'ALTER TABLE wide REMOVE PARTITIONING',
 ];
 
 export function globalIndexStatements(database: string, seed: number, part: 'begin' | 'finish'): readonly string[] {

@@ -37,8 +37,12 @@ export function drawVectorChanges(choices: Choices): readonly string[] {
         [`DELETE FROM embedding ORDER BY VEC_L2_DISTANCE(e, ${vector(choices)}) LIMIT 1`],
         ['DROP INDEX v ON embedding', `CREATE VECTOR INDEX v ON embedding ${index(choices)}`],
         [`ALTER TABLE embedding ADD e${step} VECTOR(2) ${choices.of(['', 'NOT NULL'])}, ADD VECTOR INDEX (e${step})`],
-        [`ALTER TABLE embedding MODIFY other ${choices.of(['VECTOR(3)', 'JSON', 'LONGBLOB'])}`],
-        [`CREATE TABLE embedding${step} ${choices.of(['LIKE embedding', 'AS SELECT id, e FROM embedding'])}`],
+        [
+          `ALTER TABLE embedding MODIFY other ${choices.of(['VECTOR(3)', 'VECTOR VECTOR FORMAT BINARY', 'JSON', 'LONGBLOB'])}`,
+        ],
+        [
+          `CREATE TABLE embedding${step} ${choices.of(['LIKE embedding', 'AS SELECT id, e FROM embedding', "(e VECTOR) SELECT x'0000803f' e"])}`,
+        ],
         ['DROP TABLE embedding', 'FLASHBACK TABLE embedding'],
       ]),
     )

@@ -41,6 +41,8 @@ describe('the format of a VECTOR column', () => {
   for (const [name, statements] of Object.entries({
     'an UPDATE': ['INSERT INTO t (e) VALUES (NULL)', `UPDATE t SET e = ${HEX}`],
     'a transaction that has read the table': ['BEGIN', 'SELECT e FROM t', insert],
+    "MySQL's STRING_TO_VECTOR": [`INSERT INTO t (e) VALUES (STRING_TO_VECTOR('${TEXT}'))`],
+    "MariaDB's VEC_FromText in a query": [`INSERT INTO t (e) SELECT VEC_FromText(x) FROM (SELECT '${TEXT}' x) s`],
     'a write under LOCK TABLES': ['LOCK TABLES t WRITE', insert],
     'an XA transaction': ["XA START 'x'", insert, "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'"],
     'a trigger': [
@@ -208,6 +210,28 @@ describe('the format of a VECTOR column', () => {
     );
     for (const source of ['t', 'w', 'selected', 'alike', 'filled', 't UNION SELECT e FROM t'])
       assert.deepEqual(await reader.values(`SELECT e FROM ${source}`), [PACKED], source);
+  });
+
+  const formats = (): Promise<unknown> =>
+    reader.values(
+      "SELECT vector_format FROM information_schema.columns WHERE table_name = 't' ORDER BY ordinal_position",
+    );
+
+  it('is shown once it is decided, and survives a dump of the definition', async () => {
+    await create();
+    assert.deepEqual(await formats(), [null, null, null]);
+    await writer.run(`INSERT INTO t VALUES (1, ${HEX}, VEC_FROM_TEXT('${TEXT}'))`);
+    assert.deepEqual(await formats(), [null, 'BINARY', 'TEXT']);
+    const [shown] = await rowsOf(reader.client, 'SHOW CREATE TABLE t');
+    await writer.run('DROP TABLE t', String(shown?.['Create Table']), `INSERT INTO t VALUES (1, '${TEXT}', ${HEX})`);
+    assert.deepEqual(await rowsOf(reader.client, 'SELECT e, f FROM t'), [{ e: PACKED, f: TEXT }]);
+  });
+
+  it('is set by the definition of an added or modified column', async () => {
+    await create();
+    await writer.run(insert, 'ALTER TABLE t MODIFY e VECTOR(2) VECTOR FORMAT TEXT, ADD g VECTOR VECTOR FORMAT BINARY');
+    assert.deepEqual(await formats(), [null, 'TEXT', null, 'BINARY']);
+    await assert.rejects(writer.run('ALTER TABLE t ADD h INT VECTOR FORMAT TEXT'), { errno: 1063 });
   });
 
   it('is set by ALTER COLUMN, before or after the first write', async () => {

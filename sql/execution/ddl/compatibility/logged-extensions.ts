@@ -3,12 +3,12 @@
  * replica execute, and which changes nothing on MySQL.
  */
 
-import type { TableInfo, VectorFormat } from '../../../../engine/index.ts';
+import type { ColumnInfo, TableInfo, VectorFormat } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { quoteIdentifier, quoteQualified, quoteStringFor } from '../../../../parser/index.ts';
 import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
 import { policyOf } from '../../../schema/placement/placed-table.ts';
-import type { QualifiedName } from '../ddl-context.ts';
+import { findNamed, type QualifiedName } from '../ddl-context.ts';
 import { autoIdCacheClause, placementText, ttlText } from '../show-create.ts';
 import { changesTtl } from '../ttl-options.ts';
 
@@ -32,6 +32,17 @@ export function vectorFormatText(column: string, format: VectorFormat): string {
   return column.includes('*/') ? '' : ` /*T![vector_format] , ${vectorFormatAction(column, format)} */`;
 }
 
+/** Returns '' for a column without a vector format. */
+export function decidedFormatText({ name, type }: ColumnInfo): string {
+  const format = type.vector?.format ?? 'undecided';
+  return format === 'undecided' ? '' : vectorFormatText(name, format);
+}
+
+function declaredFormatText({ name, options }: ddl.ColumnDefinition, table: TableInfo): string {
+  const column = findNamed(table.columns, name.name);
+  return column !== undefined && options.some(({ kind }) => kind === 'vector-format') ? decidedFormatText(column) : '';
+}
+
 function placementPolicyClause(name: string | undefined, partition?: string): string {
   const subject = partition === undefined ? '' : `, PARTITION ${quoteIdentifier(partition)} `;
   return ` /*T![placement] ${subject}PLACEMENT POLICY=${name === undefined ? 'DEFAULT' : quoteIdentifier(name)} */`;
@@ -46,9 +57,7 @@ export function nonMysqlOptionClauses(table: TableInfo): string {
     placementText(policyOf(table)),
     ttlText(table),
     replicas === 0 ? '' : tiflashReplicaClause(replicas),
-    ...table.columns.map(({ name, type }) =>
-      type.vector?.format === 'binary' ? vectorFormatText(name, 'binary') : '',
-    ),
+    ...table.columns.map(decidedFormatText),
     ...placed.map((partition) => placementPolicyClause(policyOf(partition), partition.name)),
   ].join('');
 }
@@ -66,6 +75,8 @@ export function changedExtensions(actions: readonly ddl.AlterTableAction[], tabl
     actions.some(changesTtl) ? ttlText(table) || ' /*T![ttl] , REMOVE TTL */' : '',
     ...actions.map((action) => {
       if (action.kind === 'set-vector-format') return vectorFormatText(action.column.name, action.format);
+      if (action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column')
+        return declaredFormatText(action.column, table);
       if (action.kind === 'partition-placement')
         return placementPolicyClause(action.policy.name, action.partition.name);
       return action.kind === 'set-tiflash-replica' ? tiflashReplicaClause(action.count) : '';

@@ -1,6 +1,7 @@
 /**
  * Logs the changes of global indexes. MySQL has a local index in place of each, and it is not unique ("demoted") unless
- * it contains the partition columns. The words that MySQL must not see are in comments, which Shoal executes.
+ * it contains the partition columns or is extended by them (see logged-primary-key.ts).
+ * The words that MySQL must not see are in comments, which Shoal executes.
  */
 
 import { type IndexInfo, isClusteredKey, isGlobalIndex, type TableInfo } from '../../../../engine/index.ts';
@@ -13,18 +14,25 @@ import {
 import { isUniqueAcrossPartitions } from '../../../schema/partition/partition-function.ts';
 import { findNamed, type TableChange } from '../ddl-context.ts';
 import { canBeGlobal } from '../partitions/index-scope.ts';
-import { columnLine, GLOBAL_INDEX_COMMENT, GLOBAL_PRIMARY_AS_PLAIN_KEY, indexLineForBinlog } from '../show-create.ts';
+import {
+  columnLine,
+  GLOBAL_INDEX_COMMENT,
+  GLOBAL_PRIMARY_AS_PLAIN_KEY,
+  indexLineForBinlog,
+  isDemoted,
+} from '../show-create.ts';
 import { isVectorRequest } from '../vector-index.ts';
 import { columnDefinitionsOf } from './ignored-clauses.ts';
+import { hasSameAddedParts } from './logged-primary-key.ts';
 
 export interface IndexChanges extends TableChange {
   /** The ids of the indexes that the statement explicitly adds or drops. */
   readonly named: ReadonlySet<number>;
 }
 
-function dropAction(index: IndexInfo, isDemoted: boolean): string {
+function dropAction(table: TableInfo, index: IndexInfo): string {
   if (!index.primary) return `DROP KEY ${quoteIdentifier(index.name)}`;
-  return `DROP ${isDemoted ? GLOBAL_PRIMARY_AS_PLAIN_KEY : 'PRIMARY KEY'}`;
+  return `DROP ${isDemoted(table, index) ? GLOBAL_PRIMARY_AS_PLAIN_KEY : 'PRIMARY KEY'}`;
 }
 
 /**
@@ -43,7 +51,9 @@ export function rewriteIndexActions(
   // New partitions can change which keys are demoted. All indexes are then defined again, which keeps their order.
   const isRewritten = (index: IndexInfo): boolean =>
     canBeGlobal(index) &&
-    (named.has(index.id) || (repartitions && index.implied !== true && !(index.primary && keepsClusteredKey)));
+    (named.has(index.id) ||
+      (index.primary && !hasSameAddedParts(before, after)) ||
+      (repartitions && index.implied !== true && !(index.primary && keepsClusteredKey)));
   const [dropped, added] = [before.indexes.filter(isRewritten), after.indexes.filter(isRewritten)];
   // A replicated statement may demote a key for an exchange, which this server's own log does by itself.
   if (![...dropped, ...added].some(isGlobalIndex) && !query.includes(GLOBAL_INDEX_COMMENT)) return [];
@@ -56,7 +66,7 @@ export function rewriteIndexActions(
     }
   }
   return [
-    ...dropped.map((index) => dropAction(index, isUniqueAcrossPartitions(before, index))),
+    ...dropped.map((index) => dropAction(before, index)),
     ...added.map((index) => `ADD ${indexLineForBinlog(after, index)}`),
   ];
 }
@@ -88,7 +98,7 @@ function isReplaced(action: AlterTableAction, dropped: readonly IndexInfo[]): bo
 /** MySQL does not make the columns of a demoted primary key NOT NULL. Returns the actions that do so afterwards. */
 export function demotedKeyColumnActions({ before, after }: IndexChanges): readonly string[] {
   const key = after.indexes.find(({ primary }) => primary);
-  if (key === undefined || !isUniqueAcrossPartitions(after, key)) return [];
+  if (key === undefined || !isDemoted(after, key)) return [];
   return after.columns
     .filter(({ offset }) => key.columns.some(({ columnOffset }) => columnOffset === offset))
     .filter(({ type }) => before.columns.every((old) => old.type !== type))
@@ -103,14 +113,15 @@ export function exchangedKeyActions(
   table: TableInfo,
   other: TableInfo,
 ): { readonly demote: string; readonly restore: string } | undefined {
-  const demoted = table.indexes.filter((index) => isUniqueAcrossPartitions(table, index));
-  if (demoted.length === 0) return undefined;
-  const isDemoted = ({ name }: IndexInfo): boolean => findNamed(demoted, name) !== undefined;
-  const keys = other.indexes.filter((index) => index.unique && (!index.primary || isDemoted(index)));
-  const actions = (demotes: boolean): string =>
+  const differs = (index: IndexInfo): boolean => isUniqueAcrossPartitions(table, index);
+  if (!table.indexes.some(differs)) return undefined;
+  const keys = table.indexes.filter((index) => index.unique && (!index.primary || differs(index)));
+  const keysOf = ({ indexes }: TableInfo): readonly IndexInfo[] =>
+    indexes.filter(({ name }) => findNamed(keys, name) !== undefined);
+  const actions = (from: TableInfo, to: TableInfo): string =>
     [
-      ...keys.map((index) => dropAction(index, !demotes && isDemoted(index))),
-      ...keys.map((index) => `ADD ${indexLineForBinlog(other, index, demotes && isDemoted(index))}`),
+      ...keysOf(from).map((index) => dropAction(from, index)),
+      ...keysOf(to).map((index) => `ADD ${indexLineForBinlog(to, { ...index, global: false })}`),
     ].join(', ');
-  return { demote: actions(true), restore: actions(false) };
+  return { demote: actions(other, table), restore: actions(table, other) };
 }

@@ -22,6 +22,7 @@ import { columnDefinitionsOf, constraintsOf, optionsOf, partitionsOf, type Table
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import {
   changedExtensions,
+  decidedFormatText,
   extensionStatements,
   nonMysqlOptionClauses,
   tiflashReplicaClause,
@@ -59,6 +60,8 @@ const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
   'engine-attribute',
   // MySQL 8.0 ignores REFERENCES in a column definition. The foreign key is logged as a constraint instead.
   'references',
+  // This follows in a statement of its own, which earlier versions of Shoal can run too.
+  'vector-format',
 ]);
 
 function editorOf({ statement }: DdlContext, job: JobRecorder): DdlTextEditor {
@@ -215,7 +218,7 @@ function canLogAsStartTransaction(table: TableInfo): boolean {
     table.shardRowIdBits === undefined &&
     table.preSplitRegions === undefined &&
     !hasZonedDefaults(table) &&
-    !table.columns.some(({ type }) => type.vector?.format === 'binary') &&
+    table.columns.every((column) => decidedFormatText(column) === '') &&
     !Object.keys(table.options).some(isShownOption)
   );
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../statement/compatibility.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
+import { withLoggedPrimaryKey } from './logged-primary-key.ts';
 import { isVirtual, mysqlCreateTableError } from './mysql-limits.ts';
 
 /**
@@ -34,7 +35,7 @@ export function validateForMysqlReplicas(
     (before && mysqlAlterError(context, { database, before, after: table })) ??
     foreignKeyParentError(context, database, table, before);
   if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
-  return withSupportedForeignKeys(context, table, before);
+  return withLoggedPrimaryKey(context, withSupportedForeignKeys(context, table, before), before);
 }
 
 function isInnoDb(table: TableInfo): boolean {

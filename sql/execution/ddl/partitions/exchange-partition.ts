@@ -27,6 +27,7 @@ import { tableRules } from '../../../schema/table/table-rules.ts';
 import { copyTable, type RowMapping } from '../backfill.ts';
 import { ColumnMatching, isMatchingColumn } from '../column-matching.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
+import { withoutAddedParts } from '../compatibility/logged-primary-key.ts';
 import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
 import { asInsertEvaluation } from '../row-mapping.ts';
@@ -222,7 +223,11 @@ function tableStructureText(table: TableInfo): string {
   // Whether a definition names its collation depends on how it was written or dumped.
   const columns = table.columns.map((column) => ({ ...column, namesCollation: true }));
   const layout = { columns, indexes, shardRowIdBits: undefined, preSplitRegions: undefined };
-  return showCreateTable('', { ...table, ...layout, name: '', comment: '', partitioning: undefined, checks }, 1n);
+  return showCreateTable(
+    '',
+    { ...withoutAddedParts(table), ...layout, name: '', comment: '', partitioning: undefined, checks },
+    1n,
+  );
 }
 
 /** Returns whether two tables of the same structure encode rows and index entries identically. */

@@ -40,7 +40,7 @@ function sendOutParameters(session: Session, returned: readonly OutParameter[], 
   const { state } = session;
   const columns = inVectorFormat(
     returned.map(({ name, value }) => resultColumn(name, value.type)),
-    session.functions.systemVariable('session', 'shoal_vector_format'),
+    (name) => session.functions.systemVariable('session', name),
   );
   state.answersParameters = true;
   try {

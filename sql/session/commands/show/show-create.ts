@@ -124,15 +124,19 @@ function runShowCreateTable(
 ): ValueOrPromise<CommandResult> {
   const { planner, state } = session;
   const database = givenOrCurrentDatabase(table.schema, state.database);
-  return chain(planner.showCreateTable(database, table.name.name, state.database, state.timeZone), (create) => {
-    if (create.kind === 'view') {
-      session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);
-      return createViewResult(table.name.name, create);
-    }
-    if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
-    const columns = [textColumn('Table', 64), textColumn('Create Table', MEDIUMTEXT_LENGTH)];
-    return { columns, rows: [[table.name.name, requoteIdentifiers(session, create.text)]] };
-  });
+  const dialect = state.variables.getByName('shoal_cdc_mode') === 1 ? 'cdc' : 'shoal';
+  return chain(
+    planner.showCreateTable(database, table.name.name, state.database, state.timeZone, dialect),
+    (create) => {
+      if (create.kind === 'view') {
+        session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);
+        return createViewResult(table.name.name, create);
+      }
+      if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
+      const columns = [textColumn('Table', 64), textColumn('Create Table', MEDIUMTEXT_LENGTH)];
+      return { columns, rows: [[table.name.name, requoteIdentifiers(session, create.text)]] };
+    },
+  );
 }
 
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);

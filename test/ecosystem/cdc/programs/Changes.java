@@ -97,4 +97,11 @@ final class Changes {
         }
         line.append('"');
     }
+
+    /** Ends the program if an event of a table with a global primary key has no key. */
+    static void checkKey(String table, boolean hasKey) {
+        if (hasKey || !table.endsWith("_global_primary")) return;
+        System.err.println("an event of " + table + " has no key");
+        Runtime.getRuntime().halt(1);
+    }
 }

@@ -10,11 +10,12 @@ import org.apache.kafka.connect.data.Struct;
 final class ConnectRows {
     private ConnectRows() {}
 
-    static String line(Struct value) {
+    static String line(Object key, Struct value) {
         Struct source = value.getStruct("source");
         String database = source.getString("db");
         String table = source.getString("table");
         if (value.getString("op").equals("t")) return Changes.statementLine(database, "TRUNCATE TABLE `" + table + "`");
+        Changes.checkKey(table, key != null);
         return Changes.rowLine(database, table, row(value.getStruct("before")), row(value.getStruct("after")));
     }
 

@@ -1,5 +1,5 @@
 -- The tables that are followed, with rows in them. All databases begin with the same word, which some copies replace by their own.
-CREATE DATABASE followed CHARACTER SET utf8mb4;
+CREATE DATABASE IF NOT EXISTS followed CHARACTER SET utf8mb4;
 USE followed;
 CREATE TABLE marks (id INT PRIMARY KEY);
 

@@ -69,6 +69,8 @@ public final class Canal {
                 isEnd = true;
             }
             for (RowData row : change.getRowDatasList()) {
+                List<Column> image = row.getAfterColumnsCount() > 0 ? row.getAfterColumnsList() : row.getBeforeColumnsList();
+                Changes.checkKey(header.getTableName(), image.stream().anyMatch(Column::getIsKey));
                 Changes.row(header.getSchemaName(), header.getTableName(), row(row.getBeforeColumnsList()), row(row.getAfterColumnsList()));
             }
         }

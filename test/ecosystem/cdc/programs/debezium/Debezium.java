@@ -73,21 +73,24 @@ public final class Debezium {
             throws InterruptedException {
         for (ChangeEvent<SourceRecord, SourceRecord> event : events) {
             SourceRecord record = event.value();
-            if (record.value() instanceof Struct value) print(record.topic(), value);
+            if (record.value() instanceof Struct value) print(record.topic(), record.key(), value);
             committer.markProcessed(event);
         }
         if (!isInTransaction) Changes.commit("");
         committer.markBatchFinished();
     }
 
-    private static void print(String topic, Struct value) {
+    private static void print(String topic, Object key, Struct value) {
         if (topic.equals(TOPICS)) {
-            Changes.statement(value.getString("databaseName"), value.getString("ddl"));
+            // Debezium cuts off the end of the versioned comment in which SHOW CREATE TABLE prints partitions.
+            String ddl = value.getString("ddl");
+            boolean isCut = ddl.lastIndexOf("/*!") > ddl.lastIndexOf("*/");
+            Changes.statement(value.getString("databaseName"), isCut ? ddl + " */" : ddl);
         } else if (topic.equals(TOPICS + ".transaction")) {
             isInTransaction = value.getString("status").equals("BEGIN");
             if (!isInTransaction) Changes.commit("");
         } else {
-            Changes.print(ConnectRows.line(value));
+            Changes.print(ConnectRows.line(key, value));
         }
     }
 }

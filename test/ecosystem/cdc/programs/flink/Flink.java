@@ -111,7 +111,7 @@ public final class Flink {
                 lines.collect(Changes.statementLine("", "CREATE DATABASE IF NOT EXISTS `" + database + "`"));
                 lines.collect(Changes.statementLine(database, definition.getString("ddl")));
             } else {
-                lines.collect(ConnectRows.line(value));
+                lines.collect(ConnectRows.line(record.key(), value));
             }
         }
 
