@@ -113,14 +113,14 @@ export class Twins {
     assert.deepEqual(await read(), before.reverse());
   }
 
-  /** Adds the columns in any order, and the indexes in their final order, with rows and detours in between. */
+  /** Adds the columns and indexes in any order, with rows and detours in between. */
   #history(table: string): readonly string[] {
     const choices = this.#choices;
     const statements = [`CREATE TABLE ${table} (id INT NOT NULL) COLLATE utf8mb4_bin`];
     const alter = (...actions: string[]): number =>
       statements.push(...actions.map((action) => `ALTER TABLE ${table} ${action}`));
     const present = new Set<TwinColumn>();
-    const indexes = [...this.#indexes];
+    const indexes = this.#shuffled(this.#indexes);
     for (const column of this.#shuffled(this.#columns)) {
       const previous = this.#columns.slice(0, this.#columns.indexOf(column)).findLast((each) => present.has(each));
       const isLast = this.#columns.findLast((each) => present.has(each)) === previous;

@@ -35,7 +35,7 @@ describe('changes of partitions', () => {
     await run(
       `CREATE TABLE t (id INT PRIMARY KEY, email CHAR(9), KEY k ((LOWER(email)))) ${RANGES}`,
       'ALTER TABLE t ADD city CHAR(9)',
-      'CREATE TABLE e (id INT PRIMARY KEY, email CHAR(9), city CHAR(9) CHARSET utf8mb4, KEY k ((LOWER(email))))',
+      'CREATE TABLE e (id INT PRIMARY KEY, email CHAR(9), city CHAR(9) CHARSET utf8mb4 DEFAULT 1, KEY k ((LOWER(email))))',
       "INSERT INTO t VALUES (1, 'Ann', 'Oslo')",
       "INSERT INTO e VALUES (2, 'Bob', 'Rome')",
       EXCHANGE,

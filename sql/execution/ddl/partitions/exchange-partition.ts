@@ -28,6 +28,7 @@ import { copyTable, type RowMapping } from '../backfill.ts';
 import { ColumnMatching, isMatchingColumn } from '../column-matching.ts';
 import { withoutInstantChanges } from '../compatibility/instant-columns.ts';
 import { withoutAddedParts } from '../compatibility/logged-primary-key.ts';
+import { sortedByName } from '../constraint-names.ts';
 import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.ts';
 import { requireUnchanged } from '../online-index.ts';
 import { asInsertEvaluation } from '../row-mapping.ts';
@@ -216,12 +217,17 @@ function checkTablesExchangeable(
   if (tableStructureText(table) !== tableStructureText(other)) throw sqlErrors.tablesDifferentMetadata();
 }
 
-/** Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. */
+/**
+ * Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. As in MySQL, defaults, comments and
+ * the order of indexes do not count.
+ */
 function tableStructureText(table: TableInfo): string {
   const checks = table.checks.map((check) => ({ ...check, name: '' }));
-  const indexes = table.indexes.map((index) => ({ ...index, global: false }));
+  const indexes = sortedByName(table.indexes).map((index) => ({ ...index, global: false, comment: '' }));
   // Whether a definition names its collation depends on how it was written or dumped.
-  const columns = table.columns.map((column) => ({ ...column, namesCollation: true }));
+  const columns = table.columns.map(
+    (column): ColumnInfo => ({ ...column, namesCollation: true, default: { kind: 'none' }, comment: '' }),
+  );
   const layout = { columns, indexes, shardRowIdBits: undefined, preSplitRegions: undefined };
   return showCreateTable(
     '',
