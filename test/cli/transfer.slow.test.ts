@@ -136,6 +136,30 @@ test('an export can be imported again', async () => {
   }
 });
 
+test('vectors keep their values and formats through export and import', async () => {
+  const columns = '(id INT, packed VECTOR(2), written VECTOR(2))';
+  await connection.query(`CREATE TABLE d.vectors ${columns};
+    INSERT INTO d.vectors VALUES (1, x'0000803f00000040', '[0.1,-3e38]'), (2, NULL, NULL)`);
+  for (const format of ['csv', 'jsonl', 'parquet']) {
+    await shoal(['export', 'd.vectors', `vectors.${format}`]);
+    await connection.query(`CREATE TABLE d.vectors_${format} ${columns}`);
+    const { errors } = await shoal([
+      'import',
+      `vectors.${format}`,
+      '-D',
+      'd',
+      '--table',
+      `vectors_${format}`,
+      '--append',
+    ]);
+    assert.deepEqual(
+      await rowsOf(`TABLE d.vectors_${format}`),
+      await rowsOf('TABLE d.vectors'),
+      `${format}: ${errors}`,
+    );
+  }
+});
+
 test('export --spreadsheet escapes text that a spreadsheet would run as a formula', async () => {
   const query = "SELECT '=1+1' AS `@a`, -5 AS b, ' -2+3' AS c, 'a=b' AS d";
   assert.equal((await shoal(['export', query, 'sheet.csv', '--spreadsheet'])).code, 0);
