@@ -12,7 +12,7 @@ import { findNamed, type QualifiedName } from '../ddl-context.ts';
 import { autoIdCacheClause, placementText, ttlText } from '../show-create.ts';
 import { changesTtl } from '../ttl-options.ts';
 
-const NUMERIC_OPTIONS: ReadonlySet<string> = new Set([
+export const NUMERIC_OPTIONS: ReadonlySet<string> = new Set([
   'auto_id_cache',
   'shard_row_id_bits',
   'pre_split_regions',

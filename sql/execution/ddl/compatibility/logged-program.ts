@@ -1,6 +1,6 @@
 /** Normalizes the definitions of events for the binlog, and reports views and programs that a MySQL replica cannot create. */
 
-import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
+import { SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { DdlTextEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
@@ -9,6 +9,7 @@ import type { DdlContext } from '../ddl-context.ts';
 import { localTimeText } from '../program-text.ts';
 import { vectorFunctionError } from './logged-vectors.ts';
 import { shoalOnlyNameError } from './shoal-only-names.ts';
+import { shoalOnlySyntaxError } from './shoal-only-syntax.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
@@ -60,28 +61,28 @@ export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
 /** Reports a view or stored program whose body a MySQL replica would reject. */
 export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (job === undefined) return;
-  const { statement: node, firstExtension } = new DdlTextEditor(job.query, statement.evaluation.sqlMode);
-  const refusal =
-    firstExtension === undefined
-      ? (mysqlQueryError(node) ?? shoalOnlyNameError(node, statement.currentDatabase()))
-      : sqlErrors.syntaxOfShoalOnly(firstExtension);
+  const refusal = mysqlBodyError(job.query, statement);
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
 }
 
-function nonMysqlSyntaxName(node: { readonly kind?: unknown }): string | undefined {
-  if (node.kind === 'join' && (node as ast.Join).type === 'full') return 'FULL OUTER JOIN';
-  if (node.kind === 'batch' && (node as ast.BatchStatement).dryRun !== undefined) return 'DRY RUN';
-  if (node.kind !== 'select') return undefined;
-  const { groupBy, qualify } = node as ast.Select;
-  if (qualify !== undefined) return 'QUALIFY';
-  if (groupBy?.sets !== undefined) return 'GROUPING SETS';
-  return groupBy?.items.some(({ descending }) => descending) === true ? 'DESC' : undefined;
+function mysqlBodyError(text: string, statement: DdlContext['statement']): SqlError | undefined {
+  let editor: DdlTextEditor;
+  try {
+    editor = new DdlTextEditor(text.replaceAll('/*T!', '/* '), statement.evaluation.sqlMode);
+  } catch (error) {
+    // MySQL skips the comments that Shoal executes, and the rest may be incomplete.
+    if (error instanceof SqlError) return error;
+    throw error;
+  }
+  const { statement: node, firstExtension } = editor;
+  if (firstExtension !== undefined) return sqlErrors.syntaxOfShoalOnly(firstExtension);
+  return mysqlQueryError(node) ?? shoalOnlyNameError(node, statement.currentDatabase());
 }
 
 function mysqlQueryError(root: ast.Statement): SqlError | undefined {
   for (const node of treeNodes(root)) {
-    const extension = nonMysqlSyntaxName(node);
-    if (extension !== undefined) return sqlErrors.syntaxOfShoalOnly(extension);
+    const error = shoalOnlySyntaxError(node);
+    if (error !== undefined) return error;
     // MySQL finds the following only when it resolves a query, which it does not do for the body of a program.
     if (root.kind !== 'create-view') continue;
     if ((node.kind === 'in-subquery' || node.kind === 'quantified') && (node as ast.InSubquery).query.limit)

@@ -18,3 +18,15 @@ CREATE VIEW c AS SELECT x.tidb_placement_policy_name FROM information_schema.tab
 CREATE VIEW d AS SELECT column_name FROM information_schema.columns WHERE vector_format = 'TEXT';
 CREATE VIEW e AS SELECT _tidb_rowid r FROM t;
 CREATE VIEW f AS SELECT t.name FROM t, information_schema.resource_groups;
+
+-- Stored programs with statements and clauses that only Shoal has
+CREATE EVENT nightly ON SCHEDULE AT '2037-01-01 00:00:00' DO BACKUP DATABASE * TO 'local:///backup';
+CREATE PROCEDURE a() ADMIN CHECK TABLE t;
+CREATE PROCEDURE b() SELECT * FROM t AS OF TIMESTAMP NOW();
+CREATE PROCEDURE c() ALTER TABLE t SET TIFLASH REPLICA 1;
+CREATE PROCEDURE d() CREATE TABLE t (id INT) AUTO_ID_CACHE = 1;
+CREATE PROCEDURE e() SHOW TABLE t REGIONS;
+CREATE PROCEDURE f() FLASHBACK TABLE t;
+CREATE PROCEDURE g() CHECK TABLE t;
+CREATE PROCEDURE h() CREATE RESOURCE GROUP r RU_PER_SEC = 1;
+CREATE PROCEDURE i() SELECT /*T! 1 */ FROM t;
