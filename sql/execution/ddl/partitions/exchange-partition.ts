@@ -33,6 +33,7 @@ import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.
 import { requireUnchanged } from '../online-index.ts';
 import { asInsertEvaluation } from '../row-mapping.ts';
 import { showCreateTable } from '../show-create.ts';
+import { sameStoredFormat } from '../stored-form.ts';
 import { clearIdCaches } from '../table-statements.ts';
 import { checkRowsFitPartition } from './misplaced-rows.ts';
 import { replacePartitions } from './replace-partitions.ts';
@@ -240,7 +241,7 @@ function tableStructureText(table: TableInfo): string {
 function isStoredAlike(table: TableInfo, other: TableInfo): boolean {
   const hasTwin = (column: ColumnInfo): boolean =>
     other.columns.some(
-      (each) => each.id === column.id && isMatchingColumn(each, column) && isMatchingColumn(column, each),
+      (each) => each.id === column.id && isMatchingColumn(each, column) && sameStoredFormat(column.type, each.type),
     );
   return (
     [...table.columns, ...other.columns].every(({ originDefault }) => originDefault === undefined) &&
