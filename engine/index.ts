@@ -35,6 +35,17 @@ export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
 export { decodeMysqlJson } from './encoding/json-mysql-reader.ts';
 export { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './encoding/key-datum.ts';
 export { type PackedRowsToColumns, packedAppender } from './encoding/packed-appender.ts';
+export {
+  encodeInValueOrder,
+  encodeWeights,
+  isPadded,
+  paddedRunStart,
+  paddedUpperBound,
+  spaceWeightOf,
+  stemLength,
+  valueOrderPrefix,
+  weightsInValueOrder,
+} from './encoding/padded-order.ts';
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,

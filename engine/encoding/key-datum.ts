@@ -32,7 +32,7 @@ import { NANOS_PER_MICRO } from './row-format.ts';
 import { binaryStringOf, binaryToText, bytesOfBinaryString, textToBinary } from './text-bytes.ts';
 
 export const NULL_FLAG = '\x00';
-const BYTES_FLAG = '\x01';
+export const BYTES_FLAG = '\x01';
 const INT_FLAG = '\x03';
 const UINT_FLAG = '\x04';
 const FLOAT_FLAG = '\x05';

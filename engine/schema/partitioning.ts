@@ -16,6 +16,11 @@ export interface PartitionRule {
   readonly columns: readonly string[];
   /** KEY ALGORITHM = 1 hashes numbers as MySQL 5.1 did. */
   readonly algorithm?: 1 | undefined;
+  /**
+   * RANGE COLUMNS compares PAD SPACE strings as SQL does. Without it they are compared in key order, by which versions
+   * before 0.15.0 placed the rows.
+   */
+  readonly padsStrings?: true | undefined;
 }
 
 export interface PartitioningInfo extends PartitionRule {

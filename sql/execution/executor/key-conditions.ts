@@ -7,8 +7,11 @@ import {
   type EvaluationContext,
   type FieldType,
   isInDstGap,
+  isPadded,
   NO_ROW,
+  spaceWeightOf,
   type TimeZone,
+  valueOrderPrefix,
 } from '../../../engine/index.ts';
 import type { KeyCondition, KeyPartCondition } from '../../planning/plan/physical-plan.ts';
 import { keyBound } from '../../schema/table/key-bounds.ts';
@@ -159,7 +162,8 @@ function compileLike(
       typeof value === 'string' ? likeLiteralPrefix(value, mark) : likeBytesPrefix(value as Uint8Array, mark, type);
     const encoded = encodeIn(context.timeZone)(literal);
     const flag = descending ? invertBytes(encoded[0] as string) : (encoded[0] as string);
-    const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
+    const whole = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
+    const key = part.isInValueOrder === true && isPadded(type) ? valueOrderPrefix(whole, spaceWeightOf(type)) : whole;
     const start = hasLevels ? primaryWeights(key) : key;
     const next = prefixNextKey(start as Key);
     if (next === undefined) return range(descending ? '' : part.minimum, MAX_KEY_SENTINEL);

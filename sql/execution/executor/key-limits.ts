@@ -3,18 +3,22 @@
  * byte range. This runs for each execution, because bounds may depend on parameters.
  */
 
-import { decodeBytes, encodeBytes, invertBytes, type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
+import { decodeBytes, invertBytes, type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
 import {
   type CompiledExpression,
   compileExpression,
   type Datum,
   type EvaluationContext,
   type Expression,
+  encodeWeights,
   type FieldType,
+  isPadded,
   NO_ROW,
+  paddedUpperBound,
+  spaceWeightOf,
+  stemLength,
 } from '../../../engine/index.ts';
 import { clipRange } from '../../../tikv-lite/index.ts';
-import { isPadded } from '../../planning/optimizer/column-conditions.ts';
 import type { RangeBound } from '../../planning/plan/physical-plan.ts';
 import { type KeyBound, keyBound } from '../../schema/table/key-bounds.ts';
 
@@ -52,6 +56,8 @@ export interface KeyPartSpec {
   readonly prefix: boolean;
   /** The lower limit of non-NULL values. It is empty for integer handles, which are never NULL. */
   readonly minimum: typeof MIN_NOT_NULL | '';
+  /** The values are encoded by `encodeInValueOrder`, and not as in stored keys. */
+  readonly isInValueOrder?: boolean;
 }
 
 /** Returns undefined if the range is empty. */
@@ -70,16 +76,18 @@ export function encodeKeyBounds(
   if (part.prefix && part.type.collation.stored !== undefined) {
     return part.descending ? { start: '', end: DESCENDING_NULL } : { start: part.minimum, end: undefined };
   }
-  const lowKey = lower?.kind === 'value' ? encode(lower.floor) : undefined;
-  const highKey = upper?.kind === 'value' ? encode(upper.floor) : undefined;
-  const skipLow = lower?.kind === 'value' && !part.prefix && ((low?.open ?? false) || !lower.exact);
-  if (highKey !== undefined && isPadded(part.type)) {
-    const end = padSpaceUpperBound(highKey, part);
-    return part.descending
-      ? { start: end, end: lowKey === undefined ? DESCENDING_NULL : prefixEnd(lowKey) }
-      : { start: lowKey ?? part.minimum, end };
+  let lowKey = lower?.kind === 'value' ? encode(lower.floor) : undefined;
+  let highKey = upper?.kind === 'value' ? encode(upper.floor) : undefined;
+  let skipLow = lower?.kind === 'value' && !part.prefix && ((low?.open ?? false) || !lower.exact);
+  let keepHigh = upper?.kind === 'value' && (part.prefix || !(high?.open ?? false) || !upper.exact);
+  if (isPadded(part.type) && part.isInValueOrder !== true) {
+    // 'a' is greater than 'a\t' but has the smaller key, so the range is widened at both ends.
+    const stem = lowKey && mapWeights(lowKey, part, (weights, space) => weights.slice(0, stemLength(weights, space)));
+    skipLow &&= stem === lowKey;
+    lowKey = stem;
+    highKey &&= mapWeights(highKey, part, paddedUpperBound);
+    keepHigh = false;
   }
-  const keepHigh = upper?.kind === 'value' && (part.prefix || !(high?.open ?? false) || !upper.exact);
   if (part.descending) {
     return {
       start: highKey === undefined ? '' : keepHigh ? highKey : prefixEnd(highKey),
@@ -92,17 +100,14 @@ export function encodeKeyBounds(
   };
 }
 
-/**
- * Returns the upper limit for a PAD SPACE collation. A string that continues with a control character compares less
- * than the bound, which is padded with spaces. Its key sorts after the bound's key, but before the key of the bound
- * followed by a space.
- */
-function padSpaceUpperBound(key: string, { type, descending }: KeyPartSpec): string {
-  const encoded = descending ? invertBytes(key) : key;
-  const { sortKey } = type.collation;
-  const space = sortKey(' .').slice(0, -sortKey('.').length);
-  const end = encoded[0] + encodeBytes(decodeBytes(encoded, 1).value + space);
-  return descending ? invertBytes(end) : end;
+function mapWeights(
+  key: string,
+  { type, descending }: KeyPartSpec,
+  map: (weights: string, space: string) => string,
+): string {
+  const weights = decodeBytes(descending ? invertBytes(key) : key, 1).value;
+  const mapped = encodeWeights(map(weights, spaceWeightOf(type)));
+  return descending ? invertBytes(mapped) : mapped;
 }
 
 /** Sorts `keys` in place, and returns them without duplicates. */
@@ -116,25 +121,19 @@ export function prefixEnd(key: string): string {
   return prefixNextKey(key as Key) ?? `${key}\xff`;
 }
 
-const CONTROL_CHARACTER = /[\0-\x1f]/;
-
-/**
- * Returns null if the bound is NULL, which matches nothing. `unbounded` is returned for a string that cannot be used as
- * a key bound.
- */
+/** Returns null if the bound is NULL, which matches nothing. An imprecise bound is moved in the direction `outward`. */
 export function evaluateBound(
   bound: CompiledBound,
   column: FieldType,
   context: EvaluationContext,
-  unbounded: 'below' | 'above',
+  outward: 'below' | 'above',
 ): KeyBound | null {
   const value = bound.value(NO_ROW, context);
   if (value === null) return null;
-  if (typeof value === 'string' && isPadded(column) && CONTROL_CHARACTER.test(value)) return { kind: unbounded };
   // Beyond 2^53, several integers convert to the same double, so the range is widened to include them all.
   if (column.class === 'int' && bound.type.class === 'real' && Math.abs(value as number) > Number.MAX_SAFE_INTEGER) {
     const margin = Math.abs(value as number) * Number.EPSILON;
-    return keyBound((value as number) + (unbounded === 'below' ? -margin : margin), bound.type, column);
+    return keyBound((value as number) + (outward === 'below' ? -margin : margin), bound.type, column);
   }
   return keyBound(value, bound.type, column);
 }

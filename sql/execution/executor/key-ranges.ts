@@ -1,5 +1,5 @@
 /**
- * Evaluates a plan's key ranges to byte ranges, which are in key order and never overlap. A range may contain more rows
+ * Evaluates a plan's key ranges to byte ranges, which are in scan order and never overlap. A range may contain more rows
  * than the conditions allow (prefix indexes, rounded values), so the plan keeps those conditions as filters.
  */
 
@@ -46,6 +46,7 @@ import {
   MIN_NOT_NULL,
   sortKeysAscending,
 } from './key-limits.ts';
+import { PaddedKeyOrder } from './padded-key-order.ts';
 import { compilePartitionPruner } from './partition-pruning.ts';
 
 /** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
@@ -67,8 +68,12 @@ export type KeyRangeBuilder = (context: EvaluationContext) => readonly KeyRange[
 type KeyPartEncoder = (position: number, value: Datum, zone: TimeZone) => string;
 
 /** Compiles a scan's ranges. Except in a global index, they are repeated for each partition that is read. */
-export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): KeyRangeBuilder {
-  const own = compileTableRanges(table, index, ranges);
+export function compileRanges(plan: PhysicalScan): KeyRangeBuilder {
+  const { table, index, ranges, partitions, paddedOrder } = plan;
+  const inKeyOrder = compileTableRanges(table, index, ranges);
+  const order = paddedOrder?.sorts === 'ranges' ? paddedKeyOrder(plan) : undefined;
+  const own: KeyRangeBuilder =
+    order === undefined ? inKeyOrder : (context) => order.sort(inKeyOrder(context), ({ start }) => start, false);
   if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitionPruner(table, partitions);
   const prefixes = physicalIds(table).map(tablePrefix);
@@ -77,6 +82,10 @@ export function compileRanges({ table, index, ranges, partitions }: PhysicalScan
     if (found.length === 0) return found;
     return chosen(context).flatMap((at) => found.map((range) => rangeWithPrefix(prefixes[at] as Key, range)));
   };
+}
+
+export function paddedKeyOrder(plan: PhysicalScan): PaddedKeyOrder {
+  return new PaddedKeyOrder(plan, keyPrefix(plan.table, plan.index).length);
 }
 
 function rangeWithPrefix(prefix: Key, { start, end }: KeyRange): KeyRange {

@@ -79,7 +79,10 @@ function compileLevelPruner(
 ): SingleLevelPruner | undefined {
   if (condition === undefined) return undefined;
   const columns = chooser.offsets.map((offset) => table.columns[offset] as ColumnInfo);
-  const parts = columns.map(({ type }) => ({ type, descending: false, prefix: false, minimum: MIN_NOT_NULL }) as const);
+  const isInValueOrder = chooser.rule.padsStrings === true;
+  const parts = columns.map(
+    ({ type }) => ({ type, descending: false, prefix: false, minimum: MIN_NOT_NULL, isInValueOrder }) as const,
+  );
   const isDirect = chooser.expression === undefined || chooser.expression.kind === 'column';
   const { method } = chooser.rule;
   const byKeys = isDirect && (method === 'range' || method === 'list');
@@ -90,7 +93,7 @@ function compileLevelPruner(
       const type = types[part] as FieldType;
       const isStamp = value !== null && parts[part]?.type.name === 'timestamp';
       const stored = isStamp ? timestampToUtc(value as DateTime, zone) : value;
-      const key = encodeKeyDatum(stored, type);
+      const key = chooser.encode(stored, type);
       seen?.add(part, key, stored);
       return key;
     },

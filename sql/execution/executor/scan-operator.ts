@@ -10,6 +10,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  partitionPoint,
   readBinary,
   type ValueOrPromise,
 } from '../../../base/index.ts';
@@ -34,14 +35,16 @@ import {
 } from '../../../engine/index.ts';
 import { KeyListScanner, KeyQueue, type Scanner } from '../../../tikv-lite/index.ts';
 import { isUniqueKeyLookup } from '../../planning/optimizer/access-path.ts';
-import { hasDynamicRanges, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { hasDynamicRanges, type PhysicalScan, reordersKeys } from '../../planning/plan/physical-plan.ts';
 import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
-import { compileScanRanges } from './key-ranges.ts';
+import { compileScanRanges, paddedKeyOrder } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
+import type { PaddedKeyOrder } from './padded-key-order.ts';
+import { PaddedOrderScanner } from './padded-order-scanner.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
 import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
@@ -57,6 +60,8 @@ export interface CompiledScan extends ScanKeyLookups {
   readonly plan: PhysicalScan;
   readonly codec: TableCodec;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
+  /** Set if the keys within the ranges have to be put into value order. */
+  readonly paddedOrder: PaddedKeyOrder | undefined;
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
   readonly predicate: CompiledConjunction | undefined;
@@ -87,6 +92,7 @@ export function compileScan(
     plan,
     codec: tableCodec(plan.table),
     ranges: compileScanRanges(plan),
+    paddedOrder: plan.paddedOrder?.sorts === 'keys' ? paddedKeyOrder(plan) : undefined,
     append:
       plan.index !== undefined && plan.covering
         ? indexAppender(plan.table, plan.index, plan.offsets)
@@ -98,7 +104,7 @@ export function compileScan(
     lookup,
     hasWholeKeys: isUniqueKeyLookup(plan),
   };
-  const isScattered = hasManyRanges(plan) && plan.ordersUnsignedHandles !== true;
+  const isScattered = hasManyRanges(plan) && !reordersKeys(plan);
   return (context, bound) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
@@ -189,7 +195,7 @@ class ScanOperator implements Operator {
       return undefined;
     if (this.#locker !== undefined || hasWholeKeys || plan.ordersUnsignedHandles === true) return undefined;
     this.#prefetchedRangeIndex = this.#rangeIndex;
-    return this.#context.reader.prefetcher?.lookUp(range, this.#pageSize(), plan.reverse, lookup);
+    return this.#context.reader.prefetcher?.lookUp(range, this.#pageSize() + this.#lookahead(), plan.reverse, lookup);
   }
 
   async #prelockRanges(): Promise<void> {
@@ -270,13 +276,35 @@ class ScanOperator implements Operator {
       this.#scanner = new KeyListScanner(this.#locker?.keyListReader ?? this.#context.reader, this.#ranges);
       return this.#scanner;
     }
+    const { paddedOrder } = this.#scan;
+    this.#scanner =
+      paddedOrder === undefined ? this.#openRange(range, this.#pageSize()) : this.#openInValueOrder(paddedOrder, range);
+    return this.#scanner;
+  }
+
+  #openRange(range: KeyRange, limit: number): Scanner {
     const reader = this.#locker ?? this.#context.reader;
     const { reverse, ordersUnsignedHandles } = this.#scan.plan;
-    this.#scanner =
-      ordersUnsignedHandles === true
-        ? new UnsignedHandleScanner(reader, range, reverse)
-        : reader.scan(range, { reverse, limit: this.#pageSize() });
-    return this.#scanner;
+    return ordersUnsignedHandles === true
+      ? new UnsignedHandleScanner(reader, range, reverse)
+      : reader.scan(range, { reverse, limit });
+  }
+
+  /** One scanner serves all the ranges of a partition, because their values may interleave. */
+  #openInValueOrder(order: PaddedKeyOrder, first: KeyRange): Scanner {
+    const from = this.#rangeIndex;
+    const end = partitionPoint(from, this.#ranges.length, (at) =>
+      order.isSamePartition(this.#ranges[at]!.start, first.start),
+    );
+    this.#rangeIndex = end - 1;
+    const open = this.#openRange.bind(this);
+    const scan = { order, reverse: this.#scan.plan.reverse, lookahead: this.#lookahead(), open };
+    return new PaddedOrderScanner(scan, this.#ranges.slice(from, end));
+  }
+
+  /** A locking scan does not read ahead, because it would lock a row that it does not need. */
+  #lookahead(): number {
+    return this.#scan.paddedOrder !== undefined && this.#locker === undefined ? 1 : 0;
   }
 
   /** Returns the rows of one page that pass, or undefined if none do or the range is exhausted. */

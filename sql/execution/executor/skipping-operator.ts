@@ -5,7 +5,7 @@
  */
 
 import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
-import { type Batch, skipKeyPart, sliceBatch, yieldOrInterrupt } from '../../../engine/index.ts';
+import { type Batch, isPadded, skipKeyPart, sliceBatch, yieldOrInterrupt } from '../../../engine/index.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
@@ -34,20 +34,23 @@ export function compileSkipScan(
   skipping: SkipScanSpec,
   compile: (scan: PhysicalScan) => OperatorFactory,
 ): OperatorFactory {
+  const parts = rangeKeyParts(plan.table, plan.index);
+  const extremes = skipping.loose?.min === true || skipping.loose?.max === true ? parts[skipping.parts] : undefined;
   const scan: PhysicalScan = {
     ...plan,
     ranges: { points: [], low: undefined, high: undefined },
     skipping: undefined,
     givenBy: MERGED_RANGES_SCAN_ID,
     expectedRows: skipping.loose && 1,
+    paddedOrder: extremes && isPadded(extremes.type) ? { parts: [skipping.parts], sorts: 'keys' } : undefined,
     ordersUnsignedHandles:
-      (skipping.loose?.min === true || skipping.loose?.max === true) &&
+      extremes !== undefined &&
       skipping.parts === plan.index?.columns.length &&
       hasUnsignedSuffix(plan.table, plan.index),
   };
   const compiled: CompiledSkipScan = {
     skipping,
-    parts: rangeKeyParts(plan.table, plan.index),
+    parts,
     firstPart: keyPrefix(plan.table, plan.index).length,
     forward: compile(scan),
     backward: compile({ ...scan, reverse: true }),

@@ -22,6 +22,12 @@ function isAboveSignedMax({ key }: KvPair): boolean {
   return key.charAt(key.length - HANDLE_BYTES) < ZERO_HANDLE_FIRST_BYTE;
 }
 
+/** Returns bytes that compare as the entries do if their handles are read as unsigned numbers. */
+export function withHandleInValueOrder(key: Key): string {
+  const at = key.length - HANDLE_BYTES;
+  return key.slice(0, at) + String.fromCharCode(key.charCodeAt(at) ^ 0x80) + key.slice(at + 1);
+}
+
 function rangeUpToSignedMax(group: Key): KeyRange {
   return { start: (group + ZERO_HANDLE_FIRST_BYTE) as Key, end: prefixNextKey(group) };
 }

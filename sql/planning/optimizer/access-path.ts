@@ -12,6 +12,7 @@ import {
   type IndexColumn,
   type IndexInfo,
   isGlobalIndex,
+  isPadded,
   lacksSpatialEntries,
   needsRestoredData,
   partitionLeaves,
@@ -26,6 +27,7 @@ import {
   type KeyCondition,
   type KeyPoint,
   type KeyRanges,
+  type PaddedOrder,
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
 import { firstSource, someNode } from '../plan/plan-walk.ts';
@@ -157,6 +159,33 @@ export function ordersByUnsignedSuffix(source: DataSource, { index }: AccessPath
   if (order.length === 0 || !hasUnsignedSuffix(source.table, index)) return false;
   const handle = keyParts(source.table, undefined)[0]?.offset;
   return order.some(({ expression }) => expression.kind === 'column' && offsetOf(source, expression.index) === handle);
+}
+
+/** Returns the parts that a stored key can have, except for an integer handle at the end of an index entry. */
+export function storedKeyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  const parts = keyParts(table, index);
+  return index !== undefined && table.isCommonHandle ? [...parts, ...keyParts(table, undefined)] : parts;
+}
+
+/** Returns how a scan of the path corrects for the PAD SPACE strings in `order`, or undefined if it has none. */
+export function paddedOrderOf(
+  source: DataSource,
+  path: AccessPath,
+  order: readonly SortItem[],
+): PaddedOrder | undefined {
+  if (path.isPoint || !order.some(({ expression }) => isPadded(expression.type))) return undefined;
+  const { points } = path.ranges;
+  const ordered = new Set(
+    order.map(({ expression }) => expression.kind === 'column' && offsetOf(source, expression.index)),
+  );
+  const parts: number[] = [];
+  for (const [position, { offset, type }] of storedKeyParts(source.table, path.index).entries()) {
+    if (ordered.delete(offset) && isPadded(type) && points[position]?.values.length !== 1) parts.push(position);
+  }
+  if (parts.length === 0) return undefined;
+  const hasListedValues =
+    parts.every((position) => position < points.length) && !ordersByUnsignedSuffix(source, path, order);
+  return { parts, sorts: hasListedValues || path.listedKeys !== undefined ? 'ranges' : 'keys' };
 }
 
 /** Returns the storage order of an index or of the table: its key parts, followed by the handle. */

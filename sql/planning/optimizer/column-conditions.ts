@@ -12,6 +12,7 @@ import {
   type FieldType,
   fieldTypes,
   isNumeric,
+  isPadded,
   isTemporal,
   localTimeOperand,
   localTimeToTimestampBound,
@@ -322,14 +323,6 @@ function isComparable(column: FieldType, value: FieldType): boolean {
   if (column.class === 'decimal' || column.class === 'real') return isNumeric(value.class) && column.name !== 'float';
   if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
   return value.class === column.class && (column.class === 'bytes' || isTemporal(column.class));
-}
-
-/**
- * Returns whether the collation is PAD SPACE. Its keys drop trailing spaces, so their order differs from string order
- * around control characters.
- */
-export function isPadded(column: FieldType): boolean {
-  return column.class === 'string' && column.collation.padSpace;
 }
 
 function comparesWithoutConversion(column: FieldType, value: FieldType): boolean {

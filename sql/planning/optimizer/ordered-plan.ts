@@ -12,7 +12,7 @@ import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, Sor
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { aggregation, bothJoinOrders, keepColumns, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
-import { type AccessPath, keyParts, usesAnyColumnar } from './access-path.ts';
+import { type AccessPath, keyParts, paddedOrderOf, usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
 import { cheapest, JOIN_OUTPUT_COST, sortCost } from './cost-units.ts';
@@ -55,6 +55,8 @@ const FULL_READ_PROBABILITY = 0.01;
 const MAX_SHORT_SCAN_ROWS = 512;
 /** For fewer left rows, single lookups cost less than the hash table of a batch. */
 const MIN_BATCHED_LOOKUP_ROWS = 8;
+/** A whole scan reorders its keys only if at least this share of its rows is expected to pass. */
+const MIN_REORDERED_SHARE = 0.25;
 const DUPLICATE_INSENSITIVE: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
 
 /**
@@ -143,6 +145,10 @@ function orderedScan(source: DataSource, request: OrderRequest): OrderedPlan | u
   const order = varying.length > 0 ? varying : request.order;
   const plain = chooseOrderedPath(source, order, share !== undefined);
   if (plain === undefined) return undefined;
+  // A scan that reorders keys cannot be pushed down. It is cheaper to sort what a filter or a grouping leaves.
+  const reordersAll =
+    share === undefined && source.lock === undefined && paddedOrderOf(source, plain, order)?.sorts === 'keys';
+  if (reordersAll && (!isDirect || estimateRows(source) < plain.estimatedRows * MIN_REORDERED_SHARE)) return undefined;
   const path = (share === undefined ? undefined : cheaperLooseIndexScan(source, plain, order, share)) ?? plain;
   const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_SHORT_SCAN_ROWS;
   const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;

@@ -16,6 +16,7 @@ import {
   keyParts,
   offsetOf,
   ordersByUnsignedSuffix,
+  paddedOrderOf,
   providesOrder,
   rangeAccessPath,
   usableIndexes,
@@ -103,7 +104,9 @@ export function chooseOrderedLooseScan(source: DataSource, order: readonly SortI
     expression.kind === 'column' && groups?.offsets.includes(offsetOf(source, expression.index) ?? Number.NaN) === true;
   if (groups === undefined || table.partitioning !== undefined || !order.every(isGrouped)) return undefined;
   const isOrdered = (path: AccessPath): boolean =>
-    path.skipping?.loose !== undefined && providesOrder(source, { ...path, skipping: undefined }, order) === 'forward';
+    path.skipping?.loose !== undefined &&
+    paddedOrderOf(source, path, order) === undefined &&
+    providesOrder(source, { ...path, skipping: undefined }, order) === 'forward';
   return cheapest(accessPaths(source).filter(isOrdered));
 }
 

@@ -5,7 +5,7 @@ import { columnUidsOfAll } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import { hasDynamicRanges, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
-import { type AccessPath, ordersByUnsignedSuffix, providesOrder, usesColumnar } from './access-path.ts';
+import { type AccessPath, ordersByUnsignedSuffix, paddedOrderOf, providesOrder, usesColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
 import { choosePath } from './path-choice.ts';
@@ -44,6 +44,7 @@ export function buildAccessPath(
   const givenBy = given?.number ?? path.search?.number;
   const { skipping } = path;
   const across = partitionOrder(plan, path, order);
+  const paddedOrder = paddedOrderOf(plan, path, order);
   const scan: PhysicalPlan = {
     kind: 'scan',
     ...access,
@@ -55,6 +56,7 @@ export function buildAccessPath(
     ...(expectedRows === undefined ? {} : { expectedRows }),
     ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
     ...(ordersByUnsignedSuffix(plan, path, order) ? { ordersUnsignedHandles: true } : {}),
+    ...(paddedOrder && { paddedOrder }),
     ...(givenBy === undefined ? {} : { givenBy }),
     ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
     ...(path.merged && { merged: path.merged.map((side) => resolveKeyAccess(side, values)) }),

@@ -29,6 +29,7 @@ import {
   type PhysicalReader,
   type PhysicalScan,
   type PhysicalTopN,
+  reordersKeys,
 } from '../plan/physical-plan.ts';
 import { sortKeys } from '../plan/plan-walk.ts';
 import { isUniqueKeyLookup } from './access-path.ts';
@@ -134,7 +135,7 @@ class PushDown {
    */
   #pushScan(plan: PhysicalScan): PhysicalPlan {
     if (hasDynamicRanges(plan) || (plan.givenBy === undefined && isUniqueKeyLookup(plan))) return plan;
-    if (plan.ordersUnsignedHandles === true) return plan;
+    if (reordersKeys(plan)) return plan;
     if (plan.expectedRows !== undefined || plan.partitionOrder !== undefined) return plan;
     if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
     const isLookup = plan.index !== undefined && !plan.covering;

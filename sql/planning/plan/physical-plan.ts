@@ -217,8 +217,22 @@ export interface PhysicalScan extends PhysicalBase, TableAccess, KeyAccess {
   readonly providesOrder?: true;
   /** Entries with equal index columns must come in the order of their BIGINT UNSIGNED handles. */
   readonly ordersUnsignedHandles?: boolean | undefined;
+  readonly paddedOrder?: PaddedOrder | undefined;
   /** Read from the columnar replica, in any order, if it is available. Otherwise the row store is used. */
   readonly isColumnar?: boolean | undefined;
+}
+
+/** The required order depends on PAD SPACE strings, whose keys are not quite in the order of their values. */
+export interface PaddedOrder {
+  /** The positions of those strings among the stored key parts, in ascending order. */
+  readonly parts: readonly number[];
+  /** If each range has a single value for those parts, it is enough to sort the ranges. */
+  readonly sorts: 'ranges' | 'keys';
+}
+
+/** Returns whether the scan returns the keys of a range in another order than they are stored in. */
+export function reordersKeys({ ordersUnsignedHandles, paddedOrder }: PhysicalScan): boolean {
+  return ordersUnsignedHandles === true || paddedOrder?.sorts === 'keys';
 }
 
 /** A scan whose first operators are pushed down to the stores. Batches arrive in scan order. */

@@ -23,6 +23,7 @@ interface PartitionRuleJson {
   readonly columns: readonly NameJson[];
   readonly linear?: boolean;
   readonly algorithm?: 1;
+  readonly pads_strings?: true;
 }
 
 interface PartitionPartJson {
@@ -53,11 +54,12 @@ export function nameJson(name: string): NameJson {
   return { O: name, L: name.toLowerCase() };
 }
 
-function encodeRule({ method, expression, columns, linear, algorithm }: PartitionRule): PartitionRuleJson {
+function encodeRule({ method, expression, columns, linear, algorithm, padsStrings }: PartitionRule): PartitionRuleJson {
   return {
     type: METHODS.indexOf(method) + 1,
     expr: expression ?? '',
     columns: columns.map(nameJson),
+    ...(padsStrings && { pads_strings: padsStrings }),
     ...(linear ? { linear } : {}),
     ...(algorithm === undefined ? {} : { algorithm }),
   };
@@ -85,12 +87,20 @@ export function encodePartitioning(info: PartitioningInfo): PartitioningJson {
   };
 }
 
-function decodeRule({ type, expr, columns, linear = false, algorithm }: PartitionRuleJson): PartitionRule {
+function decodeRule({
+  type,
+  expr,
+  columns,
+  linear = false,
+  algorithm,
+  pads_strings: padsStrings,
+}: PartitionRuleJson): PartitionRule {
   return {
     method: METHODS[type - 1] ?? 'hash',
     linear,
     expression: expr === '' ? undefined : expr,
     columns: columns.map(({ O }) => O),
+    ...(padsStrings && { padsStrings }),
     ...(algorithm === undefined ? {} : { algorithm }),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Maps rows to partitions. RANGE and LIST compare values in their memcomparable index encoding, so a multi-column bound
+ * Maps rows to partitions. RANGE and LIST compare values in a memcomparable encoding, so a multi-column bound
  * is a single string with the right order.
  */
 
@@ -10,6 +10,7 @@ import {
   type DateTime,
   type Datum,
   type Expression,
+  encodeInValueOrder,
   encodeKeyDatum,
   type FieldType,
   fieldTypes,
@@ -39,6 +40,8 @@ export interface PartitionSelector {
   readonly expression: Expression | undefined;
   /** Types of the parts of a key. */
   readonly types: readonly FieldType[];
+  /** Encodes one part of a key. */
+  readonly encode: (value: Datum, type: FieldType) => string;
   /** For RANGE, the upper bounds in ascending order. Otherwise empty. */
   readonly bounds: readonly string[];
   /** For LIST, the partition of each encoded value. */
@@ -128,7 +131,8 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
     expression === undefined
       ? offsets.map((offset) => (table.columns[offset] as ColumnInfo).type)
       : [fieldTypes.bigint({ unsigned: expression.type.unsigned })];
-  const own = { rule, offsets, expression, types, bounds: [], listed: new Map<string, number>() };
+  const encode = rule.padsStrings === true ? encodeInValueOrder : encodeKeyDatum;
+  const own = { rule, offsets, expression, types, encode, bounds: [], listed: new Map<string, number>() };
   const count = parts.length;
   if (rule.method === 'hash') {
     const value = compileValueFunction(defined(expression, 'HASH partitioning has no expression'));
@@ -141,11 +145,11 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
   const keyOf = compileSortKeyFunction(own);
   if (rule.method === 'list') {
     const listed = new Map(
-      parts.flatMap(({ values = [] }, at) => values.map((text) => [keyOfValues(text, types), at] as const)),
+      parts.flatMap(({ values = [] }, at) => values.map((text) => [keyOfValues(text, own), at] as const)),
     );
     return { ...own, listed, choose: (row) => listed.get(keyOf(row)) ?? -1 };
   }
-  const bounds = parts.map(({ values = [] }) => boundKey(values, types));
+  const bounds = parts.map(({ values = [] }) => boundKey(values, own));
   return { ...own, bounds, choose: (row) => rangeOf(bounds, keyOf(row)) };
 }
 
@@ -189,7 +193,8 @@ function compileSortKeyFunction({
   expression,
   offsets,
   types,
-}: Pick<PartitionSelector, 'expression' | 'offsets' | 'types'>): (row: Row) => string {
+  encode,
+}: Pick<PartitionSelector, 'expression' | 'offsets' | 'types' | 'encode'>): (row: Row) => string {
   if (expression !== undefined) {
     const value = compileValueFunction(expression);
     const type = types[0] as FieldType;
@@ -198,22 +203,26 @@ function compileSortKeyFunction({
   return (row) => {
     let key = '';
     for (let i = 0; i < offsets.length; i++) {
-      key += encodeKeyDatum(row[offsets[i] as number] ?? null, types[i] as FieldType);
+      key += encode(row[offsets[i] as number] ?? null, types[i] as FieldType);
     }
     return key;
   };
 }
 
-function keyOfValues(text: string, types: readonly FieldType[]): string {
+type KeyEncoding = Pick<PartitionSelector, 'types' | 'encode'>;
+
+function keyOfValues(text: string, { types, encode }: KeyEncoding): string {
   return valuesOf(text, types)
-    .map((value, i) => encodeKeyDatum(value, types[i] as FieldType))
+    .map((value, i) => encode(value, types[i] as FieldType))
     .join('');
 }
 
 /** Encodes the values of VALUES LESS THAN. */
-export function boundKey(values: readonly string[], types: readonly FieldType[]): string {
+export function boundKey(values: readonly string[], { types, encode }: KeyEncoding): string {
   return values
-    .map((text, i) => (text === MAXVALUE ? MAXVALUE_KEY : keyOfValues(text, [types[i] as FieldType])))
+    .map((text, i) =>
+      text === MAXVALUE ? MAXVALUE_KEY : keyOfValues(text, { types: [types[i] as FieldType], encode }),
+    )
     .join('');
 }
 

@@ -204,9 +204,9 @@ function withPartitionsReorganized(
   const next = checked([...partitions.slice(0, first), ...made, ...partitions.slice(last + 1)], moved);
   if (method === 'range') {
     // The new partitions must cover the same range. Only the table's last range may be extended.
-    const { types, bounds } = partitionFunction(table).partitions;
-    const end = boundKey(made.at(-1)?.values ?? [], types);
-    const old = bounds[last] as string;
+    const selector = partitionFunction(table).partitions;
+    const end = boundKey(made.at(-1)?.values ?? [], selector);
+    const old = selector.bounds[last] as string;
     if (last === partitions.length - 1 ? end < old : end !== old) throw sqlErrors.reorgOutsideRange();
   }
   return next;

@@ -124,7 +124,16 @@ export class PartitionBuilder {
       case 'list-columns': {
         const named = checkPartitionColumns(this.#table, method.columns, 'columns');
         const kind = method.kind === 'range-columns' ? 'range' : 'list';
-        return { method: kind, linear: false, expression: undefined, columns: named };
+        // Every string counts, because its collation may change later.
+        const hasStrings = columns.some(({ name, type }) => named.includes(name) && type.class === 'string');
+        const padsStrings = kind === 'range' && hasStrings && this.#context.features.has('padded-keys');
+        return {
+          method: kind,
+          linear: false,
+          expression: undefined,
+          columns: named,
+          ...(padsStrings && { padsStrings }),
+        };
       }
       case 'system-time':
         throw sqlErrors.notSupportedYet('PARTITION BY SYSTEM_TIME');

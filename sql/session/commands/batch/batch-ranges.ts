@@ -8,7 +8,7 @@ import {
   type Batch,
   DateTime,
   type Datum,
-  encodeKeyDatum,
+  encodeInValueOrder,
   type FieldType,
   type SpillableRowBuffer,
   type TimeZone,
@@ -90,7 +90,7 @@ export class BatchRanges implements ResultWriter {
 
   #canSplitBetween(left: Datum, right: Datum): boolean {
     if (this.#mayBeAmbiguousLocalTime(left) || this.#mayBeAmbiguousLocalTime(right)) return false;
-    return encodeKeyDatum(left, this.#type) !== encodeKeyDatum(right, this.#type);
+    return encodeInValueOrder(left, this.#type) !== encodeInValueOrder(right, this.#type);
   }
 
   /** Around the hour that a time zone repeats, local times are not in the order of their instants, so they are no bounds. */
