@@ -6,7 +6,6 @@
 import {
   type ColumnInfo,
   isCascading,
-  isClusteredKey,
   isOrderedIndex,
   type SqlError,
   sqlErrors,
@@ -14,25 +13,25 @@ import {
 } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { nodesOfKind, plainColumn, treeNodes } from '../../../../parser/index.ts';
-import { columnNamesIn } from '../../../execution/ddl/column-dependents.ts';
 import { findNamed } from '../../../execution/ddl/ddl-context.ts';
-import { parsedProgram } from '../../../planning/binder/parsed-program.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import { JoinedChanges } from './joined-changes.ts';
+import {
+  baseTables,
+  columnWithDependencies,
+  hasColumn,
+  isSetByTrigger,
+  type JoinedTable,
+  matchesTableQualifier,
+  ROW_ID,
+} from './joined-tables.ts';
 
 type Dml = ast.BatchStatement['statement'];
 
-const ROW_ID = '_tidb_rowid';
 const UNORDERED_TYPES: ReadonlySet<string> = new Set(['enum', 'set', 'bit', 'json']);
 
 /** The clauses that choose the rows, and the offset at which a missing WHERE would go. */
 export type RowSelection = Pick<ast.Select, 'from' | 'where' | 'end'>;
-
-interface JoinedTable {
-  readonly reference: ast.BaseTable;
-  readonly database: string;
-  readonly alias: string;
-  readonly table: TableInfo;
-}
 
 export interface BatchTarget {
   readonly selection: RowSelection;
@@ -44,6 +43,9 @@ export interface BatchTarget {
   readonly generatesValues: boolean;
   /** The statement also changes a joined table, whose rows may belong to several batches. */
   readonly changesJoinedTable: boolean;
+  /** The statement calls LAST_INSERT_ID(value), whose effect the following rows see. */
+  readonly setsLastInsertId: boolean;
+  readonly readsProgramVariables: boolean;
 }
 
 /** The statement must have passed name resolution. Throws 1052, 1054 and 8200. */
@@ -97,13 +99,30 @@ export function batchTarget(
       ? insertedValue(statement, schema, owner, column)
       : undefined;
   if (inserted === 'other') throw changedBy('later batches could read the inserted rows');
+  const changes = new JoinedChanges({
+    ...selection,
+    joined,
+    targets,
+    assignments: assignmentsOf(statement),
+    isChanged: (each, own) => whyUpdateChangesColumn(statement, schema, each, own, written) !== undefined,
+  });
+  const shared = targets.filter((each) => !changes.determines(each, owner, column));
+  const unsafe = shared.find((each) => changes.affectsLaterBatches(each));
+  if (unsafe !== undefined)
+    throw sqlErrors.invalidBatch(
+      `cannot change '${unsafe.alias}', because later batches could read its changed rows; use a batch column of that table`,
+    );
   return {
     selection,
     table,
     column,
     reference,
     generatesValues: inserted === 'generated',
-    changesJoinedTable: targets.some((each) => each !== owner),
+    changesJoinedTable: shared.length > 0,
+    readsProgramVariables: nodesOfKind(statement, 'parameter').some(({ isVariable }) => isVariable === true),
+    setsLastInsertId: nodesOfKind(statement, 'call').some(
+      ({ name, args }) => name.toLowerCase() === 'last_insert_id' && args.length > 0,
+    ),
   };
 }
 
@@ -154,32 +173,12 @@ function hasOuterAggregate(
   });
 }
 
-function baseTables(reference: ast.TableReference): readonly ast.BaseTable[] {
-  if (reference.kind === 'join') return [reference.left, reference.right].flatMap(baseTables);
-  return reference.kind === 'table' ? [reference] : [];
-}
-
 function defaultBatchColumn([only, other]: readonly JoinedTable[], span: ast.SourceSpan): ast.ColumnReference {
   if (only === undefined || other !== undefined)
     throw sqlErrors.invalidBatch('needs ON column unless its statement reads a single table');
   const { indexes, columns } = only.table;
   const first = columns[indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset ?? -1];
   return plainColumn({ name: first?.name ?? ROW_ID, quoted: true }, span);
-}
-
-function matchesTableQualifier(
-  { database, alias }: JoinedTable,
-  schema: ast.Identifier | undefined,
-  table: ast.Identifier | undefined,
-): boolean {
-  return (schema === undefined || schema.name === database) && (table === undefined || table.name === alias);
-}
-
-function hasColumn(joined: JoinedTable, { schema, table, name: { name } }: ast.ColumnReference): boolean {
-  const isRowId = name.toLowerCase() === ROW_ID && !joined.table.indexes.some(isClusteredKey);
-  return (
-    matchesTableQualifier(joined, schema, table) && (isRowId || findNamed(joined.table.columns, name) !== undefined)
-  );
 }
 
 /** Without an index, each batch would scan and lock the whole table. */
@@ -200,16 +199,6 @@ function changedTables(statement: Dml, joined: readonly JoinedTable[]): readonly
       ? statement.assignments.some(({ column }) => hasColumn(each, column))
       : (statement.targets?.some(({ schema, name }) => matchesTableQualifier(each, schema, name)) ?? true),
   );
-}
-
-/** Returns the column, and the columns from which it is generated. */
-function columnWithDependencies({ columns }: TableInfo, column: ColumnInfo): readonly ColumnInfo[] {
-  const inputs = new Set([column]);
-  for (const { generated } of inputs) {
-    for (const name of generated === undefined ? [] : columnNamesIn(generated.text))
-      inputs.add(findNamed(columns, name) ?? column);
-  }
-  return [...inputs];
 }
 
 /** Returns why updating a row of `owner` may change the column, or undefined if it cannot. */
@@ -235,26 +224,6 @@ function whyUpdateChangesColumn(
 function assignmentsOf(statement: Dml): ast.Update['assignments'] {
   if (statement.kind === 'delete') return [];
   return statement.kind === 'update' ? statement.assignments : statement.onDuplicateKeyUpdate;
-}
-
-function isSetByTrigger(
-  schema: CatalogSnapshot,
-  table: TableInfo,
-  event: 'INSERT' | 'UPDATE',
-  columns: readonly ColumnInfo[],
-): boolean {
-  const triggers = schema
-    .triggersOf(table)
-    .filter(({ trigger }) => trigger?.event === event && trigger.time === 'BEFORE');
-  const nodes = [...treeNodes(triggers.map((trigger) => parsedProgram(trigger).statement))];
-  const names = nodes.flatMap((each) => {
-    const node = each as ast.SetAssignment | ast.CallStatement;
-    if (node.kind === 'row-variable') return [node.column];
-    // A procedure can assign NEW.column through an OUT parameter.
-    const args = 'procedure' in node ? node.args : [];
-    return args.flatMap((arg) => (arg.kind === 'column' && arg.table?.name.toUpperCase() === 'NEW' ? [arg.name] : []));
-  });
-  return names.some(({ name }) => findNamed(columns, name) !== undefined);
 }
 
 function whyCascadeChangesColumn(

@@ -6,7 +6,7 @@
 
 import { yieldNow } from '../../../../base/index.ts';
 import { fieldTypes, SqlError, sqlErrors, type TypedValue, takeCodePoints } from '../../../../engine/index.ts';
-import { type BatchStatement, printQuery } from '../../../../parser/index.ts';
+import { type BatchStatement, parseWithMemorySize, printQuery } from '../../../../parser/index.ts';
 import { idAsBigInt } from '../../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../../schema/catalog/meta-keys.ts';
 import { Diagnostics } from '../../../statement/diagnostics.ts';
@@ -90,6 +90,9 @@ class BatchRun {
   readonly #target: BatchTarget;
   readonly #ranges: BatchRanges;
   readonly #statementWithCondition: (condition: Template) => Template;
+  /** What LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS() return in every batch. */
+  readonly #previousResults: Pick<Session['state'], 'lastInsertId' | 'rowCount' | 'foundRows'>;
+  #firstGeneratedId: number | bigint | undefined;
   #prepared: PreparedStatement | undefined;
   #committedBatches = 0;
   #affectedRows = 0;
@@ -102,6 +105,8 @@ class BatchRun {
     this.#target = target;
     this.#ranges = ranges;
     this.#statementWithCondition = restrict;
+    const { lastInsertId, rowCount, foundRows } = session.state;
+    this.#previousResults = { lastInsertId, rowCount, foundRows };
   }
 
   async splitIntoBatches(query: PreparedStatement, parameters: readonly TypedValue[]): Promise<void> {
@@ -138,6 +143,7 @@ class BatchRun {
       throw error instanceof SqlError ? this.#errorWithBatchProgress(error) : error;
     } finally {
       state.diagnostics = warnings;
+      state.lastInsertId = this.#firstGeneratedId ?? state.lastInsertId;
     }
   }
 
@@ -153,22 +159,36 @@ class BatchRun {
   }
 
   async #runOne(range: BatchRange): Promise<void> {
-    const { process, statements, planRunner } = this.#session;
+    const { process, statements, planRunner, state, functions } = this.#session;
     this.#runningRange = range;
     process.progress = `batch ${this.#committedBatches + 1} of ${this.#ranges.count}`;
     const { text, values } = withPlaceholders(this.#statementWithCondition(rangeCondition(this.#target, range)));
-    if (this.#prepared?.source.equals(text) !== true) this.#prepared = statements.parsePrepared(text);
+    if (this.#prepared?.source.equals(text) !== true) this.#prepared = this.#prepare(text);
     // Each batch has its own limit on replanning, while the logs report the rows of all batches.
     const { rowsExamined, bytesExamined } = planRunner;
     statements.begin();
     planRunner.rowsExamined = rowsExamined;
     planRunner.bytesExamined = bytesExamined;
     const writer = new CapturingWriter();
+    const { lastInsertIdChanges } = functions;
+    Object.assign(state, this.#previousResults);
     await statements.runPrepared(this.#prepared, values, { writer, more: false });
+    if (this.#target.setsLastInsertId) this.#previousResults.lastInsertId = state.lastInsertId;
+    else if (functions.lastInsertIdChanges !== lastInsertIdChanges) this.#firstGeneratedId ??= state.lastInsertId;
     this.#runningRange = undefined;
     this.#committedBatches++;
     this.#affectedRows += Number(writer.okResult?.affectedRows ?? 0);
     this.#committedRange = { low: (this.#committedRange ?? range).low, high: range.high };
+  }
+
+  #prepare(source: Buffer): PreparedStatement {
+    const { statements, plans } = this.#session;
+    if (!this.#target.readsProgramVariables) return statements.parsePrepared(source);
+    // A variable keeps its collation, unlike a placeholder. It is marked in a syntax tree that no other session shares.
+    const { statement } = parseWithMemorySize(source, plans.parseOptions);
+    const markers = placeholdersOf(statement);
+    for (const marker of markers) Object.assign(marker, { isVariable: true });
+    return { statement, source, parameterCount: markers.length, plan: undefined };
   }
 
   /** Once a batch is committed, the cause's number is not passed on, because clients repeat a statement after a deadlock. */
