@@ -42,7 +42,10 @@ export interface Collation {
    * strings.
    */
   compare(left: string, right: string): number;
-  /** Returns a binary string whose byte order is the collation's order. Trailing spaces are removed under PAD SPACE. */
+  /**
+   * Returns the weights as a binary string. Its byte order is the collation's order, except that PAD SPACE removes
+   * trailing spaces here instead of padding. `engine/encoding/padded-order.ts` corrects for that.
+   */
   sortKey(text: string): string;
   /**
    * Computes an abbreviated sort key: a number that is smaller only if `compare` also says smaller. It skips the first

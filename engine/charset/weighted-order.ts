@@ -239,8 +239,15 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
     return bytes.toString('latin1', 0, text.length);
   };
 
+  /** Removes the trailing ASCII characters that have the weight of a space. */
+  const trimPadding = (text: string): string => {
+    let end = text.length;
+    while (end > 0 && text.charCodeAt(end - 1) < 128 && standIns[text.charCodeAt(end - 1)] === standIns[SPACE]) end--;
+    return end === text.length ? text : text.slice(0, end);
+  };
+
   const ascii = (text: string): string | undefined => {
-    const trimmed = padSpace ? trimEndSpaces(text) : text;
+    const trimmed = padSpace ? trimPadding(text) : text;
     for (let i = 0; i < trimmed.length; i++) {
       const code = trimmed.charCodeAt(i);
       if (code > 127) return undefined;
@@ -250,9 +257,17 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
   };
 
   const any = (text: string): string => {
-    const cursor = new WeightCursor(padSpace ? trimEndSpaces(text) : text, weightsOf);
+    const cursor = new WeightCursor(text, weightsOf);
     const key = new TextBuilder();
+    // Other characters, such as a no-break space, can have the weight of a space, and are then padding too.
+    const padWeight = padSpace ? weights[SPACE]?.[0] : undefined;
+    let spaces = 0;
     for (let weight = cursor.next(); weight >= 0; weight = cursor.next()) {
+      if (weight === padWeight) {
+        spaces++;
+        continue;
+      }
+      for (; spaces > 0; spaces--) key.add(String.fromCharCode(standIns[SPACE] as number));
       const standIn = standInOf.get(weight);
       key.add(standIn === undefined ? OTHER_WEIGHT + String.fromCharCode(weight) : String.fromCharCode(standIn));
     }

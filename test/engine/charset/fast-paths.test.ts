@@ -112,7 +112,7 @@ test('string comparisons, sort keys and GROUP BY keys agree with the collation w
         const { groupKeys } = order;
         if (groupKeys === undefined) return;
         const groupKey = (of: string): string => groupKeys.ascii(of) ?? groupKeys.any(of);
-        assert.equal(groupKey(a) === groupKey(b), key(a) === key(b));
+        assert.equal(groupKey(a) === groupKey(b), expected === 0);
       }),
     );
   }

@@ -14,10 +14,10 @@ const weighted = allCollations().filter(
 );
 
 for (const collation of weighted.slice(0, 12)) {
-  test(`${collation.name}: two strings have equal GROUP BY keys exactly if their sort keys are equal`, () => {
+  test(`${collation.name}: two strings have equal GROUP BY keys exactly if they compare as equal`, () => {
     fc.assert(
       fc.property(text, text, (left, right) => {
-        const equal = collation.sortKey(left) === collation.sortKey(right);
+        const equal = collation.compare(left, right) === 0;
         assert.equal(groupKey(collation, left) === groupKey(collation, right), equal);
         assert.equal(collation.groupKey(left), groupKey(collation, left));
       }),

@@ -138,10 +138,24 @@ export class TextOrder {
     return Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35) || 1;
   }
 
+  /** Returns the offset of the trailing characters that have the weight of a space, or no weight. */
+  #startOfPadding(bytes: Buffer, start: number, stop: number): number {
+    const space = this.#weightOf(SPACE);
+    let end = stop;
+    while (end > start) {
+      let at = end - 1;
+      while ((bytes[at]! & 0xc0) === 0x80) at--;
+      const codePoint = codePointAt(bytes, at);
+      const weight = this.#weightOf(codePoint);
+      if (weight === NO_SINGLE_WEIGHT ? this.#weightsOf!(codePoint).length > 0 : weight !== space) break;
+      end = at;
+    }
+    return end;
+  }
+
   #hashWeights(bytes: Buffer, start: number, stop: number): number {
     const weights = this.#weights;
-    let end = stop;
-    if (this.#padSpace) while (end > start && bytes[end - 1] === SPACE) end--;
+    const end = this.#padSpace ? this.#startOfPadding(bytes, start, stop) : stop;
     let hash = 1;
     for (let at = start; at < end; ) {
       const lead = bytes[at]!;
