@@ -203,6 +203,7 @@ export {
 export { twoDigits } from './expression/temporal/format.ts';
 export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
+export { asTruthValue, hasTruthValue, truthOf } from './expression/truth.ts';
 export { aggregateTypes, castToResultColumn, padToCommonScale } from './expression/type-aggregation.ts';
 export {
   type Frame,

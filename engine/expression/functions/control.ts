@@ -131,10 +131,10 @@ const caseFunction = defineControlFlow({
   row: (_call, args) => {
     const branches = Math.floor(args.length / 2);
     const otherwise = args.length % 2 === 1 ? args.at(-1)! : undefined;
-    const truths = args.map((arg) => truthOf(arg.type));
+    const truths = Array.from({ length: branches }, (_, i) => truthOf(args[2 * i]!.type));
     return (row, context) => {
       for (let i = 0; i < branches; i++) {
-        if (truths[2 * i]!(args[2 * i]!.row(row, context)) === 1) return args[2 * i + 1]!.row(row, context);
+        if (truths[i]!(args[2 * i]!.row(row, context)) === 1) return args[2 * i + 1]!.row(row, context);
       }
       return otherwise === undefined ? null : otherwise.row(row, context);
     };

@@ -10,6 +10,7 @@ import {
   type EvaluationContext,
   type Expression,
   NO_ROW,
+  truthOf,
 } from '../../../engine/index.ts';
 import { impliedRanges } from '../../execution/executor/implied-ranges/implied-ranges.ts';
 import {
@@ -117,10 +118,10 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
   if (form !== undefined) return numericPredicateOf(call, column, form, evaluation);
   if (column.type.class !== 'string') return undefined;
   const row = new Array<Datum>(index + 1).fill(null);
+  const truth = truthOf(call.type);
   const passes = (text: Datum): boolean => {
     row[index] = text;
-    const truth = evaluateRow(row, evaluation);
-    return truth !== null && truth !== 0;
+    return truth(evaluateRow(row, evaluation)) === 1;
   };
   return { column, kind: 'text', passes };
 }

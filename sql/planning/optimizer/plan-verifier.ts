@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../../base/index.ts';
-import { type Expression, type FieldType, functionTraits } from '../../../engine/index.ts';
+import { type Expression, type FieldType, functionTraits, hasTruthValue } from '../../../engine/index.ts';
 import { forEachColumn, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type LogicalPlan, type PlanColumn } from '../plan/logical-plan.ts';
 import { joinColumns } from '../plan/plan-builders.ts';
@@ -45,6 +45,8 @@ function checkNode(plan: LogicalPlan, outer: ReadonlySet<number>, problems: stri
         problems.push(`${plan.kind} reads the ${produced.name} column ${name} as ${type.name}`);
     });
   }
+  for (const { type } of ('conditions' in plan ? plan.conditions : undefined) ?? [])
+    if (!hasTruthValue(type)) problems.push(`${plan.kind} has a condition of type ${type.name}`);
   if (!hasExpectedColumns(plan)) problems.push(`the columns of ${plan.kind} do not match what it computes`);
   for (const child of children) {
     const isSubquery = plan.kind === 'apply' && child === plan.right;

@@ -1,6 +1,7 @@
 /** Walking, comparing and rewriting bound expressions. All functions are pure and share unchanged subtrees. */
 
 import {
+  asTruthValue,
   type CallExpression,
   type ColumnExpression,
   type ConstantExpression,
@@ -153,9 +154,9 @@ export function sameExpressions(left: readonly Expression[], right: readonly Exp
   return left.length === right.length && left.every((item, i) => sameExpression(item, right[i] as Expression));
 }
 
-/** The operands of nested ANDs, in order. */
+/** Returns the operands of nested ANDs, in order. A condition that is not a number is converted to one. */
 export function conjuncts(expression: Expression): Expression[] {
-  return operandsOf('and', expression);
+  return operandsOf('and', asTruthValue(expression));
 }
 
 /** Joins conditions with AND or OR. The tree is balanced, so that its depth stays small for long lists. */

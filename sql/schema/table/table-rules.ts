@@ -5,6 +5,7 @@
 
 import { SoftMap } from '../../../base/index.ts';
 import {
+  asTruthValue,
   type ColumnInfo,
   columnAssigner,
   compileExpression,
@@ -21,6 +22,7 @@ import {
   sqlErrors,
   type TableInfo,
   timestampFromUtc,
+  truthOf,
   zeroValue,
 } from '../../../engine/index.ts';
 import { arrayExpressionText, arrayValue } from './array-index.ts';
@@ -119,15 +121,15 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
     checks: table.checks
       .filter((check) => check.enforced)
       .map((check) => {
-        const condition = bind(table, check.text);
+        const condition = asTruthValue(bind(table, check.text));
+        const truth = truthOf(condition.type);
         const { evaluateRow } = compileExpression(condition);
         const explain = jsonSchemaViolationReporter(condition);
         return {
           name: check.name,
           dependsOnZone: dependsOnTimeZone(table, check.text),
           holds: (row, context) => {
-            const value = evaluateRow(row, context);
-            if (value === null || isTruthy(value)) return true;
+            if (truth(evaluateRow(row, context)) !== 0) return true;
             explain?.(row, context);
             return false;
           },
@@ -163,10 +165,6 @@ function withoutTimeZoneTracking(value: RowValue): RowValue {
     context.usesTimeZone = usesTimeZone;
     return now;
   };
-}
-
-export function isTruthy(value: Exclude<Datum, null>): boolean {
-  return typeof value === 'object' ? Number(String(value)) !== 0 : Number(value) !== 0;
 }
 
 function currentTimestampText(column: ColumnInfo): string {

@@ -1,7 +1,7 @@
 /** WITH CHECK OPTION: a row that is written through a view has to be in the view afterwards. */
 
-import { compileExpression, type Expression, sqlErrors } from '../../../engine/index.ts';
-import { isTruthy, type RowCheck, type TableRules } from './table-rules.ts';
+import { compilePredicate, type Expression, sqlErrors } from '../../../engine/index.ts';
+import type { RowCheck, TableRules } from './table-rules.ts';
 
 export interface ViewCondition {
   readonly database: string;
@@ -13,14 +13,10 @@ export interface ViewCondition {
 export function withViewChecks(rules: TableRules, conditions: readonly ViewCondition[]): TableRules {
   if (conditions.length === 0) return rules;
   const checks = conditions.map(({ database, view, condition }): RowCheck => {
-    const { evaluateRow } = compileExpression(condition);
     return {
       name: view,
       // Unlike a CHECK constraint, WHERE rejects NULL.
-      holds: (row, context) => {
-        const value = evaluateRow(row, context);
-        return value !== null && isTruthy(value);
-      },
+      holds: compilePredicate(condition).test,
       violation: sqlErrors.viewCheckFailed(database, view),
     };
   });

@@ -27,6 +27,11 @@ const FAULTS: readonly (readonly [title: string, plan: LogicalPlan, message: Reg
     /b as double/,
   ],
   ['a stale list of columns', { ...joined, left: right, right: left }, /columns of join/],
+  [
+    'a string as a condition',
+    select(joined, [{ kind: 'constant', value: '0', type: fieldTypes.longtext() }]),
+    /condition of type/,
+  ],
   ['a duplicated random value', select(original, [random]), /volatile/],
 ];
 

@@ -3,7 +3,14 @@
  * expression is memoized, so it runs about once for each distinct input (`../memo/`).
  */
 
-import { computedScaleOf, countWarnings, type Datum, type Decimal, type Expression } from '../../../../engine/index.ts';
+import {
+  computedScaleOf,
+  countWarnings,
+  type Datum,
+  type Decimal,
+  type Expression,
+  truthOf,
+} from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberEncoding, numberEncodingOf, toInteger } from '../../storage/number-form.ts';
 import { type Form, NO_ID, Unsupported, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
@@ -43,7 +50,8 @@ interface ResultConversion {
 
 /** Returns code that gives TRUE, FALSE or UNKNOWN. */
 export function interpretedTruthCode(context: TermContext, expression: Expression): string {
-  const convert = (value: Datum): number => (value === null ? UNKNOWN : isTrue(value) ? TRUE : FALSE);
+  const truth = truthOf(expression.type);
+  const convert = (value: Datum): number => (value === null ? UNKNOWN : truth(value) === 1 ? TRUE : FALSE);
   return interpretedCallCode(context, expression, {
     purpose: 'truth',
     areLasting: true,
@@ -253,9 +261,4 @@ function interpreterFunctionOf(
     for (let i = 0; i < numbers.length; i++) row[columns[i]!] = boxes[i]!(numbers[i]!);
     return convert(evaluateRow(row, evaluation));
   };
-}
-
-function isTrue(value: Datum): boolean {
-  if (typeof value === 'object' && value !== null && 'coefficient' in value) return value.coefficient !== 0;
-  return value !== 0;
 }
