@@ -72,6 +72,7 @@ export type {
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
 export {
+  HeapLruCache,
   hasHeapHeadroom,
   isHeapTight,
   registerHeapCache,

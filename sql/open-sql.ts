@@ -146,7 +146,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   if (replicas !== undefined)
     options.memoryBudget?.trackProcessUsage('columnar', () => [replicas.processId, ...(nodes?.processIds ?? [])]);
   const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
-  const queries = columns && new ColumnarQueries(columns, offload, tableRows);
+  const queries = columns && new ColumnarQueries(columns, offload, tableRows, options.logger);
   const context = await openServerContext(
     { ...shared, columnarStatus: columns },
     new SqlPlanner(catalog, statistics, columns),

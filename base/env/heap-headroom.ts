@@ -4,6 +4,7 @@
  * this check.
  */
 
+import { LruCache, type LruOptions } from '../collections/lru-cache.ts';
 import { clearSoftMaps } from '../soft-map.ts';
 import { MEGABYTE } from '../units.ts';
 import type { Host } from './env.ts';
@@ -47,6 +48,20 @@ export function registerHeapCache(keeper: HeapCache): void {
   const reference = new WeakRef(keeper);
   heapCaches.add(reference);
   cacheFinalizer.register(keeper, reference);
+}
+
+/** An LRU cache that is emptied when a statement would otherwise run out of heap. */
+export class HeapLruCache<K, V extends NonNullable<unknown>> extends LruCache<K, V> implements HeapCache {
+  constructor(capacity: number, options?: LruOptions<K, V>) {
+    super(capacity, options);
+    registerHeapCache(this);
+  }
+
+  releaseMemory(): boolean {
+    const hadEntries = this.entries.size > 0;
+    this.clear();
+    return hadEntries;
+  }
 }
 
 /**

@@ -1,10 +1,10 @@
 /**
  * Runs query plans on columnar replicas. It waits until the replicas have caught up to the query's timestamp, and then
- * sends them the plan. If they are unavailable, the query falls back to the row store, unless the session allows only
- * columnar reads.
+ * sends them the plan. If they are unavailable or short of memory, the query falls back to the row store, unless the
+ * session allows only columnar reads.
  */
 
-import { chain, defined, memoized, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, type Logger, memoized, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnarUnavailableError } from '../offload/failure.ts';
@@ -17,6 +17,7 @@ import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
+import { isOutOfMemory } from './compute/pipeline/held-memory.ts';
 import { rowsOf, scansReplicaPerOuterRow } from './engine-choice.ts';
 import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './limits.ts';
 import { searchReplicas } from './vector-search/remote-search.ts';
@@ -28,13 +29,20 @@ export class ColumnarQueries implements PlanOffload {
   /** Handles the plans that do not use columnar replicas. */
   readonly #rowStoreOffload: PlanOffload | undefined;
   readonly #tableRows: TableRowCountLookup;
+  readonly #logger: Logger | undefined;
   /** The estimated number of rows that each plan reads. It is computed only if automatic replicas are enabled. */
   readonly #estimatedRowsByPlan = new WeakMap<SelectPlan, number>();
   readonly #estimateRows = ({ physical }: SelectPlan): number => rowsOf(physical, this.#tableRows);
   /** The number of queries that columnar replicas have served. */
   queries = 0;
 
-  constructor(columns: ColumnarRouter, others: PlanOffload | undefined, tableRows: TableRowCountLookup) {
+  constructor(
+    columns: ColumnarRouter,
+    others: PlanOffload | undefined,
+    tableRows: TableRowCountLookup,
+    logger: Logger | undefined,
+  ) {
+    this.#logger = logger;
     this.#columnarRouter = columns;
     this.#rowStoreOffload = others;
     this.#tableRows = tableRows;
@@ -65,6 +73,11 @@ export class ColumnarQueries implements PlanOffload {
           return relay(host, reader, nodes);
         },
         rows: (reason) => this.#executeOnRowStore(execution, reason),
+        outOfMemory: (hasReturnedRows) => {
+          const fallsBack = !hasReturnedRows && allowsRowStore(run);
+          this.#logOutOfMemory(plan.columnarTables, fallsBack);
+          return fallsBack;
+        },
         begun: () => {
           for (const warning of plan.physical.context.warnings) run.warn(warning);
           this.queries++;
@@ -84,9 +97,20 @@ export class ColumnarQueries implements PlanOffload {
     // A count of 0 may mean that it is not known.
     if (!probe.isForced && rows > 0 && rows < MIN_VECTOR_SEARCH_ROWS) return undefined;
     if (!readEngines(run.variable('tidb_isolation_read_engines').value).columns) return undefined;
-    const batches = await searchReplicas(this.#columnarRouter.route(), request, run, session);
+    const batches = await searchReplicas(this.#columnarRouter.route(), request, run, session).catch(
+      (error: unknown) => {
+        if (!isOutOfMemory(error)) throw error;
+        this.#logOutOfMemory([table.id], true);
+        return undefined;
+      },
+    );
     if (batches !== undefined) this.queries++;
     return batches;
+  }
+
+  #logOutOfMemory(tableIds: readonly number[], fallsBack: boolean): void {
+    const outcome = fallsBack ? 'it reads the row store instead' : 'it fails with error 1037';
+    this.#logger?.warn({ tableIds }, `a query on columnar replicas ran out of memory; ${outcome}`);
   }
 
   /** Reports a large read to the policy for automatic replicas. */
@@ -114,6 +138,8 @@ interface ColumnarAndRowEngines {
   start(): Promise<Operator>;
   /** Runs the query on the row store. Throws if the session forbids that. */
   rows(reason: string): ValueOrPromise<StatementOutcome>;
+  /** Called when the replicas run out of memory. Returns whether the query may run again on the row store. */
+  outOfMemory(hasReturnedRows: boolean): boolean;
   /** Called when the replicas return their first result. */
   begun(): void;
 }
@@ -123,6 +149,7 @@ class ColumnarQuery implements Operator {
   readonly #engines: ColumnarAndRowEngines;
   #source: Operator | undefined;
   #hasReturnedRows = false;
+  #readsRowStore = false;
 
   constructor(plan: SelectPlan, engines: ColumnarAndRowEngines) {
     this.output = plan.columns.map(({ type }) => type);
@@ -141,25 +168,28 @@ class ColumnarQuery implements Operator {
   async next(): Promise<Batch | null> {
     try {
       const batch = await defined(this.#source, 'the query is open').next();
-      if (!this.#hasReturnedRows) this.#engines.begun();
+      if (!this.#hasReturnedRows && !this.#readsRowStore) this.#engines.begun();
       this.#hasReturnedRows = true;
       return batch;
     } catch (error) {
-      if (this.#hasReturnedRows) throw error;
+      if (this.#readsRowStore) throw error;
       await this.#fallBackToRowStore(error);
       return this.next();
     }
   }
 
-  /** Falls back to the row store after ColumnarUnavailableError. Rethrows any other error. */
+  /** Falls back to the row store if the replicas are unavailable or out of memory before the first row. Otherwise rethrows. */
   async #fallBackToRowStore(error: unknown): Promise<void> {
-    if (!(error instanceof ColumnarUnavailableError)) throw error;
+    const fallsBack = isOutOfMemory(error)
+      ? this.#engines.outOfMemory(this.#hasReturnedRows)
+      : error instanceof ColumnarUnavailableError && !this.#hasReturnedRows;
+    if (!fallsBack) throw error;
     await this.#source?.close();
     this.#source = undefined;
-    const outcome = await this.#engines.rows(error.message);
+    const outcome = await this.#engines.rows((error as Error).message);
     if (outcome.kind !== 'rows') throw new Error(`a query with ${this.output.length} columns returned no result set`);
     this.#source = outcome.source;
-    this.#hasReturnedRows = true;
+    this.#readsRowStore = true;
     await outcome.source.open();
   }
 

@@ -3,12 +3,14 @@
  * them stays valid, and its plan is not deserialized again.
  */
 
-import { LruCache } from '../../base/index.ts';
+import { HeapLruCache, type Host } from '../../base/index.ts';
 import { unpack } from './packing.ts';
 import type { SerializableQuery } from './task.ts';
 
-/** The limit of the plans' serialized size. They take several times as much heap. */
+/** The limit of the plans' serialized size. With what is derived from them, they take about four times as much heap. */
 const MAX_CACHED_BYTES = 2 << 20;
+/** The same limit as a share of a small heap. */
+const MAX_HEAP_SHARE = 1 / 128;
 const MAX_PLAN_BYTES = MAX_CACHED_BYTES / 8;
 
 interface CachedQuery {
@@ -17,7 +19,12 @@ interface CachedQuery {
 }
 
 export class QueryCache {
-  readonly #queries = new LruCache<string, CachedQuery>(MAX_CACHED_BYTES, { weigh: ({ bytes }) => bytes });
+  readonly #queries: HeapLruCache<string, CachedQuery>;
+
+  constructor({ heapLimitBytes }: Host) {
+    const capacity = Math.min(MAX_CACHED_BYTES, heapLimitBytes * MAX_HEAP_SHARE);
+    this.#queries = new HeapLruCache(capacity, { weigh: ({ bytes }) => bytes });
+  }
 
   get(packed: Buffer): SerializableQuery {
     if (packed.length > MAX_PLAN_BYTES) return unpack(packed);

@@ -4,7 +4,7 @@
  * slots.
  */
 
-import { LruCache, memoized } from '../../../base/index.ts';
+import { HeapLruCache, memoized } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
@@ -57,7 +57,11 @@ export type Kernel = (
 ) => void;
 
 const MAX_CACHED_KERNELS = 512;
-const kernels = new LruCache<string, Kernel>(MAX_CACHED_KERNELS);
+/** A kernel with a longer source text counts as several. */
+const KERNEL_TEXT_LENGTH = 8192;
+const kernels = new HeapLruCache<string, Kernel>(MAX_CACHED_KERNELS, {
+  weigh: (kernel) => Math.ceil(kernel.toString().length / KERNEL_TEXT_LENGTH),
+});
 
 function compileKernel(text: string): Kernel {
   return memoized(kernels, text, () => new Function(`return ${text}`)() as Kernel);

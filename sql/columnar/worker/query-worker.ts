@@ -134,12 +134,13 @@ export class QueryWorker {
   readonly #ipcChannel: IpcChannel;
   readonly #memory: MemoryAccount;
   readonly #statements = new Map<number, WorkerStatement>();
-  readonly #queries = new QueryCache();
+  readonly #queries: QueryCache;
 
   constructor(options: HelperOptions) {
     this.#options = options;
     const { env, memoryBytes, temporaryDirectory: directory } = options;
     const files = new TemporaryFiles(env.disk, { directory, quotaBytes: Number.MAX_SAFE_INTEGER });
+    this.#queries = new QueryCache(env.host);
     this.#memory = new MemoryAccount(memoryBytes, { host: env.host, files });
     this.#ipcChannel = new IpcChannel(options.connection, env.timers, (frame) => this.#receive(frame));
     this.#ipcChannel.send('ready', 0);

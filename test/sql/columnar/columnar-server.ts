@@ -25,6 +25,7 @@ export async function startColumnarServer(
   known?: Store,
   settings?: Partial<ColumnarSettings>,
   variables: SqlOptions['variables'] = {},
+  logger?: SqlOptions['logger'],
 ): Promise<ColumnarServer> {
   const store = known ?? (await openMemoryStore());
   const failures: string[] = [];
@@ -33,6 +34,7 @@ export async function startColumnarServer(
     storage: store.storage,
     cluster: store.cluster,
     variables,
+    logger,
     columnar: {
       feed: store.feed,
       processes: realProcesses,
@@ -53,7 +55,7 @@ export async function startColumnarServer(
     directory,
     again: async () => {
       await stop();
-      return startColumnarServer(store, settings, variables);
+      return startColumnarServer(store, settings, variables, logger);
     },
     close: async () => {
       await stop();
