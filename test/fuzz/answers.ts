@@ -105,11 +105,13 @@ export async function openServer(name: string, url: string): Promise<Server> {
     try {
       const [result, fields] = await connection.query({ sql, typeCast, timeout: STATEMENT_TIMEOUT_MS });
       if (Array.isArray(result)) {
+        // CALL returns a list of results, of which the first has the rows.
+        const [rows, columns] = Array.isArray(fields[0]) ? [result[0], fields[0] as FieldPacket[]] : [result, fields];
         return {
           ...empty,
-          columns: fields.map(columnText),
-          types: fields.map(typeName),
-          rows: result as unknown as Row[],
+          columns: columns.map(columnText),
+          types: columns.map(typeName),
+          rows: rows as unknown as Row[],
         };
       }
       const { affectedRows, info } = result as ResultSetHeader;

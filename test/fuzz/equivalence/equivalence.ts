@@ -62,6 +62,7 @@ export class Equivalence {
       if (statement.table !== undefined && !(await this.#compareTable(variant, statement.table, statement.sql))) break;
     }
     for (const table of tables) await this.#compareBatches(table, workload, choices);
+    await this.#compareBatchedInsert(choices.of(tables), choices);
     for (const { name } of tables) await this.#require(this.#twins[0], `ADMIN CHECK TABLE ${name}`);
     if (round % ROUNDS_PER_VECTOR_TABLE === 1) await this.#compareVectors(choices);
   }
@@ -95,7 +96,7 @@ export class Equivalence {
       await this.#require(variant, `ALTER TABLE ${table.name} ADD KEY (${name})${choices.of(['', ' GLOBAL'])}`);
       const change = workload.divisibleChange(table);
       const batched = piece('other', `BATCH ON ${name} LIMIT ${choices.between(1, 6)} `, change);
-      const [expected, found] = await Promise.all([this.#reference.run(change), variant.run(batched)]);
+      const [expected, found] = await Promise.all([this.#runReference(variant, change), variant.run(batched)]);
       this.progress.statements++;
       if (errorNumber(expected) !== errorNumber(found))
         return this.#fail(
@@ -105,6 +106,27 @@ export class Equivalence {
         );
       if (!(await this.#compareTable(variant, table, batched))) return;
     }
+  }
+
+  /** Copies rows in batches of a string column. Each batch generates ids, which the next one must not see. */
+  async #compareBatchedInsert({ name, columns }: Table, choices: Choices): Promise<void> {
+    const [, ...rowVariants] = this.#twins;
+    const variant = choices.of(rowVariants);
+    const setUp = [
+      'CREATE TABLE copied (serial INT AUTO_INCREMENT PRIMARY KEY, id INT, head INT)',
+      'INSERT INTO copied (id) VALUES (NULL)',
+    ];
+    const insert = `INSERT INTO copied (id, head) SELECT id, LAST_INSERT_ID() FROM ${name}`;
+    const key = columns[2]?.name;
+    await this.#require(this.#reference, ...setUp, insert);
+    await this.#require(
+      variant,
+      `ALTER TABLE ${name} ADD KEY (${key} DESC)`,
+      ...setUp,
+      `BATCH ON ${key} LIMIT ${choices.between(1, 6)} ${insert}`,
+    );
+    await this.#compare(variant, { sql: piece('other', 'SELECT id, head, LAST_INSERT_ID() FROM copied') });
+    await this.#require(variant, 'DROP TABLE copied');
   }
 
   async #createDatabases(
@@ -148,9 +170,13 @@ export class Equivalence {
     }
   }
 
+  #runReference({ runReference = this.#reference.run }: Variant, statement: Piece): Promise<Answer> {
+    return runReference(statement);
+  }
+
   async #compare(variant: Variant, statement: Statement): Promise<void> {
     const { sql, table, mustBeEmpty, isRepeated } = statement;
-    const [expected, found] = await Promise.all([this.#reference.run(sql), variant.run(sql, isRepeated)]);
+    const [expected, found] = await Promise.all([this.#runReference(variant, sql), variant.run(sql, isRepeated)]);
     this.progress.statements++;
     if (expected.error !== undefined) this.progress.refused++;
     else if (expected.rows.length === 0 && table === undefined) this.progress.empty++;
@@ -161,7 +187,7 @@ export class Equivalence {
     if (difference === undefined) return;
     if (table !== undefined || mustBeEmpty) return this.#fail(variant, print(sql), difference);
     const shrunk = await shrink(sql, difference, async (candidate) => {
-      const [reference, own] = await Promise.all([this.#reference.run(candidate), variant.run(candidate)]);
+      const [reference, own] = await Promise.all([this.#runReference(variant, candidate), variant.run(candidate)]);
       const isAlike = errorNumber(reference) === errorNumber(expected) && errorNumber(own) === errorNumber(found);
       return isAlike ? differenceOf(reference, own, statement) : undefined;
     });
@@ -186,9 +212,12 @@ export class Equivalence {
   }
 }
 
-/** A message may name the database, or whichever of several bad rows came first. */
+/**
+ * A message may name the database, or whichever of several bad rows came first. As in MySQL, a string that a column's
+ * character set cannot hold has one error number as a literal and another as a parameter.
+ */
 function errorNumber({ error }: Answer): string | undefined {
-  return error?.split(' ', 1)[0];
+  return error?.split(' ', 1)[0]?.replace(/^(1270|1271|3988)$/, '1267');
 }
 
 function differenceOf(

@@ -14,7 +14,7 @@ const MOMENTS = [
   ...boundaryValues('DATETIME(6)'),
   "'2020-02-29'",
 ];
-const PATTERNS = ["'a%'", "'Malm_'", "'malmo%'", "'s%'", "'ß%'", "'a'", "'a %'", "'%'", "'ÿ%'"];
+const PATTERNS = ["'a%'", "'Malm_'", "'malmo%'", "'s%'", "'ß%'", "'a'", "'a %'", "'%'", "'ÿ%'", "'a\t%'"];
 
 export function isComparable({ boundaries }: ScopeColumn): boolean {
   return boundaries.length > 0;

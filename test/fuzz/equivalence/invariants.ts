@@ -18,7 +18,11 @@ export function drawViolations(choices: Choices, expressions: Expressions, table
   const condition = expressions.of('condition', { columns }, 2);
   const count = (where: Piece): Piece => sql`(SELECT COUNT(*) FROM ${name} WHERE ${where})`;
   const micros = String(BigInt(choices.below(2 ** 28)) * 1_000_000_007n);
+  const charset = choices.of(['ascii', 'latin1', 'utf8mb3']);
+  const converted = `CONVERT(${columns[2]?.sql} USING ${charset})`;
   return choices.of([
+    // A converted string has only characters that its bytes can represent.
+    sql`SELECT id FROM ${name} WHERE ${converted} <> CONVERT(CAST(${converted} AS BINARY) USING ${charset})`,
     // Whichever of its equal values represents a group, a filter keeps or drops all of its rows.
     sql`SELECT * FROM (SELECT ${key.sql} AS k, COUNT(*) AS n FROM ${name} GROUP BY k HAVING ${filter}) d WHERE ${isPartial}`,
     sql`SELECT * FROM (SELECT ${key.sql} AS k, COUNT(*) OVER (PARTITION BY ${key.sql}) AS n FROM ${name}) d WHERE ${filter} AND ${isPartial}`,

@@ -30,6 +30,17 @@ const MEMBERS: Readonly<Record<string, readonly string[]>> = {
   SET: ["''", "'x'", "'y,z'"],
 };
 
+/** Under PAD SPACE, a string that continues with a control character is less than the string without it. */
+const CONTROL_STRINGS = ['a', 'a\t', 'a\r\n', 'a\r', 'a \t', 'a\tb', 'a b', 'ss\n', '\t', 'a\x01'];
+/** These are false or true as conditions, or are missing from some character sets and then stored as '?'. */
+const OTHER_STRINGS = ['0', '1', '0.0', '?', '表', '😀'];
+
+function drawBoundaries({ type, boundaries }: Column, choices: Choices): readonly string[] {
+  if (!/CHAR|TEXT/.test(type)) return MEMBERS[type.replace(/\(.*/, '')] ?? boundaries;
+  const controls = choices.some(choices.of([0, 8]), () => choices.of(CONTROL_STRINGS));
+  return [...boundaries, ...[...controls, choices.of(OTHER_STRINGS)].map((text) => `'${text}'`)];
+}
+
 export function isTimestamp({ type }: Column): boolean {
   return type.startsWith('TIMESTAMP');
 }
@@ -48,7 +59,7 @@ export function drawTable(name: string, collation: string, choices: Choices, zon
     const column = type
       ? columnOfType(own, type, choices, zone)
       : randomColumn(own, choices, { oddness: ODDNESS, zone });
-    return { ...column, boundaries: MEMBERS[column.type.replace(/\(.*/, '')] ?? column.boundaries };
+    return { ...column, boundaries: drawBoundaries(column, choices) };
   });
   const id: Column = { name: 'id', kind: 'number', type: 'INT', isGenerated: false, boundaries: ids };
   const type = `INT AS (id % 7) ${choices.of(['VIRTUAL', 'STORED'])}`;

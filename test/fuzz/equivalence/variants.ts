@@ -7,6 +7,7 @@ import { OPTIMIZER_RULES } from '../../../sql/planning/plan/optimizer-rules.ts';
 import { type Answer, openServer, type Server } from '../answers.ts';
 import { openOverColumns } from '../over-columns.ts';
 import { mapParameters, type Piece, print } from '../piece.ts';
+import { procedureRunner, runWithStringsInColumns } from './programs.ts';
 
 export interface Variant {
   readonly name: string;
@@ -16,6 +17,8 @@ export interface Variant {
   readonly disabledRules: readonly string[];
   /** A repeated statement differs from the previous one only in its parameters. */
   run(statement: Piece, isRepeated?: boolean): Promise<Answer>;
+  /** Set if the reference has to run the statement in another form to get the same result. */
+  readonly runReference?: (statement: Piece) => Promise<Answer>;
 }
 
 export interface Variants {
@@ -41,12 +44,18 @@ export async function openVariants(url: string): Promise<Variants> {
   };
   // Some rules apply only to columnar replicas, so each engine runs half of the time with one rule switched off.
   const noneOrOne = OPTIMIZER_RULES.flatMap((rule) => ['', rule]);
+  const [reference, program] = [await overRows('reference'), await overRows('program')];
   return {
-    reference: variant(await overRows('reference'), [OPTIMIZER_RULES.join()], 'plain'),
+    reference: variant(reference, [OPTIMIZER_RULES.join()], 'plain'),
     twins: [
       variant(await openOverColumns('columns', url, TWIN), noneOrOne),
       variant(await overRows('rows'), noneOrOne),
       asPrepared(variant(await overRows('prepared'), [''])),
+      {
+        ...variant(program, ['']),
+        run: procedureRunner(program),
+        runReference: (statement) => runWithStringsInColumns(reference, statement),
+      },
     ],
   };
 }

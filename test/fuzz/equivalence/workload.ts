@@ -122,6 +122,7 @@ export class Workload {
       () => ({ sql: this.#subqueries.query(this.#table()) }),
       () => ({ sql: this.#subqueries.query(this.#input()) }),
       () => this.#projection(),
+      () => this.#bareJoinCondition(),
       () => this.#report(),
       () => this.#report(),
       () => ({ sql: drawViolations(choices, this.#expressions, choices.of(this.#tables)), mustBeEmpty: true }),
@@ -131,6 +132,14 @@ export class Workload {
   #report(): Statement {
     const source = this.#table();
     return { sql: piece('other', new ReportExpressions(this.#choices, source.columns).query(print(source.sql))) };
+  }
+
+  #bareJoinCondition(): Statement {
+    const [left, right] = [this.#table(), this.#table()];
+    const value = this.#bareValue({ ...left, columns: [...left.columns, ...right.columns] });
+    return {
+      sql: sql`SELECT COUNT(*), SUM(t2.id) FROM ${left.sql} ${this.#choices.of(['', 'LEFT'])} JOIN ${right.sql} ON ${value}`,
+    };
   }
 
   #projection(): Statement {
@@ -233,12 +242,19 @@ export class Workload {
   #where(source: Source): Piece {
     const choices = this.#choices;
     const part = (): Piece => {
+      if (choices.once(12)) return this.#bareValue(source);
       if (choices.once(8)) return piece('condition', '(', this.#expressions.of('condition', source, 2), ')');
       return choices.once(8)
         ? piece('condition', this.#subqueries.predicate(source))
         : this.#filters.over(source.columns);
     };
     return clause(' WHERE ', part(), choices.once(4) ? clause(choices.of([' AND ', ' AND ', ' OR ']), part()) : '');
+  }
+
+  /** Returns a value of any type, for use as a condition. */
+  #bareValue(source: Source): Piece {
+    if (this.#choices.once(2)) return piece('condition', this.#choices.of(source.columns).sql);
+    return piece('condition', '(', this.#expressions.of(this.#expressions.anyKind(), source, 1), ')');
   }
 
   #source(): Source {

@@ -1,0 +1,76 @@
+/**
+ * Runs a statement in a stored procedure, with its values in variables. A string variable has the coercibility of a
+ * column, so the reference reads that value from a column of the same type.
+ */
+
+import type { Answer, Server } from '../answers.ts';
+import { mapParameters, type Piece, print } from '../piece.ts';
+
+const STRING_TYPES = [
+  'VARCHAR(300) CHARSET utf8mb4 COLLATE utf8mb4_bin',
+  'VARCHAR(300) CHARSET utf8mb4 COLLATE utf8mb4_bin',
+  'VARCHAR(300) CHARSET utf8mb3 COLLATE utf8mb3_bin',
+  'VARBINARY(300)',
+];
+const TEMPORAL = /^'-?\d+[-:]\d/;
+
+/** Returns a position in `STRING_TYPES`, or undefined if the literal is no text. A statement uses a single type. */
+function stringTypeOf(literal: string, statement: Piece): number | undefined {
+  if (!literal.startsWith("'") || TEMPORAL.test(literal)) return undefined;
+  const text = print(statement);
+  return /[\u{10000}-\u{10ffff}]/u.test(text) ? 0 : text.length % STRING_TYPES.length;
+}
+
+function variableTypeOf(literal: string, statement: Piece): string | undefined {
+  if (literal === 'NULL') return undefined;
+  if (literal.startsWith("X'")) return 'VARBINARY(300)';
+  if (literal.startsWith("'")) return STRING_TYPES[stringTypeOf(literal, statement) ?? 0];
+  if (literal.includes('e')) return 'DOUBLE';
+  if (literal.includes('.')) return `DECIMAL(40, ${literal.length - literal.indexOf('.') - 1})`;
+  return BigInt(literal) < 2n ** 63n ? 'BIGINT' : 'BIGINT UNSIGNED';
+}
+
+/** Returns the first error or the last result. CALL reports the affected rows without details, so they are removed. */
+async function runSteps(server: Server, steps: readonly string[], last: string): Promise<Answer> {
+  for (const step of steps) {
+    const answer = await server.run(step);
+    if (answer.error !== undefined) return answer;
+  }
+  const answer = await server.run(last);
+  return answer.outcome === undefined ? answer : { ...answer, outcome: answer.outcome.replace(/ .*/, '') };
+}
+
+/** The procedure is kept for a repeated statement, so that its plan runs with other values. */
+export function procedureRunner(server: Server): (statement: Piece, isRepeated?: boolean) => Promise<Answer> {
+  let created: string | undefined;
+  return async (statement, isRepeated = false) => {
+    const values: string[] = [];
+    const parameters: string[] = [];
+    const body = mapParameters(statement, (literal) => {
+      const type = variableTypeOf(literal, statement);
+      if (type === undefined) return literal;
+      const name = `argument${values.push(literal)}`;
+      parameters.push(`${name} ${type}`);
+      return name;
+    });
+    const create = `CREATE PROCEDURE p(${parameters.join(', ')}) ${print(body)}`;
+    const steps = isRepeated && create === created ? [] : ['DROP PROCEDURE IF EXISTS p', create];
+    const answer = await runSteps(server, steps, `CALL p(${values.join(', ')})`);
+    created = answer.error === undefined ? create : undefined;
+    return answer;
+  };
+}
+
+export function runWithStringsInColumns(server: Server, statement: Piece): Promise<Answer> {
+  const steps: string[] = [];
+  const query = mapParameters(statement, (literal) => {
+    const type = stringTypeOf(literal, statement);
+    if (type === undefined) return literal;
+    const id = steps.length;
+    steps.push(`REPLACE INTO arguments (id, s${type}) VALUES (${id}, ${literal})`);
+    return `(SELECT s${type} FROM arguments WHERE arguments.id = ${id})`;
+  });
+  const columns = STRING_TYPES.map((type, i) => `s${i} ${type}`).join(', ');
+  if (steps.length > 0) steps.unshift(`CREATE TABLE IF NOT EXISTS arguments (id INT PRIMARY KEY, ${columns})`);
+  return runSteps(server, steps, print(query));
+}
