@@ -21,6 +21,8 @@ export const PARTIAL_BACKUP_FORMAT = 3;
  * versions before 0.13.0 would misread.
  */
 export const EXTENDED_SCHEMA_FORMAT = 4;
+/** The same for a backup with range partitions on PAD SPACE strings, which versions before 0.15.0 would misread. */
+export const PADDED_BOUNDS_FORMAT = 5;
 export const MARKER_FILE = 'shoal-backup.json';
 const FULL_BACKUPS_FOLDER = 'copies';
 /** The folder of incremental backups. */
@@ -130,7 +132,10 @@ export async function readRecord<T extends { readonly format: number }>(
   name: string,
 ): Promise<T | undefined> {
   const bytes = await target.get(name);
-  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_BACKUP_FORMAT, EXTENDED_SCHEMA_FORMAT);
+  return (
+    bytes &&
+    decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_BACKUP_FORMAT, EXTENDED_SCHEMA_FORMAT, PADDED_BOUNDS_FORMAT)
+  );
 }
 
 /**

@@ -24,6 +24,7 @@ import {
   binlogStartKey,
   channelRange,
   containsExtendedSchema,
+  containsPaddedBounds,
   decodeBinlogStart,
   MAX_SKEW_MS,
   rangesOfObjects,
@@ -43,6 +44,7 @@ import {
   type Manifest,
   manifestName,
   manifestsIn,
+  PADDED_BOUNDS_FORMAT,
   PARTIAL_BACKUP_FORMAT,
   type PlannedRange,
   planName,
@@ -151,6 +153,7 @@ async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promis
 
 /** Returns the oldest format whose readers understand the tables. */
 async function requiredFormatVersion(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
+  if (await containsPaddedBounds(storage.snapshot(ts), scope)) return PADDED_BOUNDS_FORMAT;
   if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
   return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;
 }

@@ -8,6 +8,7 @@ import {
   FORMAT as BACKUP,
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
   EXTENDED_SCHEMA_FORMAT as EXTENDED_SCHEMA_BACKUP,
+  PADDED_BOUNDS_FORMAT,
   PARTIAL_BACKUP_FORMAT as PARTIAL_BACKUP,
 } from '../../backup/layout.ts';
 import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
@@ -48,6 +49,7 @@ const FORMATS = {
   'Encrypted backup': ENCRYPTED_BACKUP,
   'Partial backup': PARTIAL_BACKUP,
   'Backup with global indexes or vectors': EXTENDED_SCHEMA_BACKUP,
+  'Backup with range partitions on padded strings': PADDED_BOUNDS_FORMAT,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,

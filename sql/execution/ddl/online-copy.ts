@@ -2,7 +2,7 @@
 
 import { defined, type TableId } from '../../../base/index.ts';
 import { keyRangeTableIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
-import { hasExtendedSchema } from '../../schema/catalog/backed-up-schema.ts';
+import { hasExtendedSchema, hasPaddedBounds } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
@@ -71,6 +71,7 @@ function allocateCopyRanges(catalog: Catalog, { before, shadow }: CopyPlan): Pro
       notesId,
       handlesId,
       hasExtendedSchema: hasExtendedSchema(after),
+      hasPaddedBounds: hasPaddedBounds(after),
     };
   });
 }

@@ -7,6 +7,7 @@ import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/ind
 import {
   indexRanges,
   isGlobalIndex,
+  isPadded,
   recordRanges,
   stableTableId,
   type TableInfo,
@@ -17,7 +18,7 @@ import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { CatalogDatabase } from './catalog-snapshot.ts';
-import type { DdlJob } from './ddl-job.ts';
+import { type DdlJob, type JobWork } from './ddl-job.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
@@ -119,18 +120,37 @@ export function hasExtendedSchema({ columns, indexes }: TableInfo): boolean {
   return indexes.some(isGlobalIndex) || columns.some(({ type }) => type.vector !== undefined);
 }
 
-/** Returns whether a backup of the objects, or of everything if they are undefined, may contain such a table. */
-export async function containsExtendedSchema(
+/** Returns whether versions before 0.15.0 would look for some rows of the table in the wrong partition. */
+export function hasPaddedBounds({ partitioning, columns }: TableInfo): boolean {
+  return (
+    partitioning?.padsStrings === true &&
+    columns.some(({ name, type }) => isPadded(type) && partitioning.columns.includes(name))
+  );
+}
+
+/** Returns whether a backup of the objects, or of everything if they are undefined, may contain global indexes or vectors. */
+export function containsExtendedSchema(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
+  return containsTable(reader, objects, hasExtendedSchema, (copy) => copy.hasExtendedSchema !== false);
+}
+
+/** Like `containsExtendedSchema`, for the tables that `hasPaddedBounds` accepts. */
+export function containsPaddedBounds(reader: Reader, objects: readonly ObjectName[] | undefined): Promise<boolean> {
+  return containsTable(reader, objects, hasPaddedBounds, (copy) => copy.hasPaddedBounds === true);
+}
+
+async function containsTable(
   reader: Reader,
   objects: readonly ObjectName[] | undefined,
+  matches: (table: TableInfo) => boolean,
+  matchesCopy: (work: JobWork) => boolean,
 ): Promise<boolean> {
   const databases = await readDatabases(reader);
   const names = objects ?? [...databases.keys()].map((database) => ({ database }));
-  if (names.some((name) => selectObjectsByName(databases, name)?.tables.some(hasExtendedSchema))) return true;
+  if (names.some((name) => selectObjectsByName(databases, name)?.tables.some(matches))) return true;
   // Only a backup of everything contains the shadow tables of running copies.
   if (objects !== undefined) return false;
   const jobs = await readRecords<DdlJob>(reader, runningJobs);
-  return jobs.some(({ work }) => work?.kind === 'copy' && work.hasExtendedSchema !== false);
+  return jobs.some(({ work }) => work?.kind === 'copy' && matchesCopy(work));
 }
 
 export class BackedUpSchema {

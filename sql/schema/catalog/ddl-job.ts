@@ -25,6 +25,8 @@ export interface JobWork {
   readonly handlesId?: TableId | undefined;
   /** Whether the shadow table has global indexes or vectors. Versions before 0.14.0 do not record it. */
   readonly hasExtendedSchema?: boolean | undefined;
+  /** Whether the shadow table is partitioned by ranges of padded strings. */
+  readonly hasPaddedBounds?: boolean | undefined;
 }
 
 /** What the binlog contains instead of a statement that a MySQL replica could not run as written. */

@@ -1,0 +1,62 @@
+/**
+ * Tests tables with PAD SPACE keys that Shoal 0.14.5 wrote. Each table of the snapshot has the rows (1, 'k\n'), (2, 'k'),
+ * (3, 'm\r') and (4, 'm'). The partition `low` of `ranged` has the bound 'm', and that version put row 3 above it.
+ */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { FEATURES, realEnv } from '../../base/index.ts';
+import { Shoal, Snapshot } from '../../embedded/index.ts';
+import { containsPaddedBounds, openSql } from '../../sql/index.ts';
+import { SqlHarness } from '../sql/support/sql-harness.ts';
+import { openTestStorage } from '../sql/support/test-storage.ts';
+
+const SNAPSHOT = join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', 'padded-strings-0.14.5.snapshot');
+const PARTITIONING =
+  "PARTITION BY RANGE COLUMNS (s) (PARTITION low VALUES LESS THAN ('m'), PARTITION high VALUES LESS THAN (MAXVALUE))";
+
+async function valuesOf(db: Shoal, sql: string): Promise<string> {
+  return (await db.query(sql)).rows.flatMap((row) => Object.values(row)).join();
+}
+
+test('indexes and partitions of Shoal 0.14.5 return their rows in comparison order', async () => {
+  await using db = await Shoal.create({ from: await Snapshot.load(SNAPSHOT) });
+  for (const table of ['clustered_key', 'secondary_key', 'ranged']) {
+    assert.equal(await valuesOf(db, `SELECT id FROM ${table} ORDER BY s`), '1,2,3,4');
+    assert.equal(await valuesOf(db, `SELECT id FROM ${table} ORDER BY s DESC LIMIT 3`), '4,3,2');
+    assert.equal(await valuesOf(db, `SELECT id FROM ${table} WHERE s > 'k' ORDER BY s LIMIT 1`), '3');
+    assert.equal(await valuesOf(db, `SELECT id FROM ${table} WHERE s = 'm\r'`), '3');
+    assert.equal(await valuesOf(db, `SELECT COUNT(*) FROM ${table} WHERE s < 'm'`), '3');
+    assert.equal(await valuesOf(db, `SELECT MIN(s), MAX(s) FROM ${table}`), 'k\n,m');
+    await assert.rejects(db.query(`INSERT INTO ${table} VALUES (5, 'm\r')`), { errno: 1062 });
+    await db.query(`BATCH ON s LIMIT 2 UPDATE ${table} SET id = id + 10`);
+    assert.equal(await valuesOf(db, `SELECT id FROM ${table} ORDER BY id`), '11,12,13,14');
+    await db.query(`ADMIN CHECK TABLE ${table}`);
+  }
+});
+
+test('a partitioned table of Shoal 0.14.5 keeps its placement until PARTITION BY copies it', async () => {
+  await using db = await Shoal.create({ from: await Snapshot.load(SNAPSHOT) });
+  assert.equal(await valuesOf(db, 'SELECT COUNT(*) FROM ranged PARTITION (low)'), '2');
+  await db.query(`ALTER TABLE ranged ${PARTITIONING}`);
+  await using reopened = await Shoal.create({ from: await db.snapshot() });
+  assert.equal(await valuesOf(reopened, "SELECT id FROM ranged PARTITION (low) WHERE s = 'm\r'"), '3');
+});
+
+test('the new placement and its backup format are used only once their feature version is active', async () => {
+  for (const isActive of [false, true]) {
+    const storage = await openTestStorage();
+    const featureVersion = FEATURES['padded-keys'] - (isActive ? 0 : 1);
+    const harness = SqlHarness.over(
+      await openSql({ env: realEnv, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {}, featureVersion }),
+    );
+    await harness.query('CREATE DATABASE d');
+    await harness.query(`CREATE TABLE d.t (s VARCHAR(9) COLLATE utf8mb4_bin) ${PARTITIONING}`);
+    await harness.query("INSERT INTO d.t VALUES ('m\r')");
+    const { rows } = await harness.query('SELECT * FROM d.t PARTITION (low)');
+    const needsNewFormat = await containsPaddedBounds(storage.snapshot(await storage.currentTs()), undefined);
+    await harness.close();
+    assert.deepEqual([rows.length === 1, needsNewFormat], [isActive, isActive]);
+  }
+});
