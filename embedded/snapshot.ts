@@ -14,9 +14,10 @@ import { readFormat1Snapshot } from './snapshot-with-log.ts';
 const MAGIC = 'SHOALSNP';
 /**
  * The version of the file format. Format 1 also contained a Raft log. Format 3 has the layout of format 2, but may hold
- * vector columns and global indexes, which earlier versions would misread.
+ * vector columns and global indexes, which earlier versions would misread. Format 4 adds range partitions that
+ * compare padded strings by value.
  */
-export const FORMAT = 3;
+export const FORMAT = 4;
 const HEADER_BYTES = MAGIC.length + 4;
 const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */
