@@ -70,7 +70,7 @@ export type {
   Timers,
   TlsClientOptions,
 } from './env/env.ts';
-export { DiskError } from './env/env.ts';
+export { DiskError, OwnLockError } from './env/env.ts';
 export {
   HeapLruCache,
   hasHeapHeadroom,

@@ -32,5 +32,11 @@ export { SourceDecoder } from './replay/stream-decoder.ts';
 export { xaPrepareInfo } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
 export type { PeerBinlogNodes } from './take-over.ts';
-export { parseSchemaRecordChange, type SchemaRecordChange, TrackedSchema } from './translate/followed-schema.ts';
+export { readSnapshotRows } from './translate/filled-table.ts';
+export {
+  parseSchemaRecordChange,
+  type SchemaRecordChange,
+  TrackedSchema,
+  type TrackedTable,
+} from './translate/followed-schema.ts';
 export { Translator } from './translate/translator.ts';

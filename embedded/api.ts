@@ -48,11 +48,16 @@ export interface QueryOptions {
   readonly rowMode?: 'object' | 'array';
 }
 
-export interface Result<Row = Record<string, unknown>> {
+export interface ResultSet<Row = Record<string, unknown>> {
   /** The result rows. It is empty for statements without a result set. */
   readonly rows: Row[];
   /** The columns of the result set, even if it has no rows. */
   readonly fields: readonly Field[];
+}
+
+export interface Result<Row = Record<string, unknown>> extends ResultSet<Row> {
+  /** All result sets, if a CALL has returned more than one. `rows` and `fields` are those of the last. */
+  readonly resultSets?: readonly ResultSet<Row>[];
   /** The number of rows inserted, deleted, or matched by an UPDATE. */
   readonly affectedRows: number;
   /** The first AUTO_INCREMENT value that an INSERT generated, or 0. */
@@ -61,8 +66,8 @@ export interface Result<Row = Record<string, unknown>> {
 
 /**
  * A statement parameter. Strings, numbers, booleans, bigints, null, Dates and bytes map to SQL values. An array expands
- * to a list, as for `IN (?)`. Other objects become JSON. As in mysql2, `VALUES ?` takes an array of rows, `SET ?` an
- * object of columns, and `??` an identifier.
+ * where a list belongs, as in `IN (?)`. Other objects become JSON, unless `toJSON` returns a scalar. As in mysql2,
+ * `VALUES ?` takes an array of rows, `SET ?` an object of columns, and `??` an identifier. Anything else is a TypeError.
  */
 export type Parameter = unknown;
 

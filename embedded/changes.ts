@@ -3,83 +3,96 @@
  * transaction merge, so transactions arrive in commit order and their rows in statement order.
  */
 
-import { join } from 'node:path';
 import { realEnv, reportIfBug, TemporaryFiles, type Ts, withResolvers } from '../base/index.ts';
 import {
   type CommittedTransaction,
-  isReplicated,
   type KeyChange,
   parseSchemaRecordChange,
   type SchemaRecordChange,
   TrackedSchema,
   TransactionMerge,
 } from '../binlog/index.ts';
-import {
-  handleOfRecordKey,
-  isRecordKey,
-  RowDecoder,
-  type TableInfo,
-  type TimeZone,
-  tableIdOfKey,
-} from '../engine/index.ts';
+import { isRecordKey, type TimeZone, tableIdOfKey } from '../engine/index.ts';
 import { databasesAt } from '../sql/index.ts';
-import { unfakedTimers } from './environment.ts';
-import type { Instance } from './instance.ts';
-import { type JsValueConverter, jsValueConverter } from './values.ts';
-
-/** A position in the change stream. A consumer stores it together with its own results, to resume from there. */
-export type ChangeToken = string;
-
-export interface Change<Row = Record<string, unknown>> {
-  readonly kind: 'insert' | 'update' | 'delete';
-  readonly database: string;
-  readonly table: string;
-  /** The row before the change. It is undefined for an insert. */
-  readonly before: Row | undefined;
-  /** The row after the change. It is undefined for a delete. */
-  readonly after: Row | undefined;
-  /** An identifier that all changes of one transaction share. */
-  readonly transaction: string;
-  readonly token: ChangeToken;
-}
-
-export interface ChangesOptions {
-  /** The token of the last processed change. By default, the stream starts with the next commit. */
-  readonly from?: ChangeToken;
-}
+import { readRetention } from '../tikv-lite/index.ts';
+import type { Change, ChangeToken, TableChange, TableChangesOptions } from './change-events.ts';
+import { applyDefinitions, type RowEvent, rowEvents, tableEvents } from './ddl-changes.ts';
+import { hostApplicationTask, keepAlive, unfakedTimers } from './environment.ts';
+import { type Instance, uniqueTempDirectory } from './instance.ts';
+import { readerOf } from './stored-rows.ts';
 
 const MAX_BUFFERED_BYTES = 16 << 20;
-const CHANGE_TOKEN_PATTERN = /^(\d+)-(\d+)-(\d+)$/;
+const CHANGE_TOKEN_PATTERN = /^(\d+)-(\d+)-(\d+)(-ddl)?$/;
 
 interface ChangePosition {
   readonly commitTs: Ts;
   readonly startTs: Ts;
   /** The number of the transaction's changes that were already delivered. */
   readonly count: number;
+  /** The count is that of a schema change with the `ddl` option, which yields other events than without it. */
+  readonly countsTableEvents: boolean;
+}
+
+interface StreamOptions {
+  readonly instance: Pick<Instance, 'storage' | 'feed'>;
+  readonly zone: TimeZone;
+  readonly from: ChangePosition;
+  readonly ddl: boolean;
+  readonly closed: Promise<void>;
 }
 
 function parseToken(token: ChangeToken): ChangePosition {
-  const [, commitTs, startTs, count] = CHANGE_TOKEN_PATTERN.exec(token) ?? [];
+  const [, commitTs, startTs, count, suffix] = CHANGE_TOKEN_PATTERN.exec(token) ?? [];
   if (commitTs === undefined) throw new TypeError(`${token} is not a valid change token`);
-  return { commitTs: BigInt(commitTs) as Ts, startTs: BigInt(startTs ?? 0) as Ts, count: Number(count) };
+  return {
+    commitTs: BigInt(commitTs) as Ts,
+    startTs: BigInt(startTs ?? 0) as Ts,
+    count: Number(count),
+    countsTableEvents: suffix !== undefined,
+  };
 }
 
 /**
  * Yields the changes after `from` until `closed` resolves. Throws if GC has removed changes since the token; at least
  * ten minutes are kept. @internal
  */
-export async function* streamChanges(
-  { storage, feed }: Pick<Instance, 'storage' | 'feed'>,
-  { zone, from, closed }: { readonly zone: TimeZone; readonly from: ChangePosition; readonly closed: Promise<void> },
-): AsyncGenerator<Change> {
+export async function* streamChanges(options: StreamOptions): AsyncGenerator<Change | TableChange> {
   // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
-  const after = (from.commitTs - 1n) as Ts;
-  const databases = await databasesAt(storage, unfakedTimers, after);
+  const progress = { deliveredTs: (options.from.commitTs - 1n) as Ts, isClosed: false };
+  void options.closed.then(() => {
+    progress.isClosed = true;
+  });
+  // The rows of a schema change are read only when the consumer gets there, so GC must wait for it.
+  const unpin = options.instance.storage.garbage?.pinMovingTs(() => progress.deliveredTs);
+  try {
+    yield* followFeed(options, progress);
+  } catch (error) {
+    // Closing the database fails the reads that are under way.
+    if (!progress.isClosed) throw error;
+    reportIfBug(error);
+  } finally {
+    unpin?.();
+  }
+}
+
+/** Throws unless all changes after `ts` are still stored. */
+async function schemaAt(storage: Instance['storage'], ts: Ts): Promise<TrackedSchema> {
+  const isKept = ts >= (await readRetention(storage)).floorTs && ts >= ((await storage.garbage?.safePoint()) ?? ts);
+  const databases = isKept ? await databasesAt(storage, unfakedTimers, ts) : undefined;
   if (databases === undefined)
     throw new Error('cannot resume from this token: the changes after it are not kept any more');
-  const schema = new TrackedSchema(databases.values());
+  return new TrackedSchema(databases.values());
+}
+
+async function* followFeed(
+  options: StreamOptions,
+  progress: { deliveredTs: Ts; readonly isClosed: boolean },
+): AsyncGenerator<Change | TableChange> {
+  const { storage, feed } = options.instance;
+  const after = progress.deliveredTs;
+  const schema = await keepAlive.during(schemaAt(storage, after));
   const files = new TemporaryFiles(realEnv.disk, {
-    directory: join(realEnv.host.temporaryDirectory, `shoal-changes-${process.pid}-${from.commitTs}`),
+    directory: uniqueTempDirectory(realEnv.random),
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
   const merge = new TransactionMerge({ files, maxBytes: MAX_BUFFERED_BYTES });
@@ -87,7 +100,6 @@ export async function* streamChanges(
   let wakeUp = withResolvers();
   let resolvedTs = after;
   let failure: Error | undefined;
-  let isClosed = false;
   const subscription = feed.subscribe({
     ranges: [{ start: '' as KeyChange['key'] }],
     after,
@@ -96,8 +108,7 @@ export async function* streamChanges(
     listener: {
       changes: (changes) => {
         const newest = changes.reduce((most, { commitTs }) => (commitTs > most ? commitTs : most), after);
-        // Ask the feed to advance the resolved ts now instead of at its next interval.
-        void Promise.resolve().then(() => subscription.waitForResolvedTs(newest).catch(reportIfBug));
+        void Promise.resolve().then(() => catchUp(newest));
         return merge.add(changes);
       },
       resolved: (ts) => {
@@ -110,18 +121,23 @@ export async function* streamChanges(
       wakeUp.resolve();
     },
   });
-  void closed.then(() => {
-    isClosed = true;
+  // Asks the feed to advance now instead of at its next interval. The process must not exit with undelivered changes.
+  const catchUp = (ts: Ts): Promise<void> => keepAlive.during(subscription.waitForResolvedTs(ts)).catch(reportIfBug);
+  void options.closed.then(() => {
+    subscription.close();
     wakeUp.resolve();
   });
   try {
-    while (!isClosed) {
+    void catchUp(await storage.currentTs());
+    while (!progress.isClosed) {
       if (failure !== undefined) throw failure;
-      const transaction = await merge.next(resolvedTs);
+      const upTo = resolvedTs;
+      const transaction = await merge.next(upTo);
+      progress.deliveredTs = transaction === undefined ? upTo : ((transaction.commitTs - 1n) as Ts);
       if (transaction === undefined) {
         await wakeUp.promise;
         wakeUp = withResolvers();
-      } else yield* changesInTransaction(transaction, schema, zone, from);
+      } else yield* changesInTransaction(transaction, schema, options);
     }
   } finally {
     subscription.close();
@@ -133,13 +149,14 @@ export async function* streamChanges(
 async function* changesInTransaction(
   transaction: CommittedTransaction,
   schema: TrackedSchema,
-  zone: TimeZone,
-  from: ChangePosition,
-): AsyncGenerator<Change> {
+  { instance, zone, from, ddl }: StreamOptions,
+): AsyncGenerator<Change | TableChange> {
   const { commitTs, startTs } = transaction;
   const isKnown = commitTs === from.commitTs && startTs === from.startTs;
   const isBehind = commitTs === from.commitTs && startTs < from.startTs;
   const definitions: SchemaRecordChange[] = [];
+  const id = `${commitTs}-${startTs}`;
+  const delivered = isBehind ? Number.POSITIVE_INFINITY : isKnown ? from.count : 0;
   let count = 0;
   for (let items = await transaction.next(); items.length > 0; items = await transaction.next()) {
     for (const item of items) {
@@ -147,21 +164,23 @@ async function* changesInTransaction(
       const definition = parseSchemaRecordChange(item);
       if (definition !== undefined) definitions.push(definition);
       const row = changeOf(item, schema, zone);
-      if (row === undefined) continue;
-      count++;
-      if (isBehind || (isKnown && count <= from.count)) continue;
-      yield { ...row, transaction: `${commitTs}-${startTs}`, token: `${commitTs}-${startTs}-${count}` };
+      if (row !== undefined && ++count > delivered) yield { ...row, transaction: id, token: `${id}-${count}` };
     }
   }
-  if (definitions.length > 0) schema.apply(definitions);
+  if (definitions.length === 0) return;
+  // A schema change is finished with the kinds of events that its token has counted.
+  const [eventsOf, suffix] = (delivered > count ? from.countsTableEvents : ddl)
+    ? [tableEvents, '-ddl']
+    : [rowEvents, ''];
+  const source = { storage: instance.storage, task: hostApplicationTask, commitTs, zone };
+  for (const transition of applyDefinitions(schema, definitions)) {
+    for await (const event of eventsOf(transition, source))
+      if (++count > delivered) yield { ...event, transaction: id, token: `${id}-${count}${suffix}` };
+  }
 }
 
 /** Returns undefined if the key is not a table row or its value did not change. */
-function changeOf(
-  { key, before, after }: KeyChange,
-  schema: TrackedSchema,
-  zone: TimeZone,
-): Omit<Change, 'transaction' | 'token'> | undefined {
+function changeOf({ key, before, after }: KeyChange, schema: TrackedSchema, zone: TimeZone): RowEvent | undefined {
   const tableId = isRecordKey(key) ? tableIdOfKey(key) : undefined;
   const table = tableId === undefined ? undefined : schema.table(tableId);
   if (table === undefined || (before === undefined && after === undefined)) return undefined;
@@ -176,47 +195,15 @@ function changeOf(
   };
 }
 
-/** Caches readers by TableInfo, which is a new object after every schema change. */
-const readers = new WeakMap<TableInfo, RowReader>();
-
-function readerOf(table: TableInfo, zone: TimeZone): RowReader {
-  let reader = readers.get(table);
-  if (reader === undefined || reader.zone !== zone) {
-    reader = new RowReader(table, zone);
-    readers.set(table, reader);
-  }
-  return reader;
-}
-
-class RowReader {
-  readonly zone: TimeZone;
-  readonly #decoder: RowDecoder;
-  readonly #columns: readonly { readonly name: string; readonly toValue: JsValueConverter }[];
-
-  constructor(table: TableInfo, zone: TimeZone) {
-    this.zone = zone;
-    const columns = table.columns.filter(isReplicated);
-    this.#decoder = new RowDecoder(table, columns);
-    this.#columns = columns.map(({ name, type }) => ({ name, toValue: jsValueConverter(type, zone) }));
-  }
-
-  read(key: KeyChange['key'], row: Uint8Array): Record<string, unknown> {
-    const values = this.#decoder.decode(handleOfRecordKey(key), row, this.zone);
-    return Object.fromEntries(
-      this.#columns.map(({ name, toValue }, i) => {
-        const value = values[i] ?? null;
-        return [name, value === null ? null : toValue(value)];
-      }),
-    );
-  }
-}
-
 /** @internal */
 export async function resolveStartPosition(
   { storage }: Pick<Instance, 'storage'>,
-  { from }: ChangesOptions,
+  { from, ddl }: Partial<TableChangesOptions>,
 ): Promise<ChangePosition> {
-  if (from !== undefined) return parseToken(from);
+  const position = from === undefined ? undefined : parseToken(from);
+  if (position?.countsTableEvents === true && ddl !== true)
+    throw new TypeError('resuming from this token requires the option ddl: true');
+  if (position !== undefined) return position;
   const now = await storage.currentTs();
-  return { commitTs: (now + 1n) as Ts, startTs: 0n as Ts, count: 0 };
+  return { commitTs: (now + 1n) as Ts, startTs: 0n as Ts, count: 0, countsTableEvents: false };
 }

@@ -8,10 +8,11 @@ export type {
   Queryable,
   QueryOptions,
   Result,
+  ResultSet,
   Session,
   ShoalOptions,
 } from './api.ts';
-export type { Change, ChangesOptions, ChangeToken } from './changes.ts';
+export type { Change, ChangesOptions, ChangeToken, TableChange, TableChangesOptions } from './change-events.ts';
 export type { CreateOptions } from './create-options.ts';
 export { SqlError, type SqlErrorFields } from './errors.ts';
 export type { Fault, FaultOptions, Faults } from './faults.ts';

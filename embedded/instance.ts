@@ -51,6 +51,7 @@ import type { ShoalOptions } from './api.ts';
 import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 import { embeddedBudget } from './memory.ts';
+import { withSeededUuids } from './seeded-uuids.ts';
 import { wrapSessions } from './session-wrapper.ts';
 import { withInjectedDelay } from './slow-disk.ts';
 import { bundledWorkerLauncher } from './worker-threads.ts';
@@ -67,6 +68,8 @@ export interface Instance {
   /** The factory of all sessions, so that all clients are counted and disconnected together. */
   readonly sessions: SessionFactory;
   readonly server: MySqlServer;
+  /** The open connections that bypass `server`. They are closed with the instance. */
+  readonly connections: Set<{ close(): Promise<void> }>;
   readonly storage: LocalStorage;
   readonly feed: ChangeFeed;
   /** Returns an in-memory copy of the current contents. */
@@ -108,7 +111,7 @@ const COLUMNAR_WORKER_SCRIPT = 'helper.js';
 /** A browser's spill files are in memory, outside the JavaScript heap. */
 const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
 
-function uniqueTempDirectory(random: Random): string {
+export function uniqueTempDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`);
 }
 
@@ -202,7 +205,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
   const aside = uniqueTempDirectory(realEnv.random);
   const sql = opened.add(
     await openSql({
-      env: env.sql,
+      env: seed === undefined || now !== undefined ? env.sql : await withSeededUuids(env.sql, storage),
       storage,
       storageClock: clock,
       isShared: false,
@@ -246,7 +249,11 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
     // In-process clients see the end of their streams within this turn, so that pools drop them before the next query.
     await new Promise<void>((resolve) => timers.nextTurn(resolve));
   });
+  const connections: Instance['connections'] = new Set();
+  // All statements are interrupted before any lock is released, so that no waiting statement goes on to commit.
+  opened.add({ close: async () => void (await Promise.all([...connections].map((it) => it.close()))) });
   return {
+    connections,
     sql,
     sessions,
     server,

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { realEnv, runtime, unavailableInBrowser } from '../base/index.ts';
 import { copyToDirectory, type MemoryEngine, refuseForeignDirectory } from '../tikv-lite/index.ts';
 import { embeddedEnv } from './environment.ts';
+import { compacted } from './snapshot-compaction.ts';
 
 const { disk } = realEnv;
 
@@ -11,9 +12,9 @@ const { disk } = realEnv;
  * Stages `data` to replace the directory's contents the next time that it is opened, regardless of what the open
  * database does.
  */
-export function stageReplacement(dataDir: string, data: MemoryEngine): Promise<void> {
+export async function stageReplacement(dataDir: string, data: MemoryEngine): Promise<void> {
   if (runtime === 'browser') throw unavailableInBrowser('dataDir');
-  return copyToDirectory(embeddedEnv({ disk }).storage, data, dataDir);
+  return copyToDirectory(embeddedEnv({ disk }).storage, await compacted(data), dataDir);
 }
 
 /** Initializes a directory with `data`, unless it already holds a database. */

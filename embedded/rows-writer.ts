@@ -2,18 +2,19 @@
 
 import { type Batch, declaredName, type TimeZone } from '../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../sql/index.ts';
-import type { Field, Result } from './api.ts';
+import type { Field, Result, ResultSet } from './api.ts';
 import { type JsValueConverter, jsValueConverter } from './values.ts';
 
 export class RowsWriter implements ResultWriter {
-  readonly #zone: TimeZone;
+  readonly #zone: () => TimeZone;
   readonly #rowMode: 'object' | 'array';
   #fields: readonly Field[] = [];
   #valueConverters: readonly JsValueConverter[] = [];
   #rows: unknown[] = [];
+  readonly #resultSets: ResultSet<unknown>[] = [];
   #ok: OkResult | undefined;
 
-  constructor(zone: TimeZone, rowMode: 'object' | 'array') {
+  constructor(zone: () => TimeZone, rowMode: 'object' | 'array') {
     this.#zone = zone;
     this.#rowMode = rowMode;
   }
@@ -24,8 +25,10 @@ export class RowsWriter implements ResultWriter {
 
   columns(columns: readonly ResultColumn[]): void {
     this.#fields = columns.map(fieldOf);
-    this.#valueConverters = columns.map(({ type }) => jsValueConverter(type, this.#zone));
+    const zone = this.#zone();
+    this.#valueConverters = columns.map(({ type }) => jsValueConverter(type, zone));
     this.#rows = [];
+    this.#resultSets.push({ rows: this.#rows, fields: this.#fields });
   }
 
   rows(batch: Batch): void {
@@ -55,11 +58,12 @@ export class RowsWriter implements ResultWriter {
 
   result<Row>(): Result<Row> {
     const { affectedRows = 0, lastInsertId = 0 } = this.#ok ?? {};
-    return { rows: this.#rows as Row[], fields: this.#fields, affectedRows, insertId: lastInsertId };
+    const result = { rows: this.#rows as Row[], fields: this.#fields, affectedRows, insertId: lastInsertId };
+    return this.#resultSets.length > 1 ? { ...result, resultSets: this.#resultSets as ResultSet<Row>[] } : result;
   }
 }
 
-function fieldOf({ name, table, type }: ResultColumn): Field {
+export function fieldOf({ name, table, type }: Pick<ResultColumn, 'name' | 'table' | 'type'>): Field {
   return { name, table, type: declaredName(type), nullable: type.nullable };
 }
 

@@ -5,23 +5,28 @@ import { runtime, unavailableInBrowser, withResolvers } from '../base/index.ts';
 import { findTimeZone, type TimeZone } from '../engine/index.ts';
 import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
-import { MemoryEngine } from '../tikv-lite/index.ts';
+import { expireHistory, MemoryEngine } from '../tikv-lite/index.ts';
 import type { Listening, Mysql2Options, Queryable, Result, Session, ShoalOptions } from './api.ts';
-import { type Change, type ChangesOptions, resolveStartPosition, streamChanges } from './changes.ts';
+import type { Change, ChangesOptions, TableChange, TableChangesOptions } from './change-events.ts';
+import { resolveStartPosition, streamChanges } from './changes.ts';
 import { Connection } from './connection.ts';
 import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
 import { fromDriverError } from './errors.ts';
 import { Faults } from './faults.ts';
 import { type Instance, openInstance } from './instance.ts';
+import { closeWhenUnreachable, ownedBy, retain } from './lifetime.ts';
 import { openListener } from './listener.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
 import { initializeDirectory, stageReplacement } from './restore-directory.ts';
+import { SessionHandle } from './session.ts';
 import { decodedSnapshotOf, type Snapshot, snapshotOf } from './snapshot.ts';
 import { type Query, Statements } from './statements.ts';
 import { streamPair } from './stream-pair.ts';
+import { runTransaction } from './transaction.ts';
 
 const DEFAULT_DATABASE = 'test';
+const MAX_IDLE_CONNECTIONS = 16;
 const warnedTimeZones = new Set<string>();
 
 interface Settings extends ShoalOptions {
@@ -34,7 +39,9 @@ interface Settings extends ShoalOptions {
 export class Shoal extends Statements implements AsyncDisposable {
   readonly #settings: Settings;
   #instance: Instance;
-  #mainConnection: Connection | Promise<Connection>;
+  #mainConnection: Connection;
+  /** This is pending while a lost main connection is being replaced. */
+  #reconnecting: Promise<Connection> | undefined;
   /** The snapshot that `reset` restores by default. */
   readonly #initialSnapshot: Snapshot | undefined;
   /** The idle connections that `transaction` reuses. */
@@ -53,6 +60,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     this.#instance = instance;
     this.#mainConnection = main;
     this.#initialSnapshot = origin;
+    if (settings.dataDir === undefined) closeWhenUnreachable(this, instance);
   }
 
   /**
@@ -65,7 +73,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     return keepAlive.during(Shoal.#create(createOptionsOf(first, second)));
   }
 
-  static async #create({ from, ...options }: CreateOptions): Promise<Shoal> {
+  static async #create({ from, ...options }: CreateOptions, currentDatabase?: string): Promise<Shoal> {
     const source = from === undefined ? undefined : decodedSnapshotOf(from);
     const { database = source?.database ?? DEFAULT_DATABASE, timeZone = 'UTC', dataDir } = options;
     const zone = findTimeZone(timeZone);
@@ -74,7 +82,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     if (dataDir !== undefined && source !== undefined) await initializeDirectory(dataDir, source.data);
     const instance = await openInstance({ ...settings, place: dataDir ?? source?.data.copy() ?? new MemoryEngine() });
     try {
-      const main = await openMainConnection(instance, settings);
+      const main = await openMainConnection(instance, settings, currentDatabase);
       const origin = from ?? (dataDir === undefined ? snapshotOf(await instance.copy(), database) : undefined);
       return new Shoal(settings, instance, main, origin);
     } catch (error) {
@@ -85,57 +93,71 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   /** @internal */
   runQuery<Row>(query: Query): Promise<Result<Row>> {
-    const main = this.#mainConnection;
-    const isReady = main instanceof Connection && !main.isClosed;
-    if (isReady && this.#closed === undefined && this.#resetting === undefined) return main.runQuery<Row>(query);
-    return this.#runWhenReady(async () => (await this.#ensureMainConnection()).runQuery<Row>(query));
+    return this.#onMainConnection((main) => main.runQuery<Row>(query));
   }
 
   /** @internal */
   runScript(script: string | Uint8Array): Promise<void> {
-    return this.#runWhenReady(async () => (await this.#ensureMainConnection()).runScript(script));
+    return this.#onMainConnection((main) => main.runScript(script));
   }
 
   /**
-   * Runs `work` in a transaction on a separate connection. Commits if `work` resolves, and rolls back if it rejects.
+   * Runs `work` in a transaction on a separate connection, in the current database of `query`. Commits if `work`
+   * resolves, and rolls back if it rejects. After a rollback by the server, the call rejects even if `work` resolves.
    */
-  async transaction<T>(work: (session: Queryable) => Promise<T>): Promise<T> {
-    const { instance, connection } = await this.#runWhenReady(async () => {
-      const instance = this.#instance;
-      return { instance, connection: this.#idleConnections.pop() ?? (await Connection.open(instance, this.#settings)) };
+  transaction<T>(work: (session: Queryable) => Promise<T>): Promise<T> {
+    return this.#runWhenReady(async () => {
+      const connection = await this.#takeConnection();
+      const result = await runTransaction(connection, work);
+      await connection.reset();
+      if (this.#idleConnections.push(connection) > MAX_IDLE_CONNECTIONS) await this.#idleConnections.shift()?.close();
+      return result;
     });
-    let result: T;
-    try {
-      await connection.query('START TRANSACTION');
-      result = await work(connection);
-      await connection.query('COMMIT');
-    } catch (error) {
-      await connection.close();
-      throw error;
-    }
-    await connection.reset();
-    await connection.query(`USE ${quoteIdentifier(this.#settings.database)}`);
-    if (instance === this.#instance) this.#idleConnections.push(connection);
-    return result;
   }
 
+  #takeConnection(): Connection | Promise<Connection> {
+    const database = this.#currentDatabase() ?? null;
+    const at = this.#idleConnections.findLastIndex((idle) => !idle.isClosed && idle.status.database === database);
+    return at < 0 ? this.#openConnection() : (this.#idleConnections.splice(at, 1)[0] as Connection);
+  }
+
+  /** Opens a separate connection, in the current database of `query`. */
   session(): Promise<Session> {
-    return this.#runWhenReady(() => Connection.open(this.#instance, this.#settings));
+    return this.#runWhenReady(async () => ownedBy(this, new SessionHandle(await this.#openConnection())));
+  }
+
+  #openConnection(): Promise<Connection> {
+    return Connection.open(this.#instance, this.#currentDatabase());
+  }
+
+  #currentDatabase(): string | undefined {
+    const { database } = this.#mainConnection;
+    return database !== undefined && this.#instance.sql.catalog.snapshot().hasDatabase(database) ? database : undefined;
   }
 
   /**
    * Streams every committed row change in commit order, until the loop is left or the database is closed. It includes
-   * everything committed after this call, even if iteration starts later.
+   * everything committed after this call, even if iteration starts later, and the rows that DDL adds or removes.
    */
-  changes(options: ChangesOptions = {}): AsyncIterable<Change> {
-    const instance = this.#instance;
-    const place = this.#runWhenReady(() => resolveStartPosition(instance, options));
-    void Promise.allSettled([place]);
+  changes(options: TableChangesOptions): AsyncIterable<Change | TableChange>;
+  changes(options?: ChangesOptions): AsyncIterable<Change>;
+  changes(options: Partial<TableChangesOptions> = {}): AsyncIterable<Change | TableChange> {
     const { zone } = this.#settings;
-    const closed = this.#changeStreamsEnd.promise;
+    const { ddl = false } = options;
+    const started = this.#runWhenReady(async () => {
+      const [instance, closed] = [this.#instance, this.#changeStreamsEnd.promise];
+      return { instance, zone, ddl, closed, from: await resolveStartPosition(instance, options) };
+    });
+    void Promise.allSettled([started]);
+    const retainDatabase = (): (() => void) => retain(this);
     return {
       async *[Symbol.asyncIterator]() {
-        yield* streamChanges(instance, { zone, from: await place, closed });
+        const release = retainDatabase();
+        try {
+          yield* streamChanges(await started);
+        } finally {
+          release();
+        }
       },
     };
   }
@@ -146,8 +168,9 @@ export class Shoal extends Statements implements AsyncDisposable {
    */
   async import(file: string | URL | Uint8Array, options: ImportOptions = {}): Promise<ImportResult> {
     if (runtime === 'browser') throw unavailableInBrowser('db.import()');
+    const { database = this.#settings.database } = this.#mainConnection;
     const { importForLibrary } = await import('../importer/library.ts');
-    const login = { stream: () => this.#connect(), user: 'root', database: this.#settings.database };
+    const login = { stream: () => this.#connect(), user: 'root', database };
     return this.#runWhenReady(() => keepAlive.during(importForLibrary(login, file, options))).catch(
       (error: unknown) => {
         throw fromDriverError(error);
@@ -197,14 +220,19 @@ export class Shoal extends Statements implements AsyncDisposable {
    * memory proportional to the data.
    */
   async snapshot(): Promise<Snapshot> {
-    const { database } = this.#settings;
-    return this.#runWhenReady(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), database));
+    return snapshotOf(expireHistory(await this.#copy()), this.#settings.database);
+  }
+
+  #copy(): Promise<MemoryEngine> {
+    return this.#runWhenReady(() => keepAlive.during(this.#instance.copy()));
   }
 
   /** Opens an in-memory copy of the database. */
   async fork(): Promise<Shoal> {
     const { dataDir: _, ...settings } = this.#settings;
-    return keepAlive.during(Shoal.#create({ ...settings, from: await this.snapshot() }));
+    const current = this.#currentDatabase();
+    const from = snapshotOf(await this.#copy(), settings.database);
+    return keepAlive.during(Shoal.#create({ ...settings, from }, current));
   }
 
   /**
@@ -238,6 +266,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     this.#instance = instance;
     this.#idleConnections = [];
     if (dataDir !== undefined) return;
+    closeWhenUnreachable(this, instance);
     this.#endChangeStreams();
     await before.close();
   }
@@ -261,27 +290,40 @@ export class Shoal extends Statements implements AsyncDisposable {
     await this.#resetting;
     this.#changeStreamsEnd.resolve();
     for (const listening of this.#listeners) await listening.close();
-    await (await this.#mainConnection).close();
+    closeWhenUnreachable(this, undefined);
     await this.#instance.close();
   }
 
-  /** Returns the connection of `query` and `run`, and reopens it if it was closed. */
-  async #ensureMainConnection(): Promise<Connection> {
-    const main = await this.#mainConnection;
-    if (!main.isClosed) return main;
-    this.#mainConnection = Connection.open(this.#instance, this.#settings);
-    return this.#mainConnection;
+  /** Calls `work` with the connection of `query` and `run`, and reopens that first if it was closed. */
+  #onMainConnection<T>(work: (main: Connection) => Promise<T>): Promise<T> {
+    const isReady = !this.#mainConnection.isClosed && this.#closed === undefined && this.#resetting === undefined;
+    if (isReady) return work(this.#mainConnection);
+    return this.#runWhenReady(() => {
+      if (!this.#mainConnection.isClosed) return work(this.#mainConnection);
+      this.#reconnecting ??= this.#reconnect();
+      return this.#reconnecting.then(work);
+    });
+  }
+
+  async #reconnect(): Promise<Connection> {
+    try {
+      this.#mainConnection = await this.#openConnection();
+      return this.#mainConnection;
+    } finally {
+      this.#reconnecting = undefined;
+    }
   }
 
   #runWhenReady<T>(work: () => Promise<T>): Promise<T> {
     if (this.#closed !== undefined) return Promise.reject(new Error('the database is closed'));
-    return this.#resetting === undefined ? work() : this.#resetting.then(() => this.#runWhenReady(work));
+    if (this.#resetting !== undefined) return this.#resetting.then(() => this.#runWhenReady(work));
+    return work().finally(retain(this));
   }
 
   #connect(): Duplex {
     const [client, server] = streamPair();
     this.#accept(server);
-    return client;
+    return ownedBy(this, client);
   }
 
   #accept(client: Duplex, isUnixSocket = false): void {
@@ -291,12 +333,12 @@ export class Shoal extends Statements implements AsyncDisposable {
 }
 
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */
-async function openMainConnection(instance: Instance, { database, zone }: Settings): Promise<Connection> {
+async function openMainConnection(instance: Instance, { database }: Settings, current = database): Promise<Connection> {
   const { catalog } = instance.sql;
   if (!catalog.snapshot().hasDatabase(database)) {
-    const first = await Connection.open(instance, { database: undefined, zone });
-    await first.query(`CREATE DATABASE ${quoteIdentifier(database)}`);
+    const first = await Connection.open(instance, undefined);
+    await first.runScript(`CREATE DATABASE ${quoteIdentifier(database)}`);
     await first.close();
   }
-  return Connection.open(instance, { database, zone });
+  return Connection.open(instance, current);
 }

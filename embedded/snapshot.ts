@@ -1,14 +1,16 @@
 /**
  * A snapshot of an embedded database at one point in time. For an in-memory database, taking and opening one is nearly
- * free, because unchanged data is shared (copy-on-write). A snapshot file holds the store's keys and values,
- * compressed.
+ * free, because unchanged data is shared (copy-on-write). A snapshot file holds the current keys and values,
+ * compressed, and nothing of their history.
  */
 
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
-import { type Key, type KvPair, runtime, unavailableInBrowser } from '../base/index.ts';
+import { type Key, type KvPair, realEnv, runtime, unavailableInBrowser } from '../base/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
+import { keepAlive } from './environment.ts';
+import { compacted } from './snapshot-compaction.ts';
 import { readFormat1Snapshot } from './snapshot-with-log.ts';
 
 const MAGIC = 'SHOALSNP';
@@ -22,6 +24,9 @@ const HEADER_BYTES = MAGIC.length + 4;
 const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */
 const COMPRESSION = { level: 1 };
+
+/** This is `Uint8Array<ArrayBuffer>`, in a form that TypeScript before 5.7 also accepts. */
+type UnsharedBytes = ReturnType<Uint8Array['slice']>;
 
 interface Contents {
   readonly database: string;
@@ -42,8 +47,8 @@ export class Snapshot {
   private constructor() {}
 
   /** Returns the contents of a snapshot file, for example to keep them in a browser's IndexedDB. */
-  async toBytes(): Promise<Uint8Array> {
-    return encode(decodedSnapshotOf(this));
+  async toBytes(): Promise<UnsharedBytes> {
+    return keepAlive.during(encode(decodedSnapshotOf(this)));
   }
 
   /** Reads the result of `toBytes`, or the contents of a snapshot file. Rejects like `load`. */
@@ -54,7 +59,7 @@ export class Snapshot {
   /** Writes the snapshot to a file atomically. */
   async save(path: string): Promise<void> {
     if (runtime === 'browser') throw unavailableInBrowser('snapshot.save()', 'Use snapshot.toBytes().');
-    const temporary = `${path}.${process.pid}.tmp`;
+    const temporary = `${path}.${Buffer.from(realEnv.random.bytes(8)).toString('hex')}.tmp`;
     try {
       await writeFile(temporary, await this.toBytes());
       await rename(temporary, path);
@@ -101,16 +106,19 @@ export function decodedSnapshotOf(snapshot: Snapshot): DecodedSnapshot {
   return known;
 }
 
-async function encode({ data, database }: DecodedSnapshot): Promise<Uint8Array> {
-  const pairs = data.scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
+async function encode({ data, database }: DecodedSnapshot): Promise<UnsharedBytes> {
+  const pairs = (await compacted(data)).scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
   const contents: Contents = { database, pairs: pairs.length };
   const parts: Uint8Array[] = [...lengthPrefixed(Buffer.from(JSON.stringify(contents)))];
   for (const { key, value } of pairs)
     parts.push(...lengthPrefixed(Buffer.from(key, 'latin1')), ...lengthPrefixed(value));
-  const header = Buffer.alloc(HEADER_BYTES);
-  header.write(MAGIC, 'latin1');
-  header.writeUInt32LE(FORMAT, MAGIC.length);
-  return Buffer.concat([header, await promisify(deflateRaw)(Buffer.concat(parts), COMPRESSION)]);
+  const body = await promisify(deflateRaw)(Buffer.concat(parts), COMPRESSION);
+  // A pooled buffer would expose unrelated memory to a caller that stores `bytes.buffer`.
+  const bytes = Buffer.alloc(HEADER_BYTES + body.length);
+  bytes.write(MAGIC, 'latin1');
+  bytes.writeUInt32LE(FORMAT, MAGIC.length);
+  bytes.set(body, HEADER_BYTES);
+  return bytes;
 }
 
 function lengthPrefixed(bytes: Uint8Array): readonly Uint8Array[] {

@@ -2,11 +2,11 @@
 
 import type { Parameter, Queryable, QueryOptions, Result } from './api.ts';
 import { ArgumentError, type CallerStack, captureCallerStack, withCallerStack } from './errors.ts';
+import { retain } from './lifetime.ts';
+import { type ExpandedSql, expandPlaceholders } from './placeholders.ts';
 
-/** One statement with valid arguments. @internal */
-export interface Query {
-  readonly sql: string;
-  readonly parameters: readonly Parameter[];
+/** One statement with valid arguments, whose values were copied at the call. @internal */
+export interface Query extends ExpandedSql {
   readonly rowMode: 'object' | 'array';
 }
 
@@ -20,7 +20,8 @@ function queryOf(sql: unknown, parameters: unknown = [], options: unknown = {}):
   const { rowMode = 'object', ...others } = options as QueryOptions;
   if ((rowMode !== 'object' && rowMode !== 'array') || Object.keys(others).length > 0)
     throw new ArgumentError("the only option of a query is rowMode, which is 'object' or 'array'");
-  return { sql, parameters, rowMode };
+  const { text, values, doubtfulArray } = expandPlaceholders(sql, parameters);
+  return { text, values, doubtfulArray, rowMode };
 }
 
 function textOfTemplate(parts: TemplateStringsArray): string {
@@ -32,10 +33,14 @@ function textOfTemplate(parts: TemplateStringsArray): string {
 }
 
 async function runWithCallerStack<T>(caller: CallerStack, work: () => Promise<T>): Promise<T> {
+  // The closure refers to the database, which must stay open until the call ends.
+  const release = retain(work);
   try {
     return await work();
   } catch (error) {
     throw withCallerStack(error, caller);
+  } finally {
+    release();
   }
 }
 

@@ -54,6 +54,7 @@ export {
   type PackedRows,
   packedRowsBytes,
   RowDecoder,
+  storedColumnIds,
 } from './encoding/row-decoder.ts';
 export { RowEncoder } from './encoding/row-encoder.ts';
 export { HEADER_BYTES as ROW_HEADER_BYTES, LARGE_FLAG as LARGE_ROW } from './encoding/row-format.ts';

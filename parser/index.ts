@@ -20,8 +20,8 @@ export {
   parse,
   parseExpression,
   parseWithMemorySize,
-  placeholderOffsets,
   StatementText,
+  tokensOf,
 } from './parse.ts';
 export { PLACEMENT_STRING_OPTIONS, REPLICA_COUNT_OPTIONS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
@@ -49,5 +49,6 @@ export type * from './statement.ts';
 export { statementSource, withoutVersionedComments, withResolvedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainColumn, plainQuery, plainSelect, plainSelectItem, queryOf } from './synthetic-query.ts';
+export { TOKEN, type TokenList } from './tokens.ts';
 export { withoutSecrets } from './url-secrets.ts';
 export { nodesOfKind, treeNodes } from './walk.ts';

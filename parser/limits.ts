@@ -27,8 +27,5 @@ export const MAX_NESTED_IFS = 50;
  */
 export const MAX_TREE_HEIGHT = 1_000;
 
-/** The maximum number of `?` placeholders in a statement (error 1390, as in MySQL). */
-export const MAX_PARAMETERS = 65_535;
-
 /** The maximum number of grouping sets of one GROUP BY, which is that of a CUBE of ten expressions (error 1235). */
 export const MAX_GROUPING_SETS = 1_024;

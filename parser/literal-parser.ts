@@ -1,6 +1,6 @@
 /** Parses literals, `?` placeholders and variables. */
 
-import { binaryToText, sqlErrors } from '../engine/index.ts';
+import { binaryToText } from '../engine/index.ts';
 import {
   type BytesLiteral,
   type Expression,
@@ -15,7 +15,6 @@ import {
   type VariableScope,
 } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
-import { MAX_PARAMETERS } from './limits.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { unquoteString, variableName } from './literal-text.ts';
 import type { ParserMode } from './sql-mode.ts';
@@ -116,7 +115,6 @@ export class LiteralParser extends TokenReader {
   }
 
   #parseParameter(start: number): ParameterMarker {
-    if (this.#parameterCount >= MAX_PARAMETERS) throw sqlErrors.psManyParam();
     this.index++;
     return { kind: 'parameter', index: this.#parameterCount++, start, end: this.end };
   }

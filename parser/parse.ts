@@ -9,7 +9,7 @@ import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import type { Statement } from './statement.ts';
 import { StatementParser } from './statement-parser.ts';
 import { syntaxError } from './syntax-error.ts';
-import { TOKEN } from './tokens.ts';
+import { TOKEN, type TokenList } from './tokens.ts';
 
 export interface ParseOptions {
   /** The session's sql_mode. By default, none of the flags that affect parsing is set. */
@@ -116,8 +116,7 @@ function expectEndOfInput(source: string, from: number, options: ParseOptions): 
   parseEmptyStatement(source, from, tokens.statementEnd);
 }
 
-/** Returns the byte offsets of the `?` placeholders in the UTF-8 text, in ascending order. */
-export function placeholderOffsets(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): number[] {
-  const { types, starts } = tokenize(sourceOf(text), 0, mode);
-  return starts.filter((_, i) => types[i] === TOKEN.parameter);
+/** Returns the tokens of the first statement in the UTF-8 text. */
+export function tokensOf(text: Uint8Array | string): TokenList {
+  return tokenize(sourceOf(text), 0, DEFAULT_PARSER_MODE);
 }

@@ -115,6 +115,7 @@ export {
 } from './schema/catalog/restored-schema.ts';
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
+export { currentContents } from './schema/current-contents.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
@@ -123,6 +124,7 @@ export type { ClientSession } from './session/dispatch/client-session.ts';
 export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './session/dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './session/dispatch/open-server-context.ts';
 export { SqlSessionFactory } from './session/dispatch/session-factory.ts';
+export { disableAutocommit, type SessionStatus, sessionStatusOf } from './session/dispatch/session-status.ts';
 export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
 export type { BinlogDumpReader } from './session/replication/binlog-reader.ts';

@@ -91,7 +91,7 @@ export { localCompaction } from './server/compaction.ts';
 export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
 export { retryUntilPdResponds } from './server/join-cluster.ts';
 export { openStandaloneStore } from './server/lone-store.ts';
-export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
+export { copyInMemory, copyToDirectory, engineOfPairs, expireHistory } from './server/memory-copies.ts';
 export { MemoryStore } from './server/memory-store.ts';
 export { installReplacementStore } from './server/replacement.ts';
 export type { FlowListener } from './server/store-flow.ts';

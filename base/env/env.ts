@@ -65,6 +65,8 @@ export interface Clock {
   nowMs(): number;
   /** Returns the wall-clock time in whole microseconds since the Unix epoch, for NOW(6) and the like. */
   nowMicros(): number;
+  /** Replaces `nowMicros` in UUID(), to make its values repeatable. */
+  uuidMicros?(): number;
   /** Returns a monotonic time in fractional milliseconds. Only differences are meaningful. */
   monotonicMs(): number;
   /** Returns the total time for which the event loop has waited for events. Absent where running code takes no time. */
@@ -225,3 +227,6 @@ export interface Network {
   /** Sends an HTTP request. Redirects are never followed, so credentials go only to `url`. The timeout covers the body, too. */
   fetch(url: string | URL, request: RequestInit, timeoutMs: number): Promise<Response>;
 }
+
+/** The ELOCKED error for a lock that this process already holds. */
+export class OwnLockError extends DiskError {}

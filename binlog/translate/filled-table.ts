@@ -48,8 +48,9 @@ export interface RowSource {
 export async function* readSnapshotRows(
   table: TrackedTable,
   { storage, commitTs }: RowSource,
+  ranges = recordRanges(table.info),
 ): AsyncGenerator<readonly KvPair[]> {
-  for (const range of recordRanges(table.info)) {
+  for (const range of ranges) {
     const scanner = storage.snapshot(commitTs, { isWaitedFor: true }).scan(range, {});
     try {
       for (;;) {

@@ -295,6 +295,14 @@ function viewEncodedRow(row: Uint8Array): EncodedRowView {
   return sharedRowView;
 }
 
+/** Returns the ids of the columns for which the row has a value or a NULL. They may include dropped columns. */
+export function storedColumnIds(row: Uint8Array): number[] {
+  const view = viewEncodedRow(row);
+  const ids: number[] = [];
+  for (let slot = 0; slot < view.count; slot++) ids.push(view.idAt(slot));
+  return ids;
+}
+
 const ROWS_PER_DECODE_PASS = 256;
 /** The start and end offset of each value that `locate` has found. */
 const valueOffsetPairs = new Int32Array(2 * ROWS_PER_DECODE_PASS);

@@ -88,6 +88,10 @@ class OverridingEvaluationContext implements EvaluationContext {
     return this.#base.findTimeZone?.(name);
   }
 
+  uuidMicros(): number | undefined {
+    return this.#base.uuidMicros?.();
+  }
+
   currentMicros(): number {
     return this.#base.currentMicros();
   }

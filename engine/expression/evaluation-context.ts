@@ -35,6 +35,8 @@ export interface EvaluationContext {
   readonly statementMicros: number;
   /** Returns the current time, for SYSDATE. */
   currentMicros(): number;
+  /** Returns the time for UUID(), if it is not `currentMicros`. */
+  uuidMicros?(): number | undefined;
   /** Returns a uniform random number in [0, 1), for RAND() without a seed. */
   random(): number;
   randomBytes(length: number): Uint8Array;

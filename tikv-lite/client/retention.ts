@@ -15,7 +15,7 @@ export interface Retention {
 
 export const DEFAULT_RETENTION: Retention = { lifeMs: 600_000, maxWaitMs: 86_400_000 };
 
-const RETENTION_KEY: Key = keyOf('mshoal:gc:retention');
+export const RETENTION_KEY: Key = keyOf('mshoal:gc:retention');
 
 interface RetentionRecord extends Partial<Retention> {
   /** History below this timestamp may have been collected under an earlier, shorter life time. */
@@ -57,4 +57,10 @@ export async function changeRetention(transaction: Transaction, change: Partial<
   const floorTs = String(maxPossibleSafePoint(withDefaults(before, {}), transaction.startTs));
   const record: RetentionRecord = { ...before, ...change, floorTs };
   transaction.put(RETENTION_KEY, Buffer.from(JSON.stringify(record)));
+}
+
+/** Returns the stored record, changed so that a storage that opens with it refuses reads below `floorTs`. */
+export function retentionWithFloor(stored: Uint8Array | undefined, floorTs: Ts): Uint8Array {
+  const record: RetentionRecord = { ...decode(stored), floorTs: String(floorTs) };
+  return Buffer.from(JSON.stringify(record));
 }

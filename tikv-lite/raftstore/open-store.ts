@@ -18,6 +18,7 @@ import {
   type Logger,
   MIN_KEY,
   NEWEST_FEATURE_VERSION,
+  OwnLockError,
   type PeerId,
   type RegionId,
   reportIfBug,
@@ -178,7 +179,8 @@ export async function acquireDirectoryLock(disk: Disk, directory: string): Promi
     return await disk.lock(`${directory}/LOCK`);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'ELOCKED') throw error;
-    throw new StoreError('locked', `the data directory ${directory} is in use by another process (${error.message})`);
+    const state = error instanceof OwnLockError ? 'already open in this process' : 'in use by another process';
+    throw new StoreError('locked', `the data directory ${directory} is ${state} (${error.message})`);
   }
 }
 

@@ -1,9 +1,12 @@
 /** Copies the data of a store between memory and a directory. */
 
-import { type Env, type Key, type KeyRange, physicalMsOf, type Ts } from '../../base/index.ts';
+import { composeTs, type Env, type Key, type KeyRange, type KvPair, physicalMsOf, type Ts } from '../../base/index.ts';
+import { RETENTION_KEY, retentionWithFloor } from '../client/retention.ts';
 import { rangeAfterPage } from '../kv/key-tree.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { MemoryEngine } from '../kv/memory-engine.ts';
+import { dataKey } from '../mvcc/keys.ts';
+import { encodeVersion, valueOfRecord } from '../mvcc/version.ts';
 import { LOCAL_RANGE } from '../raftstore/region.ts';
 import { openStandaloneStore, type StandaloneStore } from './lone-store.ts';
 import { stageReplacementStore } from './replacement.ts';
@@ -23,6 +26,27 @@ export function readTimestampFloorMs(engine: MemoryEngine): number {
 /** Records that `ts` is above all timestamps in the engine. */
 export function saveTimestampFloor(engine: MemoryEngine, ts: Ts): void {
   engine.apply([{ kind: 'put', key: TIMESTAMP_FLOOR_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) }]);
+}
+
+function committedPut({ key, value }: KvPair, commitTs: Ts): WriteOperation {
+  const startTs = (commitTs - 1n) as Ts;
+  return { kind: 'put', key: dataKey(key), value: encodeVersion({ kind: 'put', commitTs, startTs, value }) };
+}
+
+/** Moves the safe point of a copy that no store has opened up to the time of the copy, and returns the copy. */
+export function expireHistory(copy: MemoryEngine): MemoryEngine {
+  const floorTs = (composeTs(readTimestampFloorMs(copy), 0) - 1n) as Ts;
+  const value = retentionWithFloor(valueOfRecord(copy.get(dataKey(RETENTION_KEY))), floorTs);
+  copy.apply([committedPut({ key: RETENTION_KEY, value }, floorTs)]);
+  return copy;
+}
+
+/** Returns the data of a store in which each pair has a single version, which was committed at `ts`. */
+export async function engineOfPairs(pages: AsyncIterable<readonly KvPair[]>, ts: Ts): Promise<MemoryEngine> {
+  const engine = new MemoryEngine();
+  for await (const page of pages) engine.apply(page.map((pair) => committedPut(pair, ts)));
+  saveTimestampFloor(engine, ts);
+  return expireHistory(engine);
 }
 
 /** Copies the store's applied data into memory. Unapplied proposals are omitted, since they were never acknowledged. */

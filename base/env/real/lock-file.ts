@@ -13,7 +13,7 @@
 import { closeSync, promises as fs, fstatSync, openSync, writeFileSync } from 'node:fs';
 import { isMainThread, threadId } from 'node:worker_threads';
 import { recoverWith, reportIfBug } from '../../bugs.ts';
-import { DiskError } from '../env.ts';
+import { DiskError, OwnLockError } from '../env.ts';
 import { systemCodeOf } from './system-code.ts';
 
 interface Holder {
@@ -143,7 +143,8 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
     }
     const holder = await readHolder(path);
     if (holder !== undefined && (await isStillHeld(path, holder))) {
-      throw new DiskError('ELOCKED', `${path} is held by process ${holder.pid}`);
+      const message = `${path} is held by process ${holder.pid}`;
+      throw holder.pid === process.pid ? new OwnLockError('ELOCKED', message) : new DiskError('ELOCKED', message);
     }
     await fs.rm(path, { force: true });
   }

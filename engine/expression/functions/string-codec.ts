@@ -223,7 +223,8 @@ const uuid = scalar({
   result: (request) => withNullable(asciiResultType(36)(request), false),
   evaluate: (context) => {
     const random = context.randomBytes(9);
-    const ticks = BigInt(context.currentMicros()) * 10n + BigInt(random[8]! % 10) + UUID_EPOCH;
+    const ticks =
+      BigInt(context.uuidMicros?.() ?? context.currentMicros()) * 10n + BigInt(random[8]! % 10) + UUID_EPOCH;
     const time = ticks.toString(16).padStart(15, '0');
     random[0] = (random[0]! & 0x3f) | 0x80;
     random[2] = random[2]! | 1;

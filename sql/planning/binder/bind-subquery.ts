@@ -130,6 +130,14 @@ function replaceTablelessWildcard(node: ast.QueryExpression): ast.QueryExpressio
   return { ...node, body: { ...body, items } };
 }
 
+/** Recognizes `SELECT NULL FROM DUAL WHERE FALSE`, which stands for an empty list of values. */
+function isEmptyList({ body, orderBy }: ast.QueryExpression): boolean {
+  if (body.kind !== 'select' || body.where?.kind !== 'boolean' || body.where.value) return false;
+  const hasClauses =
+    body.from.length + orderBy.length > 0 || (body.having ?? body.groupBy ?? body.qualify) !== undefined;
+  return !hasClauses && body.items.every((item) => item.kind !== 'wildcard' && item.expression.kind === 'null');
+}
+
 export function bindQuantified(
   binder: ExpressionBinder,
   operand: ast.Expression,
@@ -147,6 +155,8 @@ export function bindQuantified(
   const isAll = quantifier === 'all';
   const plain = compareItems(binder, isAll ? (NEGATED_OPERATORS[operator] ?? '<>') : operator, left, right);
   const comparison = binder.isCondition ? withNumericJoinKey(plain, binder.block.scope, true) : plain;
+  // A constant lets the planner skip the table, which a locking statement would otherwise read and lock.
+  if (isEmptyList(queryNode)) return { kind: 'constant', value: Number(isAll), type: asNullable(booleanType()) };
   const output: PlanColumn = { uid: binder.context.nextUid(), type: asNullable(booleanType()), name: quantifier };
   binder.options.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
   return isAll ? binder.call('not', [columnOf(output)]) : predicateColumnOf(output);

@@ -192,4 +192,6 @@ export function hasNoBackslashEscapes(session: Pick<SqlSession, 'statusFlags'>):
 export interface PrepareOptions {
   /** Each execution uses the session's current database and settings, because the user has not asked to prepare. */
   readonly followsSession: boolean;
+  /** Replaces the wire protocol's limit on placeholders. The statement's memory limit still applies. */
+  readonly maxParameters?: number;
 }

@@ -136,6 +136,8 @@ export function tableRowCountKey(tableId: number): Key {
   return hashKey('TableCounts', `Table:${tableId}`);
 }
 
+export const tableStatisticsRange: KeyRange = prefixRange(hashPrefix('TableStatistics'));
+
 /** The key of a table's collected statistics, by table identity. */
 export function tableStatisticsKey(identity: number): Key {
   return hashKey('TableStatistics', `Table:${identity}`);

@@ -58,7 +58,7 @@ const RESTORED_INTERNAL_PREFIXES = [
   'mshoal:variable:',
 ] as const;
 /** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
-const SCHEMA_HISTORY_RANGES = [endedJobs, recycleBin, schemaDiffs, schemaVersionTimesRange];
+export const SCHEMA_HISTORY_RANGES = [endedJobs, recycleBin, schemaDiffs, schemaVersionTimesRange];
 
 export function isSchemaKey(key: Key): boolean {
   return key.startsWith(META_KEY_PREFIX);

@@ -115,3 +115,8 @@ function valueText(type: FieldType, value: Datum): string {
   // JSON text has no decimal type, so decimals get a prefix that `histogramJson` recognizes.
   return type.class === 'decimal' ? `"${DECIMAL_TAG_PREFIX}${value}"` : String(value);
 }
+
+/** Returns the number of buckets that was requested for a result of `histogramDocument`. */
+export function requestedBuckets(document: string): number {
+  return (JSON.parse(document) as { 'number-of-buckets-specified': number })['number-of-buckets-specified'];
+}

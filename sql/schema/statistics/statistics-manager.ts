@@ -71,7 +71,7 @@ const MAX_UNCOMMITTED_WAIT_SECONDS = 3_600;
 const ANALYZE_LEASE_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZE_SAMPLE_ROWS = 30_000;
-const AUTO_ANALYZE_SAMPLE_ROWS = 10_000;
+export const AUTO_ANALYZE_SAMPLE_ROWS = 10_000;
 
 export interface StatisticsManagerOptions {
   readonly env: Env;

@@ -38,6 +38,7 @@ import { type StatementTraits, traitsOf } from '../../statement/traits.ts';
 import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
 import { describePrepared } from '../commands/describe-prepared.ts';
 import { tryTruncateSummary } from '../commands/truncate-summary.ts';
+import { MAX_PARAMETERS } from '../plan-cache/limits.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
 import { CapturingWriter } from '../state/capture.ts';
@@ -239,7 +240,7 @@ export class StatementDispatcher implements StatementRunner {
     const session = this.#session;
     const { server, state } = session;
     state.startDiagnostics();
-    const prepared = this.parsePrepared(text);
+    const prepared = this.parsePrepared(text, options?.maxParameters);
     if (options?.followsSession === true) prepared.settings = undefined;
     const described = server.runningStatementMemory.withMemoryCharged(prepared.memoryBytes, () =>
       chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
@@ -252,7 +253,7 @@ export class StatementDispatcher implements StatementRunner {
     }));
   }
 
-  parsePrepared(text: Buffer): CachedPreparedStatement {
+  parsePrepared(text: Buffer, maxParameters = MAX_PARAMETERS): CachedPreparedStatement {
     const { login, planner, plans, server, state } = this.#session;
     server.runningStatementMemory.checkHeapForSql(text.length);
     // Temporary tables can shadow table names, so a session that has any does not share texts.
@@ -261,6 +262,7 @@ export class StatementDispatcher implements StatementRunner {
       server.preparedTexts.get(text, plans.parseOptions, settings),
       state.planning.settings,
     );
+    if (prepared.parameterCount > maxParameters) throw sqlErrors.psManyParam();
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
     const { description } = prepared.text;

@@ -14,3 +14,6 @@ export const MAX_PLANS_PER_STATEMENT = 16;
 
 /** The maximum number of value-specific plans of one text. Beyond it, the newest plan serves all other values. */
 export const MAX_VALUE_SPECIFIC_PLANS = 8;
+
+/** The maximum number of `?` placeholders that the wire protocol can count (error 1390, as in MySQL). */
+export const MAX_PARAMETERS = 65_535;

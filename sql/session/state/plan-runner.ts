@@ -320,7 +320,7 @@ export class PlanRunner {
     if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
     const undone =
       failure?.endsTransaction === true
-        ? chain(this.#recordDeadlock(error), () => this.#session.transaction.rollback())
+        ? chain(this.#recordDeadlock(error), () => this.#session.transaction.abort(failure.error))
         : this.#session.transaction.rollbackStatement();
     return chain(undone, () => {
       throw failure?.error ?? error;

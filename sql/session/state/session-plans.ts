@@ -93,8 +93,9 @@ export class SessionPlans {
       const { locks, transaction } = this.#session;
       // In a trigger or function, the outer statement rolls the transaction back.
       if (!(error instanceof TransactionError) || locks.innerDepth > 0) throw error;
-      return chain(transaction.rollback(), () => {
-        throw transactionFailure(error, false).error;
+      const cause = transactionFailure(error, false).error;
+      return chain(transaction.abort(cause), () => {
+        throw cause;
       });
     }
   }

@@ -92,6 +92,10 @@ export class StatementEvaluation extends StatementFrame implements EvaluationCon
     this.#statementTimeMicros = -1;
   }
 
+  uuidMicros(): number | undefined {
+    return this.#session.env.clock.uuidMicros?.();
+  }
+
   currentMicros(): number {
     return this.#session.env.clock.nowMicros();
   }

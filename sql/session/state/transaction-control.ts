@@ -104,6 +104,8 @@ export class TransactionControl implements StatementTransaction {
   #hasReadWithoutTransaction = false;
   /** The state of the current statement. */
   #statement = new StatementScope();
+  /** The error of the latest `abort`, which a condition handler may have hidden from the client. */
+  lastAbortCause: SqlError | undefined;
 
   constructor(storage: Storage, settings: TransactionSettings) {
     this.#storage = storage;
@@ -534,6 +536,12 @@ export class TransactionControl implements StatementTransaction {
     this.#rowCounts?.undo();
     this.#resetState();
     return transaction && this.committer.rollback(transaction);
+  }
+
+  /** Rolls back because of an error that ends the transaction, such as a deadlock. */
+  abort(cause: SqlError): ValueOrPromise<void> {
+    this.lastAbortCause = cause;
+    return this.rollback();
   }
 
   noteRowCount(statistics: RowCounts, tableId: number, rows: number): void {
