@@ -3,7 +3,7 @@
  * transaction merge, so transactions arrive in commit order and their rows in statement order.
  */
 
-import { realEnv, reportIfBug, TemporaryFiles, type Ts, withResolvers } from '../base/index.ts';
+import { pause, realEnv, reportIfBug, TemporaryFiles, type Ts, withResolvers } from '../base/index.ts';
 import {
   type CommittedTransaction,
   type KeyChange,
@@ -22,6 +22,7 @@ import { type Instance, uniqueTempDirectory } from './instance.ts';
 import { readerOf } from './stored-rows.ts';
 
 const MAX_BUFFERED_BYTES = 16 << 20;
+const CATCH_UP_INTERVAL_MS = 20;
 const CHANGE_TOKEN_PATTERN = /^(\d+)-(\d+)-(\d+)(-ddl)?$/;
 
 interface ChangePosition {
@@ -34,7 +35,7 @@ interface ChangePosition {
 }
 
 interface StreamOptions {
-  readonly instance: Pick<Instance, 'storage' | 'feed'>;
+  readonly instance: Pick<Instance, 'storage' | 'feed' | 'statementListeners'>;
   readonly zone: TimeZone;
   readonly from: ChangePosition;
   readonly ddl: boolean;
@@ -84,11 +85,30 @@ async function schemaAt(storage: Instance['storage'], ts: Ts): Promise<TrackedSc
   return new TrackedSchema(databases.values());
 }
 
+/**
+ * Returns a function that keeps the process alive until a later call of `wait` has ended. The timers of the feed do not,
+ * so the process could otherwise exit before a committed change is delivered.
+ */
+function coalescedKeepAlive(wait: () => Promise<void>): () => void {
+  let requests = 0;
+  const run = async (): Promise<void> => {
+    while (requests > 0) {
+      await pause(unfakedTimers, CATCH_UP_INTERVAL_MS);
+      const served = requests;
+      await wait().catch(reportIfBug);
+      requests -= served;
+    }
+  };
+  return () => {
+    if (requests++ === 0) void keepAlive.during(run());
+  };
+}
+
 async function* followFeed(
   options: StreamOptions,
   progress: { deliveredTs: Ts; readonly isClosed: boolean },
 ): AsyncGenerator<Change | TableChange> {
-  const { storage, feed } = options.instance;
+  const { storage, feed, statementListeners } = options.instance;
   const after = progress.deliveredTs;
   const schema = await keepAlive.during(schemaAt(storage, after));
   const files = new TemporaryFiles(realEnv.disk, {
@@ -108,7 +128,8 @@ async function* followFeed(
     listener: {
       changes: (changes) => {
         const newest = changes.reduce((most, { commitTs }) => (commitTs > most ? commitTs : most), after);
-        void Promise.resolve().then(() => catchUp(newest));
+        // Ask the feed to advance the resolved ts now instead of at its next interval.
+        void Promise.resolve().then(() => subscription.waitForResolvedTs(newest).catch(reportIfBug));
         return merge.add(changes);
       },
       resolved: (ts) => {
@@ -121,14 +142,14 @@ async function* followFeed(
       wakeUp.resolve();
     },
   });
-  // Asks the feed to advance now instead of at its next interval. The process must not exit with undelivered changes.
-  const catchUp = (ts: Ts): Promise<void> => keepAlive.during(subscription.waitForResolvedTs(ts)).catch(reportIfBug);
+  const catchUp = coalescedKeepAlive(async () => subscription.waitForResolvedTs(await storage.currentTs()));
+  statementListeners.add(catchUp);
   void options.closed.then(() => {
     subscription.close();
     wakeUp.resolve();
   });
   try {
-    void catchUp(await storage.currentTs());
+    catchUp();
     while (!progress.isClosed) {
       if (failure !== undefined) throw failure;
       const upTo = resolvedTs;
@@ -140,6 +161,7 @@ async function* followFeed(
       } else yield* changesInTransaction(transaction, schema, options);
     }
   } finally {
+    statementListeners.delete(catchUp);
     subscription.close();
     await merge.close();
     await files.close();

@@ -70,6 +70,8 @@ export interface Instance {
   readonly server: MySqlServer;
   /** The open connections that bypass `server`. They are closed with the instance. */
   readonly connections: Set<{ close(): Promise<void> }>;
+  /** These are called after each statement of any client. */
+  readonly statementListeners: Set<() => void>;
   readonly storage: LocalStorage;
   readonly feed: ChangeFeed;
   /** Returns an in-memory copy of the current contents. */
@@ -236,7 +238,15 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
             },
     }),
   );
-  const sessions = wrapSessions(sql.sessions, options.faults, (connectionId) => server.dropConnection(connectionId));
+  const statementListeners = new Set<() => void>();
+  const sessions = wrapSessions(
+    sql.sessions,
+    options.faults,
+    (connectionId) => server.dropConnection(connectionId),
+    () => {
+      for (const listener of statementListeners) listener();
+    },
+  );
   const server: MySqlServer = new MySqlServer(env.sql, sessions, {
     host: '127.0.0.1',
     port: 0,
@@ -254,6 +264,7 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
   opened.add({ close: async () => void (await Promise.all([...connections].map((it) => it.close()))) });
   return {
     connections,
+    statementListeners,
     sql,
     sessions,
     server,

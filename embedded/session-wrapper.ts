@@ -3,7 +3,7 @@
  * a statement runs, yields to the event loop regularly, and injects scheduled faults.
  */
 
-import { chain, isPromise, type ValueOrPromise } from '../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withFinally } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
 import { hostApplicationTask, keepAlive } from './environment.ts';
@@ -20,11 +20,12 @@ class ConnectionLost extends Error {
 
 const DISCARDING_WRITER: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
 
-/** Wraps a session factory. `cut` closes a connection without a response. */
+/** Wraps a session factory. `cut` closes a connection without a response, and `afterStatement` is called as each statement ends. */
 export function wrapSessions(
   sessions: SessionFactory,
   faults: Faults,
   cut: (connectionId: number) => void,
+  afterStatement: () => void,
 ): SessionFactory {
   return {
     newConnectionId: sessions.newConnectionId,
@@ -34,12 +35,12 @@ export function wrapSessions(
         control.disconnect();
         cut(identity.connectionId);
       };
-      return wrapSession(await sessions.open(identity, control), lose, faults);
+      return wrapSession(await sessions.open(identity, control), lose, faults, afterStatement);
     },
   };
 }
 
-function wrapSession(session: SqlSession, lose: () => void, faults: Faults): SqlSession {
+function wrapSession(session: SqlSession, lose: () => void, faults: Faults, afterStatement: () => void): SqlSession {
   const query = session.query.bind(session);
   const prepare = session.prepare.bind(session);
   const execute = session.execute.bind(session);
@@ -51,7 +52,9 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
   const run = (text: () => string, statement: () => ValueOrPromise<void>): ValueOrPromise<void> => {
     const pause = hostApplicationTask.yieldIfDue();
     if (pause !== undefined) return withKeepAlive(pause.then(() => run(text, statement)));
-    return withKeepAlive(faults.isPlanned ? runFaulty(text(), statement) : statement());
+    return withKeepAlive(
+      withFinally(faults.isPlanned ? () => runFaulty(text(), statement) : statement, afterStatement),
+    );
   };
 
   const runFaulty = async (text: string, statement: () => ValueOrPromise<void>): Promise<void> => {

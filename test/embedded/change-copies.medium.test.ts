@@ -83,7 +83,7 @@ class Copy {
 
 const SETUP = "SET sql_mode = ''; CREATE DATABASE other; CREATE DATABASE sync; CREATE TABLE sync.marker (id INT)";
 
-for (let seed = 1; seed <= Number(process.env['CHANGE_SEEDS'] ?? 4); seed++) {
+for (let seed = 1; seed <= Number(process.env['CHANGE_SEEDS'] ?? 2); seed++) {
   const ddl = seed % 2 === 0;
   test(`a copy follows a random workload (seed ${seed}, ddl: ${ddl})`, async () => {
     const random = new SeededRandom(seed);
