@@ -89,7 +89,7 @@ function dateOrderOf(name: string, profile: ColumnProfile, context: ColumnContex
 }
 
 function textType(name: string, profile: ColumnProfile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
-  const { misfit, code, shortYear, inexactJson, statedText } = profile.examples;
+  const { misfit, code, merged, shortYear, inexactJson, statedText } = profile.examples;
   const explain = (reason: string): unknown => notes.push(`Column ${quoteForMessage(name)} is text ${reason}.`);
   if (profile.hasJson && inexactJson !== undefined)
     explain(`because the JSON type would round ${describeExample(inexactJson)}`);
@@ -105,6 +105,10 @@ function textType(name: string, profile: ColumnProfile, { settings, notes, allow
     explain(`because values such as ${describeExample(misfit)} are not plain numbers`);
   else if (misfit === undefined && code !== undefined)
     explain(`to keep values such as ${describeExample(code)} as they are written`);
+  else if (misfit === undefined && merged !== undefined)
+    explain(
+      `to keep ${describeExample(merged)} distinct from ${quoteForMessage(merged.earlier)}. To read numbers, use ${settings.option('decimal')}`,
+    );
   else if (misfit === undefined && statedText !== undefined)
     explain(
       `because the workbook stores values such as ${describeExample(statedText)} as text. To convert them, use ${settings.option('types')}`,
@@ -120,7 +124,7 @@ function textType(name: string, profile: ColumnProfile, { settings, notes, allow
 }
 
 export function isText({ fits, count, examples }: ColumnProfile): boolean {
-  return fits === 0 || count === 0 || examples.code !== undefined || examples.statedText !== undefined;
+  return fits === 0 || count === 0 || (examples.code ?? examples.merged ?? examples.statedText) !== undefined;
 }
 
 /**
@@ -129,12 +133,18 @@ export function isText({ fits, count, examples }: ColumnProfile): boolean {
  */
 function agreesOnDecimalMark(
   name: string,
-  { fits }: ColumnProfile,
+  { fits, count, commaCount }: ColumnProfile,
   { settings, notes, profiles, isCommaSeparated }: ColumnContext,
 ): boolean {
   if (fits !== CANDIDATE_TYPE_BITS.comma || settings.decimal !== undefined) return true;
   const [point, comma] = [settings.option('decimal', 'point'), settings.option('decimal', 'comma')];
   if (!profiles.some((other) => other.fits === CANDIDATE_TYPE_BITS.point && !isText(other))) {
+    if (isCommaSeparated && 2 * commaCount < count) {
+      notes.push(
+        `Column ${quoteForMessage(name)} is text because its few values with a comma may be lists. To read decimal commas, use ${comma}.`,
+      );
+      return false;
+    }
     if (isCommaSeparated)
       notes.push(`Column ${quoteForMessage(name)} was read with decimal commas. To keep it as text, use ${point}.`);
     return true;

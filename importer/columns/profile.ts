@@ -37,6 +37,10 @@ const SHORT_DATE = /^\d{1,2}([-/])\d{1,2}\1\d\d\b|^\d\d\.\d\d\.\d\d\b/;
 const HEX = /^0x[\dA-Fa-f]*$/;
 /** A FLOAT holds every number of this many digits. */
 const FLOAT_SAFE_DIGITS = 6;
+/** A value that may be a version number or a list of two items. */
+const NUMBER_PAIR = /^\d{1,4}[.,][1-9]\d{0,2}$/;
+/** A column remembers this many such values. */
+const MAX_NUMBER_PAIRS = 1000;
 
 type ProfileSettings = Pick<Settings, 'dateOrder' | 'decimal' | 'null' | 'append' | 'types'>;
 
@@ -65,6 +69,8 @@ export class ColumnProfile {
   typedCount = 0;
   /** How many of the others look like amounts. */
   amountCount = 0;
+  /** How many values fit only a decimal comma. */
+  commaCount = 0;
   longest = 0;
   hasJson = false;
   hasTime = false;
@@ -78,6 +84,8 @@ export class ColumnProfile {
     misfit?: ExampleCell;
     missing?: ExampleCell;
     code?: ExampleCell;
+    /** A value that differs from an earlier one only in trailing zeros, as version 3.10 does from 3.1. */
+    merged?: ExampleCell & { readonly earlier: string };
     /** A text cell of a workbook. */
     statedText?: ExampleCell;
     hex?: ExampleCell;
@@ -92,6 +100,8 @@ export class ColumnProfile {
   /** The first number that each floating-point type would round. It is only looked for if column types are given. */
   readonly rounded: Record<DecimalMark, { [Type in FloatType]?: ExampleCell }> = { point: {}, comma: {} };
   readonly #settings: ProfileSettings;
+  /** The first spelling of each NUMBER_PAIR, by its text without trailing zeros. */
+  readonly #spellings = new Map<string, string>();
 
   constructor(settings: ProfileSettings) {
     const { dateOrder, decimal } = settings;
@@ -123,6 +133,17 @@ export class ColumnProfile {
     else if (NUMBER_WITH_UNIT.test(text) && !LEADING_ZERO_OR_PLUS.test(text)) this.amountCount++;
     this.fits &= fits;
     if (this.fits === 0) this.examples.misfit ??= { line, text };
+    if (fits === CANDIDATE_TYPE_BITS.comma) this.commaCount++;
+    if ((this.fits & NUMBER_TYPE_MASK) !== 0 && isFreeText(cell) && this.#settings.decimal === undefined)
+      this.#findMerged(text, line);
+  }
+
+  #findMerged(text: string, line: number): void {
+    if (this.examples.merged !== undefined || !NUMBER_PAIR.test(text)) return;
+    const value = text.endsWith('0') ? text.replace(/0+$/, '') : text;
+    const earlier = this.#spellings.get(value);
+    if (earlier !== undefined && earlier !== text) this.examples.merged = { line, text, earlier };
+    else if (this.#spellings.size < MAX_NUMBER_PAIRS) this.#spellings.set(value, text);
   }
 
   /** An option that describes how numbers or dates are written asks for such text to be converted. */

@@ -12,7 +12,7 @@ import { type Batches, type Cell, ImportError, quoteForMessage, type ReadContext
 import { isoDateCell, type NumberFormat, numberCell, numberFormat } from './xlsx-numbers.ts';
 import { type Attributes, type XmlHandler, ZippedXml } from './zipped-xml.ts';
 
-const WORKBOOK = 'xl/workbook.xml';
+const USUAL_WORKBOOK_PATH = 'xl/workbook.xml';
 /** The number of sheets, and of chunks in each, that are searched for a table. */
 const MAX_TABLE_SEARCH_SHEETS = 20;
 const MAX_TABLE_SEARCH_CHUNKS = 16;
@@ -90,23 +90,44 @@ async function readFormats(zip: ZippedXml, path: string | undefined): Promise<re
   return formats;
 }
 
+interface Part {
+  readonly type: string;
+  readonly path: string;
+}
+
+/** Returns the parts that `source` refers to, by relationship id. The source '' is the archive itself. */
+async function readRelationships(zip: ZippedXml, source: string): Promise<ReadonlyMap<string, Part>> {
+  const folder = posix.dirname(source);
+  const parts = new Map<string, Part>();
+  await zip.read(posix.join(folder, '_rels', `${posix.basename(source)}.rels`), {
+    open(name, { Id = '', Type = '', Target = '' }) {
+      const path = Target.startsWith('/') ? Target.slice(1) : posix.join(folder, Target);
+      if (name === 'Relationship') parts.set(Id, { type: posix.basename(Type), path });
+    },
+  });
+  return parts;
+}
+
+function pathOfType(parts: ReadonlyMap<string, Part>, wanted: string): string | undefined {
+  return [...parts.values()].find(({ type }) => type === wanted)?.path;
+}
+
 async function openWorkbook({ file }: ReadContext): Promise<Workbook> {
   if (file.sizeBytes > MAX_WORKBOOK_BYTES)
     throw new ImportError(`the workbook exceeds the limit of ${MAX_WORKBOOK_BYTES} bytes`);
   const bytes = await file.read(0, file.sizeBytes);
   const zip = await ZippedXml.open(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-  if (!zip.has(WORKBOOK))
+  const root = zip.has('_rels/.rels') ? await readRelationships(zip, '') : new Map<string, Part>();
+  const workbook = [pathOfType(root, 'officeDocument'), USUAL_WORKBOOK_PATH].find(
+    (path) => path !== undefined && zip.has(path),
+  );
+  const parts = workbook?.endsWith('.xml') ? await readRelationships(zip, workbook) : new Map<string, Part>();
+  // Documents of Word and PowerPoint have a main part, too.
+  if (workbook === undefined || (workbook !== USUAL_WORKBOOK_PATH && pathOfType(parts, 'worksheet') === undefined))
     throw new ImportError('the file is a ZIP archive but no xlsx workbook; unpack it, or save it as xlsx or CSV');
-  const parts = new Map<string, { readonly type: string; readonly path: string }>();
-  await zip.read('xl/_rels/workbook.xml.rels', {
-    open(name, { Id = '', Type = '', Target = '' }) {
-      const path = Target.startsWith('/') ? Target.slice(1) : posix.join('xl', Target);
-      if (name === 'Relationship') parts.set(Id, { type: posix.basename(Type), path });
-    },
-  });
   const sheets: Sheet[] = [];
   let dateSystem: Workbook['dateSystem'] = 1900;
-  await zip.read(WORKBOOK, {
+  await zip.read(workbook, {
     open(element, { date1904, name = '', state = 'visible', ...others }) {
       if (element === 'workbookPr' && (date1904 === '1' || date1904 === 'true')) dateSystem = 1904;
       const part = parts.get(Object.entries(others).find(([key]) => key.endsWith(':id'))?.[1] ?? '');
@@ -114,9 +135,8 @@ async function openWorkbook({ file }: ReadContext): Promise<Workbook> {
         sheets.push({ name, path: part.path, isHidden: state !== 'visible' });
     },
   });
-  const pathOf = (wanted: string): string | undefined => [...parts.values()].find(({ type }) => type === wanted)?.path;
-  const strings = await readStrings(zip, pathOf('sharedStrings'));
-  return { zip, sheets, strings, formats: await readFormats(zip, pathOf('styles')), dateSystem };
+  const strings = await readStrings(zip, pathOfType(parts, 'sharedStrings'));
+  return { zip, sheets, strings, formats: await readFormats(zip, pathOfType(parts, 'styles')), dateSystem };
 }
 
 /** Returns the position of the column in a reference such as AB12. */

@@ -233,3 +233,32 @@ test('appending a file without a header skips invisible table columns and keeps 
     assert.deepEqual([columns.map(({ name }) => name).join(), rows], ['a,b,c', [['5', null, '6']]]);
   }
 });
+
+test('version numbers and lists stay text, unless an option asks for numbers', async () => {
+  for (const values of [
+    ['3.1', '3.10'],
+    ['3,10', '3,1'],
+    ['2', '2,2', '0'],
+  ]) {
+    const file = `id,v\n${values.map((value, i) => `${i},"${value}"\n`).join('')}`;
+    const { rows, notes } = await imported(db, file);
+    assert.deepEqual(
+      rows.map(([, value]) => value),
+      values,
+    );
+    assert.match(notes.join(), /is text/);
+    for (const options of [
+      { decimal: file.includes('.') ? 'point' : 'comma' },
+      { types: { v: 'DECIMAL(5,2)' } },
+    ] as const)
+      assert.match((await imported(db, file, options)).rows[1]?.[1] ?? '', /^(3\.10|2\.20?)$/);
+  }
+  assert.deepEqual((await imported(db, 'v\n1\n1.0\n1.00\n2.5\n3.50\n')).types, ['DECIMAL(18,2)']);
+});
+
+test('the parts of a workbook may be in any folder', async () => {
+  for (const folder of ['', 'a/b/']) {
+    const file = workbook('<row><c><v>7</v></c></row>', { folder });
+    assert.deepEqual((await imported(db, file, { header: false })).rows, [['7']]);
+  }
+});

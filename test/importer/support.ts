@@ -60,16 +60,22 @@ function zip(parts: Readonly<Record<string, string>>, statedSize?: number): Buff
 /** Returns a workbook with one sheet. The styles 1 and 2 are a date with a time, and a duration. Style 3 has `format`. */
 export function workbook(
   rows: string,
-  { is1904 = false, statedSize, format = 'General' }: { is1904?: boolean; format?: string; statedSize?: number } = {},
+  {
+    is1904 = false,
+    statedSize,
+    format = 'General',
+    folder = 'xl/',
+  }: { folder?: string; is1904?: boolean; format?: string; statedSize?: number } = {},
 ): Buffer {
   const relationship = (id: string, type: string): string =>
     `<Relationship Id="${id}" Type="x/${type}" Target="${id}.xml"/>`;
   const parts = {
-    'xl/workbook.xml': `<workbook><workbookPr date1904="${is1904}"/><sheet name="One" r:id="sheet"/></workbook>`,
-    'xl/_rels/workbook.xml.rels': `<all>${relationship('sheet', 'worksheet')}${relationship('styles', 'styles')}</all>`,
-    'xl/styles.xml': `<styleSheet><numFmts><numFmt numFmtId="164" formatCode='${format}'/></numFmts>
+    '_rels/.rels': `<all>${relationship(`${folder}workbook`, 'officeDocument')}</all>`,
+    [`${folder}workbook.xml`]: `<workbook><workbookPr date1904="${is1904}"/><sheet name="One" r:id="sheet"/></workbook>`,
+    [`${folder}_rels/workbook.xml.rels`]: `<all>${relationship('sheet', 'worksheet')}${relationship('styles', 'styles')}</all>`,
+    [`${folder}styles.xml`]: `<styleSheet><numFmts><numFmt numFmtId="164" formatCode='${format}'/></numFmts>
       <cellXfs><xf/><xf numFmtId="22"/><xf numFmtId="46"/><xf numFmtId="164"/></cellXfs></styleSheet>`,
-    'xl/sheet.xml': `<worksheet><sheetData>${rows}</sheetData></worksheet>`,
+    [`${folder}sheet.xml`]: `<worksheet><sheetData>${rows}</sheetData></worksheet>`,
   };
   return zip(parts, statedSize);
 }
