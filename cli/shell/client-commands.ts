@@ -1,5 +1,6 @@
 /** The commands that the shell runs itself: their names, their help, and how they are told from SQL. */
 
+import { explainForeignCommand } from './foreign-commands.ts';
 import { FORMATS } from './format-names.ts';
 
 interface CommandSyntax {
@@ -67,12 +68,21 @@ export function leadingCommandLength(rest: string, delimiter: string): number {
   const charset = CHARSET_IN_COMMENT.exec(rest);
   if (charset !== null) return charset[0].length;
   const { name } = nameAtStart(rest);
-  if (name === undefined) return 0;
   const end = rest.indexOf(delimiter);
+  if (name === undefined) return explainForeignCommand(rest) === undefined ? 0 : end < 0 ? rest.length : end;
   // The server understands a terminated USE, and it knows best how to read quotes, comments and the character set.
   if (end >= 0 && /^use\b.*(`|\/\*|[\x80-\xff])/i.test(rest.slice(0, end))) return 0;
   const text = end < 0 ? rest : rest.slice(0, end);
-  return parseCommand(text) === undefined ? 0 : text.length;
+  const mayBeSql = /^(use|help\s*['"])/i.test(text) || (/^help/i.test(text) && end >= 0);
+  return mayBeSql && parseCommand(text) === undefined ? 0 : text.length;
+}
+
+/** Returns the error message for a command that `leadingCommandLength` accepts and `parseCommand` does not. */
+export function explainInvalidCommand(text: string): string {
+  const { name } = nameAtStart(text);
+  if (name === undefined) return explainForeignCommand(text) ?? 'the command is unknown; type help for help';
+  if (name === 'help') return "help takes no topic; for SQL syntax, see MySQL's reference manual";
+  return `${name} takes ${COMMANDS[name].argument === '' ? 'no' : 'an'} argument; type help for help`;
 }
 
 /** Removes the quotes around an argument. */

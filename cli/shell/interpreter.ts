@@ -3,7 +3,7 @@
 import { assertNever, ExpectedError, partOf, TextFileDecoder } from '../../base/index.ts';
 import { quoteIdentifier, type ScriptItem, ScriptSplitter } from '../../parser/index.ts';
 import { ProgressIndicator, type ScriptPosition } from './activity.ts';
-import { type ClientCommand, helpText, leadingCommandLength, parseCommand, unquoted } from './client-commands.ts';
+import { explainInvalidCommand, helpText, leadingCommandLength, parseCommand, unquoted } from './client-commands.ts';
 import { FORMATS, type Format } from './format-names.ts';
 import { localFileOf, openLocalFile } from './local-files.ts';
 import { defaultPagerCommand, type Output } from './output.ts';
@@ -158,8 +158,17 @@ export class Interpreter {
       this.#stopReason ??= 'failed';
     } finally {
       this.#progressIndicator.script = outer;
-      if (name === undefined) this.#delimiter = splitter.delimiter;
+      if (name === undefined) this.#setDelimiter(splitter.delimiter);
     }
+  }
+
+  /** In psql, `\d name` describes a table, so a delimiter that looks like a name is pointed out. */
+  #setDelimiter(delimiter: string): void {
+    if (this.#options.isInteractive && delimiter !== this.#delimiter && /^\w/.test(delimiter))
+      this.#output.warn(
+        `The delimiter is now ${delimiter}. Type "delimiter ;" to restore it. To describe a table, use DESCRIBE.`,
+      );
+    this.#delimiter = delimiter;
   }
 
   async #runItem(item: ScriptItem, { name }: ScriptPosition): Promise<void> {
@@ -172,7 +181,7 @@ export class Interpreter {
     this.#progressIndicator.isBusy = true;
     try {
       if (item.kind === 'statement') await this.#runStatement(item.sql, item.isVertical ? 'vertical' : this.#format);
-      else await this.#runCommand(parseCommand(Buffer.from(item.sql).toString()));
+      else await this.#runCommand(Buffer.from(item.sql).toString());
     } catch (error) {
       this.#reportError(error, place);
       // A deadlock, for example, ends the transaction, and KILL ends the connection.
@@ -258,8 +267,9 @@ export class Interpreter {
     else this.#output.warn(text);
   }
 
-  async #runCommand(command: ClientCommand | undefined): Promise<void> {
-    if (command === undefined) throw new ExpectedError('the command has no argument; type help for help');
+  async #runCommand(text: string): Promise<void> {
+    const command = parseCommand(text);
+    if (command === undefined) throw new ExpectedError(explainInvalidCommand(text));
     const { name, argument } = command;
     switch (name) {
       case 'use':

@@ -68,6 +68,11 @@ test('Tab completes keywords, tables, columns and files', async () => {
   await terminal.expect(`${KEYS.ctrlC}source ans\t\r`, /source answer\.sql\n[\s\S]*\| +42 \|/);
 });
 
+test('a delimiter that looks like a table name is pointed out', async () => {
+  await using terminal = await openShell();
+  await terminal.expect('\\d customer\r', /The delimiter is now customer/);
+});
+
 test('a statement of several lines is one entry of the history, also in the next shell', async () => {
   const entry = /shoal shop> SELECT 1 AS first,\n {9}-> 2 AS second;$/;
   await using terminal = await openShell();

@@ -91,3 +91,10 @@ test('the shell sends non-ASCII characters of a script unchanged after SET NAMES
 test('a server in memory leaves nothing in its data directory', async () => {
   equal((await readdir(directory)).join(), 'init.sql');
 });
+
+test('a command of another client is explained, and does not swallow the next statement', async () => {
+  const commands = ['\\e', '\\! ls', 'tee out.txt', 'clear', 'help select', '\\dt', '\\d', 'source'];
+  const { output } = await shell(['--force'], `${commands.join('\n')}\nSELECT 6 * 7;`);
+  equal(output.match(/^ERROR.*(has no command|takes)/gm)?.length, commands.length, output);
+  match(output, /\b42\b/);
+});
