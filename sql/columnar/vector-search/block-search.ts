@@ -43,6 +43,10 @@ export class BlockSearch {
   /** The squared distance to each centroid, or Infinity once the cluster has been visited. */
   #centroidDistances: Float32Array | undefined;
   readonly clusterCount: number;
+  /** The number of the last visit whose centroid was within the search radius, or 0. */
+  lastVisitWithinRadius = 0;
+  /** The number of clusters that were visited. */
+  visits = 0;
 
   constructor(search: Search, state: BlockState, keyPrefix: string, filter: RowFilter | undefined) {
     const wanted = indexedColumn(search.column, search.probe.metric);
@@ -104,6 +108,8 @@ export class BlockSearch {
     const distance = Math.sqrt(this.#centroidDistances[cluster]!);
     this.#centroidDistances[cluster] = Number.POSITIVE_INFINITY;
     let reach = this.#radiusWithErrorMargin(distance);
+    this.visits++;
+    if (distance <= reach) this.lastVisitWithinRadius = this.visits;
     if (distance - directory.radii[cluster]! > reach) return;
 
     const signs = index.signBitsOf(directory, cluster);

@@ -117,22 +117,36 @@ function* searchSteps(
       blocks.push(new BlockSearch(search, view.states[at]!, keyPrefix, filter));
     }
   }
-  yield* visitClusters(blocks, candidates, openFilter === undefined ? effort : FILTERED_EFFORT_FACTOR * effort);
+  yield* visitClusters(blocks, candidates, { effort, isFiltered: openFilter !== undefined });
   for (const block of blocks) if (block.hasUnclusteredRows) yield* block.scanUnclustered();
   return candidates.withinRadius();
 }
 
-function* visitClusters(blocks: readonly BlockSearch[], candidates: Candidates, effort: number): Steps<void> {
-  const mostClusters = blocks.reduce((most, { clusterCount }) => Math.max(most, clusterCount), 0);
+/**
+ * A filter that rejects the query's neighborhood widens the radius, and many clusters within it then have no row that
+ * passes. That says nothing about the next ones, so a filtered search counts a segment's extra rounds only from its last
+ * centroid within the radius.
+ */
+function* visitClusters(
+  blocks: readonly BlockSearch[],
+  candidates: Candidates,
+  { effort, isFiltered }: { readonly effort: number; readonly isFiltered: boolean },
+): Steps<void> {
+  const patience = isFiltered ? FILTERED_EFFORT_FACTOR * effort : effort;
+  const roundsAfter = (round: number): number =>
+    round + Math.ceil(patience * (EXTRA_ROUNDS_RATIO * round + EXTRA_ROUNDS));
+  let lastImprovement = 0;
   let visited = 0;
-  for (let round = 1, lastRound = 1; round <= Math.min(lastRound, mostClusters); round++) {
-    const { improvements } = candidates;
+  for (let visitedBefore = -1; visited > visitedBefore; ) {
+    visitedBefore = visited;
     for (const block of blocks) {
-      if (round > block.clusterCount) continue;
+      const lastPromising = isFiltered ? Math.max(lastImprovement, block.lastVisitWithinRadius) : lastImprovement;
+      if (block.visits >= Math.min(block.clusterCount, roundsAfter(lastPromising))) continue;
+      const { improvements } = candidates;
       block.visitNextCluster();
+      if (candidates.improvements > improvements || candidates.radius === Number.POSITIVE_INFINITY)
+        lastImprovement = Math.max(lastImprovement, block.visits);
       if (++visited % CLUSTERS_PER_YIELD === 0) yield;
     }
-    if (candidates.improvements > improvements || candidates.radius === Number.POSITIVE_INFINITY)
-      lastRound = round + Math.ceil(effort * (EXTRA_ROUNDS_RATIO * round + EXTRA_ROUNDS));
   }
 }
