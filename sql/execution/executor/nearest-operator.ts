@@ -45,14 +45,16 @@ export function compileNearest(
   return (context) => new GeneratorOperator(output, () => nearestRows(parts, propose, context));
 }
 
-function compileCandidateSearch({ query, search, radiusSlot, bounds }: NearestSearch): CandidateSearch {
+function compileCandidateSearch({ query, search, preconditions, radiusSlot, bounds }: NearestSearch): CandidateSearch {
   const queryOf = compileExpression(query).evaluateRow;
+  const required = preconditions.map(compilePredicate);
   const tests = bounds.map(compilePredicate);
   const tableRanges = compileRanges(search.probe.filter);
   return async ({ statement, evaluation, parameters, runtimeScanRanges: givenRanges, locks }, count) => {
     givenRanges.delete(radiusSlot);
     parameters[radiusSlot] = UNBOUNDED_RADIUS;
     if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;
+    if (!required.every((condition) => condition.test([], evaluation))) return false;
     const view = statement.transaction.snapshotWithWrittenKeys?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
     if (view === undefined) return false;
     parameters[search.probe.querySlot] = queryOf([], evaluation);

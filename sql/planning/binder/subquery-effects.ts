@@ -5,7 +5,7 @@
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
 import { argumentsOf, callsWithSideEffects, readsAnyColumn } from '../plan/expressions.ts';
-import { hasOneRowPerKey } from '../plan/functional-dependency.ts';
+import { hasAtMostOneRow } from '../plan/functional-dependency.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { expressionsOf, freeColumnUids, someNode } from '../plan/plan-walk.ts';
@@ -76,28 +76,6 @@ export function variableOf(expression: Expression): string | undefined {
 /** Returns whether a function of the outer row can fail. JSON_TABLE parses its document through a cast. */
 function mayFailForOuterRow(expression: Expression, outer: ReadonlySet<number>): boolean {
   return expression.kind === 'call' && readsAnyColumn(expression, outer) && !cannotWarnOrFail(expression);
-}
-
-function hasAtMostOneRow(plan: LogicalPlan): boolean {
-  switch (plan.kind) {
-    case 'values':
-      return plan.rows.length <= 1;
-    case 'aggregation':
-      return plan.groupBy.length === 0;
-    case 'limit':
-      return (plan.count.kind === 'constant' && Number(plan.count.value) <= 1) || hasAtMostOneRow(plan.child);
-    case 'selection':
-      return hasAtMostOneRow(plan.child) || hasOneRowPerKey(plan.child, plan.conditions);
-    case 'apply':
-      return plan.mode.kind !== 'join' && hasAtMostOneRow(plan.left);
-    case 'projection':
-    case 'sort':
-    case 'distinct':
-    case 'max-one-row':
-      return hasAtMostOneRow(plan.child);
-    default:
-      return false;
-  }
 }
 
 function someExpression(plan: LogicalPlan, test: (expression: Expression) => boolean): boolean {

@@ -19,6 +19,7 @@ import {
   columnUids,
   isExecutionConstant,
   isVolatile,
+  mapSortItems,
   readsAnyColumn,
   readsFallibleParameter,
   readsOnlyColumns,
@@ -27,10 +28,18 @@ import {
   substituteColumns,
   uidsOf,
 } from '../plan/expressions.ts';
-import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn, type SortItem } from '../plan/logical-plan.ts';
+import {
+  childrenOf,
+  type DataSource,
+  type LogicalPlan,
+  type PlanColumn,
+  type SortItem,
+  type WindowPlan,
+} from '../plan/logical-plan.ts';
 import type { NearestSearch, PhysicalScan } from '../plan/physical-plan.ts';
-import { computedColumns, hasSideEffects, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
+import { computedColumns, hasSideEffects, mapChildren, someNode } from '../plan/plan-walk.ts';
 import { allowedIndexes, fullScanPath } from './access-path.ts';
+import { directionConditions, scoreOf } from './distance-scores.ts';
 import { choosePath, isRestrictedPath } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAccessPath } from './physical-scan.ts';
@@ -43,7 +52,8 @@ const DOUBLE_TYPE = fieldTypes.double();
 /** The table that a sort key comes from, with that key and the filters above in terms of the table's columns. */
 interface SortedSource {
   readonly source: DataSource;
-  readonly key: Expression;
+  /** The first sort key of the top-N, and of each ranking window below it. */
+  readonly keys: readonly SortItem[];
   readonly conditions: readonly Expression[];
 }
 
@@ -64,24 +74,24 @@ export function planNearestNeighborSearch(
   rowGoal: () => number | undefined,
   context: BuildContext,
 ): { readonly rows: LogicalPlan; readonly nearest: NearestSearch } | undefined {
-  if (first?.expression.type.class !== 'real' || context.optimizer.locksRows) return undefined;
-  const sorted = sortedSource(rows, first.expression, []);
-  if (sorted === undefined || !sorted.source.table.indexes.some(isVectorIndex) || hasSideEffects(rows))
-    return undefined;
-  const { source, key, conditions } = sorted;
-  const { operand, isReversed } = monotoneOperand(key);
-  const indexed = isReversed === first.descending ? indexedDistance(source, operand, context) : undefined;
+  const { optimizer } = context;
+  if (first === undefined || optimizer.locksRows || !hasVectorIndex(rows)) return undefined;
+  const sorted = sortedSource(rows, [first], []);
+  const order = sorted && distanceOrder(sorted.keys, context);
+  if (sorted === undefined || order === undefined || hasSideEffects(rows)) return undefined;
+  const { source, conditions } = sorted;
+  const indexed = indexedDistance(source, order.distance, context);
   const estimatedRows = indexed && rowGoal();
   if (indexed === undefined || estimatedRows === undefined || prefersExactSearch(source, context)) return undefined;
+  if (order.preconditions.some((condition) => source.figures.isFalse(condition))) return undefined;
 
-  const { optimizer } = context;
   const { distance, index, column } = indexed;
   const radius = { kind: 'parameter', index: optimizer.nextSlot(), type: DOUBLE_TYPE } as const;
-  const nullDistance = first.descending ? Number.MAX_VALUE : -1;
+  const nullDistance = order.descending ? Number.MAX_VALUE : -1;
   const position = optimizer.call('ifnull', [distance, { kind: 'constant', value: nullDistance, type: DOUBLE_TYPE }]);
   const isWithinRadius = optimizer.call('<=', [position, radius]);
   const candidates = { index, number: radius.index, estimatedRows, isWithinRadius };
-  const bounds = conditions.filter((condition) => isUpperBound(condition, distance));
+  const bounds = conditions.flatMap((condition) => upperBoundOf(condition, distance, context) ?? []);
   const filter = columnarReplicaFilter(source, column, context);
   const probe = {
     columnOffset: index.columns[0]!.columnOffset,
@@ -102,40 +112,70 @@ export function planNearestNeighborSearch(
     nearest: {
       query: new ColumnResolver([], context.outer).expression(indexed.query),
       search: { ...filter, columns, offsets: [], conditions: [], probe },
+      preconditions: order.preconditions,
       radiusSlot: radius.index,
       bounds: bounds.map((bound) => rewrite(bound, (node) => (sameExpression(node, distance) ? radius : undefined))),
     },
   };
 }
 
-/** Returns whether the plan sorts a table with a vector index by a floating-point value under a LIMIT. */
+/** Returns whether the plan sorts a table with a vector index by a floating-point value or a rank under a LIMIT. */
 export function mayUseVectorIndex(plan: LogicalPlan): boolean {
   if (childrenOf(plan).some(mayUseVectorIndex)) return true;
   if (plan.kind !== 'limit' || plan.child.kind !== 'sort') return false;
   const key = plan.child.items[0]?.expression;
-  return key?.type.class === 'real' && sourcesOf(plan).some(({ table }) => table.indexes.some(isVectorIndex));
+  return hasVectorIndex(plan) && (key?.type.class === 'real' || someNode(plan, isRankingWindow));
 }
 
-/** Descends through the operators for which each row of the table contributes the same, whatever the other rows are. */
-function sortedSource(plan: LogicalPlan, key: Expression, conditions: readonly Expression[]): SortedSource | undefined {
+function hasVectorIndex(plan: LogicalPlan): boolean {
+  return plan.kind === 'data-source' ? plan.table.indexes.some(isVectorIndex) : childrenOf(plan).some(hasVectorIndex);
+}
+
+/** Returns whether the plan is a window whose values depend only on the rows that precede a row in one total order. */
+function isRankingWindow(plan: LogicalPlan): boolean {
+  if (plan.kind !== 'window' || plan.partitionBy.length > 0 || plan.orderBy.length === 0) return false;
+  return plan.calls.every(({ descriptor }) => ['row_number', 'rank', 'dense_rank'].includes(descriptor.name));
+}
+
+/** Sorting by a rank is sorting by the window's own key. */
+function keysBelowWindow({ calls, orderBy }: WindowPlan, keys: readonly SortItem[]): SortItem[] {
+  const isRank = ({ expression, descending }: SortItem): boolean =>
+    !descending && expression.kind === 'column' && calls.some(({ uid }) => uid === expression.index);
+  return [orderBy[0]!, ...keys.filter((key) => !isRank(key))];
+}
+
+/** Descends through the operators whose output for the nearest rows of the table does not depend on the farther ones. */
+function sortedSource(
+  plan: LogicalPlan,
+  keys: readonly SortItem[],
+  conditions: readonly Expression[],
+): SortedSource | undefined {
   switch (plan.kind) {
     case 'data-source':
-      return { source: plan, key, conditions: [...conditions, ...plan.conditions] };
+      return { source: plan, keys, conditions: [...conditions, ...plan.conditions] };
     case 'selection':
-      return sortedSource(plan.child, key, [...conditions, ...plan.conditions]);
+      return sortedSource(plan.child, keys, [...conditions, ...plan.conditions]);
+    case 'distinct':
+      return sortedSource(plan.child, keys, conditions);
+    case 'window':
+      // The rows that a filter above removes still count for the ranks, so the search must not skip them.
+      return isRankingWindow(plan) ? sortedSource(plan.child, keysBelowWindow(plan, keys), []) : undefined;
     case 'projection': {
       const byUid = new Map(computedColumns(plan));
       // Substituting a column that occurs several times could double the expression at each level.
       const isSimple = (expression: Expression): boolean => countColumns(expression) <= MAX_SORT_KEY_COLUMNS;
-      const below = substituteColumns(key, byUid);
+      const below = mapSortItems(keys, (key) => substituteColumns(key, byUid));
       const filters = conditions.map((condition) => substituteColumns(condition, byUid)).filter(isSimple);
-      return isSimple(below) ? sortedSource(plan.child, below, filters) : undefined;
+      return below.every(({ expression }) => isSimple(expression))
+        ? sortedSource(plan.child, below, filters)
+        : undefined;
     }
     case 'join':
-      if (readsAnyColumn(key, uidsOf(plan.left.columns))) return sortedSource(plan.left, key, conditions);
-      return plan.type === 'inner' ? sortedSource(plan.right, key, conditions) : undefined;
+      if (readsAnyColumn(keys[0]!.expression, uidsOf(plan.left.columns)))
+        return sortedSource(plan.left, keys, conditions);
+      return plan.type === 'inner' ? sortedSource(plan.right, keys, conditions) : undefined;
     case 'apply':
-      return sortedSource(plan.left, key, conditions);
+      return sortedSource(plan.left, keys, conditions);
     default:
       return undefined;
   }
@@ -148,15 +188,24 @@ function countColumns(expression: Expression): number {
   return expression.args.reduce((sum, arg) => sum + countColumns(arg), 0);
 }
 
-/** Strips signs and constant terms, as in the similarity `1 - distance`, which keep or reverse an order. */
-function monotoneOperand(expression: Expression, isReversed = false): { operand: Expression; isReversed: boolean } {
-  if (expression.kind === 'call' && ['+', '-', 'unary -'].includes(expression.name)) {
-    const [left, right] = expression.args as [Expression, Expression?];
-    if (right === undefined) return monotoneOperand(left, !isReversed);
-    if (isExecutionConstant(right)) return monotoneOperand(left, isReversed);
-    if (isExecutionConstant(left)) return monotoneOperand(right, isReversed !== (expression.name === '-'));
+interface DistanceOrder extends Pick<NearestSearch, 'preconditions'> {
+  readonly distance: Expression;
+  /** The keys are descending, so NULL sorts last. */
+  readonly descending: boolean;
+}
+
+/** Returns undefined unless all keys can sort by the same distance, nearest first, with NULL in the same place. */
+function distanceOrder(keys: readonly SortItem[], { optimizer }: BuildContext): DistanceOrder | undefined {
+  let order: DistanceOrder | undefined;
+  for (const { expression, descending } of keys) {
+    const score = scoreOf(expression, optimizer);
+    const needed = directionConditions(score, descending, optimizer);
+    order ??= { distance: score.distance, descending, preconditions: [] };
+    if (needed === undefined || descending !== order.descending || !sameExpression(score.distance, order.distance))
+      return undefined;
+    order = { ...order, preconditions: [...order.preconditions, ...needed] };
   }
-  return { operand: expression, isReversed };
+  return order;
 }
 
 function indexedDistance(
@@ -191,15 +240,19 @@ function prefersExactSearch(source: DataSource, { given }: BuildContext): boolea
   return !hasUseOrForceHint(source) && isRestrictedPath(path) && path.estimatedRows <= MAX_EXACT_SEARCH_ROWS;
 }
 
-/** Returns whether the condition holds only up to some distance. */
-function isUpperBound(condition: Expression, distance: Expression): boolean {
-  if (condition.kind !== 'call' || !/^[<>]=?$/.test(condition.name)) return false;
+/** If the condition may hold only up to some distance, returns one that is true unless that distance is exceeded. */
+function upperBoundOf(
+  condition: Expression,
+  distance: Expression,
+  { optimizer }: BuildContext,
+): Expression | undefined {
+  if (condition.kind !== 'call' || !/^[<>]=?$/.test(condition.name)) return undefined;
   const [smaller, larger] = condition.name.startsWith('<') ? condition.args : condition.args.toReversed();
-  if (!condition.args.some(isExecutionConstant)) return false;
-  const { operand, isReversed } = isExecutionConstant(larger!)
-    ? monotoneOperand(smaller!)
-    : monotoneOperand(larger!, true);
-  return !isReversed && sameExpression(operand, distance);
+  if (!condition.args.some(isExecutionConstant)) return undefined;
+  const mustFall = !isExecutionConstant(larger!);
+  const score = scoreOf(mustFall ? larger! : smaller!, optimizer);
+  const needed = sameExpression(score.distance, distance) ? directionConditions(score, mustFall, optimizer) : undefined;
+  return needed?.reduceRight((bound, each) => optimizer.call('or', [optimizer.call('not', [each]), bound]), condition);
 }
 
 function isNotNullOf(condition: Expression, operands: readonly Expression[]): boolean {

@@ -15,6 +15,7 @@ import { select } from '../plan/plan-builders.ts';
 import { addedColumns, firstSource, isPipeline, mapOwnExpressions } from '../plan/plan-walk.ts';
 import { estimateRows, rowGoalOf } from './cardinality.ts';
 import { minMaxRowsPlan } from './min-max.ts';
+import { withQueryRowFirst } from './nearest-join.ts';
 import { planNearestNeighborSearch } from './nearest-search.ts';
 import { chooseOrderedPlan, pushLimitIntoUnion } from './ordered-plan.ts';
 import { choosePath, pathProvidingGrouping } from './path-choice.ts';
@@ -139,6 +140,8 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
     const items = new ColumnResolver(child.columns, context.outer).order(order);
     return { kind: 'top-n', columns: child.columns, child, items, nearest: search.nearest, ...limit };
   }
+  const lateral = withQueryRowFirst(plan, context);
+  if (lateral !== undefined) return buildPhysical(lateral, context);
   const ordered =
     order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrderedPlan(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';

@@ -251,3 +251,29 @@ export function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean
 export function coversUniqueKey(table: TableInfo, offsets: readonly number[]): boolean {
   return uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
 }
+
+export function hasAtMostOneRow(plan: LogicalPlan): boolean {
+  switch (plan.kind) {
+    case 'data-source':
+      return hasOneRowPerKey(plan, plan.conditions);
+    case 'cte-reference':
+      return plan.definition.plan !== undefined && hasAtMostOneRow(plan.definition.plan);
+    case 'values':
+      return plan.rows.length <= 1;
+    case 'aggregation':
+      return plan.groupBy.length === 0;
+    case 'limit':
+      return (plan.count.kind === 'constant' && Number(plan.count.value) <= 1) || hasAtMostOneRow(plan.child);
+    case 'selection':
+      return hasAtMostOneRow(plan.child) || hasOneRowPerKey(plan.child, plan.conditions);
+    case 'apply':
+      return plan.mode.kind !== 'join' && hasAtMostOneRow(plan.left);
+    case 'projection':
+    case 'sort':
+    case 'distinct':
+    case 'max-one-row':
+      return hasAtMostOneRow(plan.child);
+    default:
+      return false;
+  }
+}

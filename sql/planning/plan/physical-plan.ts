@@ -366,6 +366,8 @@ export interface PhysicalTopN extends Omit<PhysicalLimit, 'kind'> {
 export interface NearestSearch {
   readonly query: Expression;
   readonly search: PhysicalScan & { readonly probe: VectorProbe };
+  /** Conditions on the constants of the sort key. Unless all are true, it does not sort by distance, and the search is exact. */
+  readonly preconditions: readonly Expression[];
   /** The slot for the distance up to which the candidates are complete. It is also the `givenBy` of the scan. */
   readonly radiusSlot: number;
   /** The query's upper bounds on the distance, applied to the radius. If one is not true, no further row can match. */

@@ -76,7 +76,7 @@ export class VectorWorkload {
       `e > ${this.#vector()}`,
       'id IN (SELECT k FROM vt)',
     ]);
-    const order = choices.of(['d', 'd', 'd', '-d DESC', 'd DESC', 'e']);
+    const order = choices.of(['d', 'd', 'd', '-d DESC', 'd * -2 DESC', 'd / -2', 'd DESC', 'e']);
     const query = choices.once(8)
       ? sql`SELECT MIN(e), MAX(e), COUNT(DISTINCT e) FROM ${from} WHERE ${where}`
       : sql`SELECT id, e, d FROM ${from} WHERE ${where} ORDER BY ${order}, id LIMIT ${choices.of(['1', '10', '5, 30'])}`;

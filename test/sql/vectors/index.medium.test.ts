@@ -66,6 +66,63 @@ describe('a vector index that was created on an empty table', () => {
       assert.equal((await table.check(sql)).length, 5);
   });
 
+  it('a vector index serves a query vector from a joined input of at most one row', async () => {
+    const d = 'VEC_COSINE_DISTANCE(t.e, q.e)';
+    for (const select of [
+      'SELECT t.id FROM t JOIN t q ON q.id = 5',
+      'SELECT t.id FROM t JOIN t q ON q.id = -5',
+      'SELECT t.id + q.id, q.* FROM t q JOIN t ON t.tenant = q.tenant AND t.id <> q.id WHERE q.id = 6',
+      'SELECT t.id FROM t q, owner o JOIN t USING (id) LEFT JOIN owner p ON p.id = t.tenant WHERE q.id = 7',
+      'SELECT t.id FROM t, (SELECT e FROM t ORDER BY id LIMIT 1) q',
+      `WITH q AS (SELECT VEC_FROM_TEXT('[${table.nextVector().join()}]') AS e) SELECT id FROM t, q`,
+      'WITH q AS (SELECT id, e FROM t WHERE id = 8) SELECT t.id FROM t, q WHERE t.id <> (SELECT id FROM q)',
+      `SELECT t.id * RANK() OVER (ORDER BY ${d}) FROM t JOIN t q ON q.id = 5`,
+    ])
+      await table.check(`${select} ORDER BY ${d} LIMIT 2, 5`);
+    for (const join of ['JOIN t q ON q.id IN (5, 6)', 'LEFT JOIN t q ON q.id = -5'])
+      await table.assertExact(`SELECT t.id FROM t ${join} ORDER BY ${d}, t.id LIMIT 5`);
+  });
+
+  it('a vector index serves scaled scores, unless their constants reverse or remove the order', async () => {
+    const d = table.distance();
+    for (const key of [
+      `1 - ${d} / 2 DESC`,
+      `${d} * -1 DESC`,
+      `100 * (1 - ${d}) DESC`,
+      `1 / (1 + ${d}) DESC`,
+      `EXP(-${d}) DESC`,
+      `SQRT(2 * ${d})`,
+      `1 - POW(${d}, 2) / 2 DESC`,
+    ])
+      await table.check(`SELECT id FROM t ORDER BY ${key} LIMIT 5`);
+    await table.check(`SELECT id, 1 - ${d} / 2 AS s FROM t HAVING s > 0.999 ORDER BY s DESC LIMIT 5`);
+    for (const clauses of [
+      `ORDER BY ${d} * ?`,
+      `ORDER BY 1 / (? + ${d}) DESC`,
+      `WHERE (${d} - 1) * ? < 0 ORDER BY ${d}`,
+    ]) {
+      const sql = `SELECT id FROM t ${clauses}, id LIMIT 5`;
+      for (const constant of [2, -1, 0, null]) {
+        const [rows] = await table.client.execute({ sql, rowsAsArray: true }, [constant]);
+        assert.deepEqual((rows as unknown[]).flat(), await table.exact(sql.replace('?', String(constant))));
+      }
+    }
+  });
+
+  it('a vector index serves DISTINCT and ranks, but no window that depends on farther rows', async () => {
+    const d = table.distance();
+    await table.check(`SELECT DISTINCT tenant, ${d} AS d FROM t ORDER BY d LIMIT 5`);
+    await table.check(`SELECT id * DENSE_RANK() OVER (ORDER BY ${d}) FROM t ORDER BY ${d} LIMIT 3, 5`);
+    await table.check(`SELECT id, ROW_NUMBER() OVER (ORDER BY 1 - ${d} DESC) AS r FROM t ORDER BY r LIMIT 5`);
+    for (const call of [
+      'COUNT(*) OVER ()',
+      'RANK() OVER (ORDER BY id)',
+      `RANK() OVER (ORDER BY ${d} DESC)`,
+      `PERCENT_RANK() OVER (ORDER BY ${d})`,
+    ])
+      await table.assertExact(`SELECT ${call} FROM t ORDER BY ${d} LIMIT 5`);
+  });
+
   it('a vector search returns all matching rows if there are fewer than its LIMIT', async () => {
     const d = table.distance();
     assert.equal((await table.check(`SELECT id FROM t WHERE tenant = 3 ORDER BY ${d} LIMIT 100`)).length, ROWS / 200);

@@ -74,6 +74,11 @@ export class SearchedTable {
     return values;
   }
 
+  /** Like `check`, for a query that the index cannot serve. */
+  async assertExact(sql: string): Promise<void> {
+    assert.deepEqual(await this.values(sql), await this.exact(sql), sql);
+  }
+
   /** Returns the recall@10 of some searches, and asserts that each returns 10 rows. */
   async recall(where = '', name?: string, queries = 12): Promise<number> {
     let found = 0;
