@@ -60,7 +60,7 @@ export function randomStatement(random: Random, changesColumns: boolean): string
     `MODIFY v ${pick(TYPES)} ${pick(['NOT NULL', 'FIRST', `, RENAME TO ${other}`])}`,
     `MODIFY id ${pick(['INT', 'VARCHAR(9)', 'INT AUTO_INCREMENT'])}`,
     `MODIFY w INT ${pick(['', 'AS (id + 1) STORED'])}`,
-    `CONVERT TO CHARACTER SET ${pick(['latin1', 'utf8mb4'])}`,
+    `CONVERT TO CHARACTER SET ${pick(['latin1', 'binary', 'utf8mb4'])}`,
     `DROP w, ADD w INT DEFAULT ${below(9)}`,
     'RENAME COLUMN v TO w, RENAME COLUMN w TO v',
     pick(['ADD PRIMARY KEY (id)', 'DROP PRIMARY KEY', 'ORDER BY w']),

@@ -71,3 +71,24 @@ test('closing the database ends the iteration over changes()', async () => {
   await db.close();
   deepEqual(await taken, []);
 });
+
+test('CONVERT TO CHARACTER SET binary gives the same padded bytes in queries and in changes()', async () => {
+  await using db = await Shoal.create();
+  await db.run(
+    "CREATE TABLE t (id INT PRIMARY KEY, c CHAR(3) DEFAULT 'a', t TEXT); INSERT INTO t VALUES (1, 'b', 'é')",
+  );
+  const changes = db.changes();
+  await db.run('ALTER TABLE t CONVERT TO CHARACTER SET binary; INSERT INTO t (id) VALUES (2)');
+  const rows = [
+    { id: 1, c: Buffer.from('b\0\0'), t: Buffer.from('é') },
+    { id: 2, c: Buffer.from('a\0\0'), t: null },
+  ];
+  deepEqual((await db.query('TABLE t')).rows, rows);
+  deepEqual(
+    (await take(changes, 2)).map(({ kind, after }) => [kind, after]),
+    [
+      ['update', rows[0]],
+      ['insert', rows[1]],
+    ],
+  );
+});

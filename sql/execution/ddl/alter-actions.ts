@@ -247,6 +247,7 @@ function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>):
   draft.columns = draft.columns.map((column): ColumnInfo => {
     const { type } = column;
     if (type.class !== 'string' && type.class !== 'enum' && type.class !== 'set') return column;
+    if (type.class === 'string' && collation.charset === 'binary') return binaryColumnOf(column, collation);
     const charset = findCharset(collation.charset) ?? type.charset;
     const own = columnCollation(draft.context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
@@ -254,6 +255,22 @@ function convertCharset(draft: TableDraft, action: ActionOf<'convert-charset'>):
     const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
     return { ...column, type: { ...type, ...size, collation: own, charset } };
   });
+}
+
+/** In the binary character set, CHAR becomes BINARY, VARCHAR becomes VARBINARY, and TEXT becomes BLOB. */
+function binaryColumnOf(column: ColumnInfo, binary: Collation): ColumnInfo {
+  const { name, length, nullable, charset } = column.type;
+  const isSized = name === 'char' || name === 'varchar';
+  const type = isSized
+    ? fieldTypes[name](length, binary)
+    : fieldTypes[name as 'tinytext' | 'text' | 'mediumtext' | 'longtext'](binary);
+  // The rows are copied, so none of them needs the origin default.
+  const converted = { ...column, type: { ...type, nullable }, originDefault: undefined };
+  if (column.default.kind !== 'value' || column.default.value === null) return converted;
+  const bytes = charset.encode(column.default.value as string);
+  if (bytes.length > type.length) throw sqlErrors.invalidDefault(column.name);
+  const value = Buffer.concat([bytes], name === 'char' ? length : bytes.length);
+  return { ...converted, default: { kind: 'value', value } };
 }
 
 /** Throws 1067 for a default that the column's new character set cannot hold. */
