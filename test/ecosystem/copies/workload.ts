@@ -73,7 +73,7 @@ export class Workload {
           ...references.map(({ table, column }) => linkRows(schema, table, column)),
         ]);
         await this.#useGlobalIndexes(connection, 'begin');
-        await this.#twins.begin((sql) => this.#require(connection, sql));
+        await this.#useTwins(connection, 'begin');
         await this.#change(connection, STEPS_BEFORE_SNAPSHOT);
         await this.#runVectors(connection, drawVectorTable);
       },
@@ -85,7 +85,7 @@ export class Workload {
     return this.#inSession(port, [], async (connection) => {
       await this.#runVectors(connection, drawVectorChanges);
       await this.#useGlobalIndexes(connection, 'finish');
-      await this.#twins.finish((sql) => this.#require(connection, sql));
+      await this.#useTwins(connection, 'finish');
       await this.#change(connection, STEPS_AFTER_SNAPSHOT);
     });
   }
@@ -98,6 +98,12 @@ export class Workload {
     if (this.#source !== 'Shoal' || this.seed % 3 !== 0) return;
     for (const sql of globalIndexStatements(this.schema.database, this.seed, part))
       await this.#require(connection, sql);
+  }
+
+  async #useTwins(connection: Connection, part: 'begin' | 'finish'): Promise<void> {
+    // MySQL cannot partition a table with a generated primary key.
+    if (this.#settings.includes('sql_generate_invisible_primary_key')) return;
+    await this.#twins[part]((sql) => this.#require(connection, sql));
   }
 
   /** Runs a statement that the source must accept, and returns its rows. */
