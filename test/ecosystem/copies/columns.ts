@@ -34,8 +34,11 @@ const FAMILIES = {
 } as const;
 type Family = keyof typeof FAMILIES;
 
-/** Under PAD SPACE, a string that continues with a control character sorts before its own prefix. */
-export const CONTROL_STRINGS: readonly string[] = ["'a'", "'a\r'", "'a\n'", "'a\tx'", "'a \u0001'", "'\u001a'"];
+/**
+ * Under PAD SPACE, a string that continues with a control character sorts before its own prefix. None ends with a space
+ * and a character without weight, which Shoal's indexes treat differently from MySQL's (see docs/query-plans.md).
+ */
+export const CONTROL_STRINGS: readonly string[] = ["'a'", "'a\r'", "'a\n'", "'a\tx'", "'a \n'", "'\u001a'"];
 
 const VALUES: Readonly<Record<Family, readonly string[]>> = {
   number: ['2', '7', '65', '1.5'],
