@@ -1,5 +1,6 @@
 /** Clients that transfer money between accounts and switch to another gateway with each new connection. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
 
 export const ACCOUNTS = 50;
@@ -34,6 +35,8 @@ export interface ClientOptions {
   readonly clients: number;
   /** The number of transfers after which a client reconnects. By default it keeps its connection. */
   readonly perConnection?: number;
+  /** The think time within each transfer, which limits the load while transactions stay open. */
+  readonly thinkMs?: number;
 }
 
 export class TransferClients {
@@ -95,7 +98,7 @@ export class TransferClients {
   }
 
   async #use(connection: Connection, url: string, number: number): Promise<void> {
-    const { perConnection = Number.POSITIVE_INFINITY } = this.#options;
+    const { perConnection = Number.POSITIVE_INFINITY, thinkMs } = this.#options;
     for (let count = 0; count < perConnection && !this.#isStopped && url !== this.#avoided; count++) {
       let isBegun = false;
       try {
@@ -104,6 +107,7 @@ export class TransferClients {
         const from = Math.floor(Math.random() * ACCOUNTS);
         await connection.query('UPDATE d.account SET balance = balance - 1 WHERE id = ?', [from]);
         await connection.query('UPDATE d.account SET balance = balance + 1 WHERE id = ?', [(from + 1) % ACCOUNTS]);
+        if (thinkMs !== undefined) await delay(thinkMs);
         await connection.query('COMMIT');
         this.transfers++;
       } catch (error) {

@@ -82,7 +82,7 @@ class Upgrade {
     const { commit, hasAllRoles, heldVersion } = this.#version;
     await createAccounts(this.#url);
     if (hasAllRoles) await this.#followers.create(this.#url);
-    const clients = new TransferClients({ urls: this.#urls, clients: 4, perConnection: 20 });
+    const clients = new TransferClients({ urls: this.#urls, clients: 4, perConnection: 20, thinkMs: 200 });
     this.#clients = clients;
     await this.#checkWork(`${commit} alone`);
     const formats = await this.#formats();
