@@ -21,6 +21,7 @@ import { memorySettings } from './memory-settings.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
 import { traceSettingsOf } from './tracing/trace-settings.ts';
+import { exitOnUncaughtError } from './uncaught-errors.ts';
 
 /** A listener, as `--json` prints it. */
 export interface ListeningRole {
@@ -139,6 +140,7 @@ export async function runRole(
   const log = createLogger({ level: given.log.level });
   const { config, memory } = memorySettings(command, given, realEnv.host, log);
   reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
+  exitOnUncaughtError(log);
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endWithInput);

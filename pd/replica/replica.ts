@@ -243,10 +243,21 @@ export class Replica {
       transport.heard?.(message.from);
       const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
       if (isVote) this.#runOverdueTicks();
+      if (message.to === this.memberId) this.#checkNoEntriesLost(message);
       if (message.to === this.memberId && (mayVote || !isVote)) this.#node.step(message);
       if (isFromLeader(message) && message.from === this.#node.lead) this.#onLeaderContact(nowMs);
     }
     this.#startReadyLoop();
+  }
+
+  /** A heartbeat's commit index is at most what this member has acknowledged. Throws if the log is shorter. */
+  #checkNoEntriesLost(message: Message): void {
+    const { term, lastIndex } = this.#node;
+    if (message.type !== 'MsgHeartbeat' || message.term < term || message.commit <= lastIndex) return;
+    throw new Error(
+      `the PD journal ends at entry ${lastIndex}, but this member has acknowledged entry ${message.commit}: its data ` +
+        'directory is an old copy. Remove the member, and let it join again with --join and an empty directory',
+    );
   }
 
   /** Counts a request that depends on the lease. A busy leader renews its lease more often, so that it outlasts longer stalls. */

@@ -197,3 +197,12 @@ test('a configuration error names the key, and changes no files', () =>
     const badVariable = await runToEnd(['start'], { SHOAL_SERVER_PORT: '1' });
     assert.match(badVariable.output, /SHOAL_SERVER_PORT/);
   }));
+
+test('an uncaught exception ends the server with one log record', async () => {
+  const fault = "process.stdout.write = () => setImmediate(() => { throw new Error('planted'); })";
+  const environment = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(fault)}` };
+  const { code, output } = await runToEnd(['start', '--memory', '--sql-port', '0', '--status-port', '0'], environment);
+  assert.equal(code, 1);
+  const { level, err } = JSON.parse(output.trim().split('\n').at(-1) ?? '');
+  assert.deepEqual([level, err.message], [60, 'planted']);
+});

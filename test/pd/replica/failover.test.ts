@@ -48,7 +48,7 @@ async function start(seed: number) {
     assert.ok(!former.isServingLeader, 'two lead');
     return world.queue.nowMs - beganMs;
   };
-  return { world, counts, leading, failOver };
+  return { world, replicas, counts, leading, failOver };
 }
 
 test('PD leader failover takes at most 1.3 s in the median and 1.6 s at worst', async () => {
@@ -65,4 +65,10 @@ test('an idle PD group keeps its leader lease with about ten messages a second a
   Object.assign(counts, { messages: 0, timers: 0 });
   assert.ok(!(await world.run(20_000, () => leading() !== leader)), 'the lease has lapsed');
   assert.ok(counts.messages <= 204 && counts.timers <= 51, JSON.stringify(counts));
+});
+
+test('a PD member that lacks entries which it has acknowledged names the remedy', async () => {
+  const { replicas } = await start(1);
+  const heartbeat = { type: 'MsgHeartbeat', from: 2, to: 1, term: 100, commit: 1000 } as Message;
+  assert.throws(() => replicas[0]?.receive([heartbeat]), /is an old copy.*--join and an empty directory/);
 });
