@@ -426,7 +426,9 @@ export class LogFiles {
   async #purgeExpiredFiles(): Promise<void> {
     const { expireSeconds: seconds = DEFAULT_EXPIRY_SECONDS, keepsExpired } = this.#settings;
     if (seconds === 0 || keepsExpired === true) return;
-    const first = this.#firstFileSince(this.#options.clock.nowMs() - seconds * 1000);
+    // Either this machine's clock or PD's may be ahead.
+    const nowMs = Math.min(this.#options.clock.nowMs(), (secondsOf(this.#checkpoints.saved.ts) + 1) * 1000);
+    const first = this.#firstFileSince(nowMs - seconds * 1000);
     await this.#removeFilesBefore(Math.min(first, this.#checkpoints.saved.file));
   }
 

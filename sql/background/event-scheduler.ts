@@ -4,7 +4,7 @@
  * event with no further occurrences is dropped, or disabled if it has ON COMPLETION PRESERVE.
  */
 
-import { PeriodicTask, reportIfBug } from '../../base/index.ts';
+import { PeriodicTask, physicalMsOf, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -16,6 +16,7 @@ import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
 import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { eventLastDueKey, eventLeaseKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
+import { clockLeadMs, MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';
@@ -39,7 +40,7 @@ export class EventScheduler {
   readonly #onFailure: EventFailureListener | undefined;
   readonly #pollTask: PeriodicTask;
   /** The time at which this scheduler started. Recurring events that were due earlier are not caught up. */
-  readonly #startedAtSeconds: number;
+  readonly #started: { readonly wallMs: number; readonly monotonicMs: number };
   readonly #runningEvents = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
 
   constructor(server: ServerContext, catalog: Catalog, sessions: SqlSessionFactory, onFailure?: EventFailureListener) {
@@ -47,7 +48,7 @@ export class EventScheduler {
     this.#catalog = catalog;
     this.#server = server;
     this.#sessions = sessions;
-    this.#startedAtSeconds = Math.floor(server.env.clock.nowMs() / 1000);
+    this.#started = { wallMs: server.env.clock.nowMs(), monotonicMs: server.env.clock.monotonicMs() };
     this.#pollTask = new PeriodicTask({
       timers: server.env.timers,
       intervalMs: POLL_MS,
@@ -74,8 +75,23 @@ export class EventScheduler {
     );
   }
 
+  /**
+   * Returns the time by which events are due. A gateway whose clock is ahead of PD's stays behind PD's time, so that one
+   * with a correct NOW() claims each occurrence first.
+   */
+  async #schedulingTimeMs(): Promise<number> {
+    const wallMs = this.#server.env.clock.nowMs();
+    const leadMs = clockLeadMs(wallMs, await this.#catalog.storage.currentTs());
+    return leadMs === 0 ? wallMs : wallMs - leadMs - 2 * MAX_SKEW_MS;
+  }
+
   async #runDueEvents(events: readonly ProgramInfo[]): Promise<void> {
-    const now = Math.floor(this.#server.env.clock.nowMs() / 1000);
+    if (events.length === 0) return;
+    const nowMs = await this.#schedulingTimeMs();
+    const now = Math.floor(nowMs / 1000);
+    // The wall clock may have been ahead at the start.
+    const uptimeMs = this.#server.env.clock.monotonicMs() - this.#started.monotonicMs;
+    const startedAt = Math.floor(Math.min(this.#started.wallMs, nowMs - uptimeMs) / 1000);
     for (const info of events) {
       const { event, id } = info;
       if (event === undefined || this.#runningEvents.has(id) || this.#runningEvents.size >= MAX_RUNNING_EVENTS)
@@ -83,7 +99,7 @@ export class EventScheduler {
       const zone = findTimeZone(event.timeZone) ?? this.#server.systemTimeZone;
       const due = dueAt(event, now, zone);
       // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
-      const isMissed = event.every !== undefined && (due ?? 0) < this.#startedAtSeconds - POLL_MS / 1000;
+      const isMissed = event.every !== undefined && (due ?? 0) < startedAt - POLL_MS / 1000;
       const claim = due === undefined ? 'passed' : await this.#acquireLease(id, due, { isMissed });
       if (claim === 'later') continue;
       if (claim !== 'passed') this.#startEvent(info, claim);
@@ -103,7 +119,10 @@ export class EventScheduler {
     const { storage, leases } = this.#catalog;
     try {
       return await inTransaction(storage, async (transaction) => {
-        if (Number(parseCounter(await transaction.get(eventLastDueKey(id)))) >= due) return 'passed';
+        const lastDue = Number(parseCounter(await transaction.get(eventLastDueKey(id))));
+        // An earlier version stored a time in the future if its clock was ahead.
+        const isFuture = lastDue > due && lastDue * 1000 > physicalMsOf(transaction.startTs) + MAX_SKEW_MS;
+        if (lastDue >= due && !isFuture) return 'passed';
         const lease = await leases.acquire(transaction, await readRecord<JobLease>(transaction, eventLeaseKey(id)));
         if (lease === undefined) return 'later';
         transaction.put(eventLastDueKey(id), encodeCounter(BigInt(due)));

@@ -26,6 +26,7 @@ import { firstPage } from '../schema/catalog/range-scans.ts';
 import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { recordsInKeyOrder } from '../schema/table/table-scan.ts';
+import { clockLeadMs } from '../session/cluster/clock-skew.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { resultOf } from '../session/dispatch/internal-session.ts';
 import { CapturingWriter } from '../session/state/capture.ts';
@@ -85,9 +86,12 @@ export class TtlWorker {
    */
   async computeCutoff(zone: TimeZone): Promise<Pick<TtlJob, 'cutoff' | 'zone'>> {
     const { ttl, column } = this.#table;
-    const offset = offsetText(zone.offsetSecondsAt(this.#catalog.clock.nowMicros()));
+    const { clock, storage } = this.#catalog;
+    const nowMicros = clock.nowMicros() - 1000 * clockLeadMs(clock.nowMs(), await storage.currentTs());
+    const offset = offsetText(zone.offsetSecondsAt(nowMicros));
     await this.configure(offset);
-    const [row] = await resultOf(this.#session, `SELECT NOW(6) - INTERVAL ${ttl.interval} AS cutoff`);
+    const now = `FROM_UNIXTIME(${(nowMicros / 1e6).toFixed(6)})`;
+    const [row] = await resultOf(this.#session, `SELECT ${now} - INTERVAL ${ttl.interval} AS cutoff`);
     const cutoff = row?.['cutoff'];
     if (!(cutoff instanceof DateTime)) return { cutoff: EARLIEST_DATETIME, zone: offset };
     // If the clocks were changed within the interval, the earlier of the two readings never expires a row too soon.

@@ -18,6 +18,7 @@ import type { RegionRouter } from './region-router.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
+import type { TimestampClock } from './timestamp-clock.ts';
 
 /** The outcomes of coprocessor requests since the start. */
 export interface PushdownCounts {
@@ -47,6 +48,7 @@ export interface ClientContext {
   /** See `PreparedTransactions.isSupported`. */
   readonly keepsPreparedLocks: () => ValueOrPromise<boolean>;
   readonly oracle: TimestampOracle;
+  readonly timestampClock: TimestampClock;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The source of jitter for retries. */

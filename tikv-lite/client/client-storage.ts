@@ -41,6 +41,7 @@ import {
   TransactionError,
   type TransactionOptions,
 } from './storage.ts';
+import { TimestampClock } from './timestamp-clock.ts';
 import { ClientTransaction } from './transaction.ts';
 
 /** What is left out of the context has the default for a single process. */
@@ -73,6 +74,7 @@ export class ClientStorage implements Storage {
       keepsPreparedLocks: () => true,
       resolver: new LockResolver(given),
       background: new BackgroundWork(),
+      timestampClock: new TimestampClock(clock),
       heartBeats: new HeartBeats(timers),
       garbage: new SafePointLease(),
       active: new ActiveReads(),
@@ -106,7 +108,8 @@ export class ClientStorage implements Storage {
 
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.context.oracle.getTs();
-    return isPromise(ts) ? ts.catch(throwTimestampFailure) : ts;
+    const { observe } = this.context.timestampClock;
+    return isPromise(ts) ? ts.then(observe, throwTimestampFailure) : observe(ts);
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {

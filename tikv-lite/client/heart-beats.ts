@@ -89,7 +89,7 @@ export async function keepAlive(context: ClientContext, primary: Key, start: Tra
   );
 }
 
-/** Returns the age of a transaction. The wall clock alone would give 0 while timestamps are ahead of it. */
-export function ageMsOf({ clock }: ClientContext, { startTs, startedMs }: TransactionStart): number {
-  return Math.max(Math.floor(clock.monotonicMs() - startedMs), clock.nowMs() - physicalMsOf(startTs));
+/** Returns the age of a transaction in PD's time, by which its locks expire. That time may have jumped ahead. */
+export function ageMsOf({ clock, timestampClock }: ClientContext, { startTs, startedMs }: TransactionStart): number {
+  return Math.max(Math.floor(clock.monotonicMs() - startedMs), timestampClock.physicalMs() - physicalMsOf(startTs));
 }

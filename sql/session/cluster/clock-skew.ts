@@ -3,7 +3,7 @@
  * timestamps never decrease. A wall-clock time then no longer identifies which commits preceded it.
  */
 
-import { type Clock, physicalMsOf } from '../../../base/index.ts';
+import { type Clock, physicalMsOf, type Ts } from '../../../base/index.ts';
 import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 
@@ -26,6 +26,15 @@ export function skewOf({ wallMs, timestampMs }: ClockSample): number {
 
 export function isSkewed(sample: ClockSample): boolean {
   return Math.abs(skewOf(sample)) > MAX_SKEW_MS;
+}
+
+/**
+ * Returns how far `wallMs` is ahead of a new timestamp, or 0 within the normal skew. Background jobs subtract it, so that
+ * they go by the earlier of this machine's clock and PD's.
+ */
+export function clockLeadMs(wallMs: number, ts: Ts): number {
+  const leadMs = wallMs - physicalMsOf(ts);
+  return leadMs > MAX_SKEW_MS ? leadMs : 0;
 }
 
 function hasClockJumped(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {

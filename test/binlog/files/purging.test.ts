@@ -117,11 +117,15 @@ test('files expire after binlog_expire_logs_seconds', async () => {
   assert.equal(files.files[0]?.number, 1);
   nowMs = START_MS + 3600_000 + 10_000;
   await world.run(3000);
+  assert.equal(files.files[0]?.number, 1, 'only the local clock has advanced');
+  files.markResolved(composeTs(nowMs, 0));
+  await world.run(3000);
   assert.equal(
     files.files[1]?.seconds,
     files.files.find(({ seconds }) => seconds * 1000 >= START_MS + 10_000)?.seconds,
   );
   nowMs = START_MS * 2;
+  files.markResolved(composeTs(nowMs, 0));
   await world.run(3000);
   assert.equal(files.files.length, 1);
 });

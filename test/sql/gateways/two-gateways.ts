@@ -139,6 +139,7 @@ export class GatewaySession {
 export interface Gateway {
   readonly layer: SqlLayer;
   readonly storage: GatedStorage;
+  jumpClock(byMs: number): void;
   session(): GatewaySession;
   /** A client on this machine, with the rights of its account. */
   login(user: string): Promise<GatewaySession>;
@@ -178,6 +179,7 @@ export async function openTwoGateways(more: Partial<SqlOptions> = {}): Promise<T
     const newId = (): number => layer.sessions.newConnectionId?.() ?? 0;
     return {
       layer,
+      jumpClock: env.jumpClock,
       storage,
       session: () => {
         const control = newControl();
