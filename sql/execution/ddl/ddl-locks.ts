@@ -128,9 +128,12 @@ async function withTableLocks<T>(
       own: context.ownLocks?.name,
     };
     const lockWriters: TablesLock = async (ids, locked) => {
-      context.stage = 'Waiting for table metadata lock';
+      // Tools such as gh-ost release their table lock as soon as they see this state.
+      const onQueued = (): void => {
+        context.stage = 'Waiting for table metadata lock';
+      };
       try {
-        return await catalog.withWritersDrained(ids, wait, async () => {
+        return await catalog.withWritersDrained(ids, { ...wait, onQueued }, async () => {
           context.stage = undefined;
           if (catalog.isShared) await catalog.reload();
           return locked();

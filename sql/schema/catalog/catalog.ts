@@ -502,7 +502,7 @@ export class Catalog {
    * than `own`.
    */
   async checkTableUnlocked(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
-    if (this.metadataLocks.isLocked(tableId, own)) throw new TableIsChanging(NO_JOB);
+    if (this.metadataLocks.tableLocksOn([tableId], own).length > 0) throw new TableIsChanging(NO_JOB);
     if (this.#sync === undefined) return;
     const key = ddlLockKey(tableId);
     if ((await schema.transaction.get(key)) !== undefined) throw new TableIsChanging(NO_JOB);

@@ -116,8 +116,9 @@ export class ExplicitLockManager {
     const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
       this.#heldLocks.delete(kept);
+      // Withdrawing also queues the DDL that waits on other gateways, which must run before the writers that wait here.
+      if (others !== undefined) await others.withdrawLock(name);
       claim.release();
-      await others?.withdrawLock(name);
     };
     const tables = new Set([...read, ...write]);
     const conflicts = ({ id, mode }: HeldTableLock): boolean =>

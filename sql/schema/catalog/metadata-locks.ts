@@ -57,6 +57,8 @@ export interface TableWait {
   readonly checkInterrupted?: (() => void) | undefined;
   /** The name of the session's own LOCK TABLES lock, which does not block it. */
   readonly own?: string | undefined;
+  /** Called once the request is queued. From then on, writers that wait for a LOCK TABLES lock cannot overtake it. */
+  readonly onQueued?: (() => void) | undefined;
 }
 
 /** A request for an exclusive lock. The caller polls `isGranted`. */
@@ -213,6 +215,7 @@ export class MetadataLocks {
   async withExclusiveLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     const sorted = [...new Set(tableIds)].sort((a, b) => a - b);
     const taken: number[] = [];
+    wait.onQueued?.();
     try {
       for (const tableId of sorted) {
         await this.#lockExclusive(tableId, wait);
@@ -228,7 +231,7 @@ export class MetadataLocks {
     }
   }
 
-  /** Queues for a table's exclusive lock on behalf of DDL on another gateway, and holds it until `release`. */
+  /** Queues for a table's exclusive lock on behalf of DDL in a cluster, and holds it until `release`. */
   requestExclusive(tableId: number, own?: string): ExclusiveLockRequest {
     return this.#requestLock(tableId, (lock) => {
       if (!isFree(lock, own)) return undefined;
@@ -286,10 +289,9 @@ export class MetadataLocks {
     }
   }
 
-  /** Returns whether the table has a LOCK TABLES lock other than `own`. */
-  isLocked(tableId: number, own: string | undefined): boolean {
-    for (const name of this.#tables.get(tableId)?.locks.keys() ?? []) if (name !== own) return true;
-    return false;
+  /** Returns the names of the LOCK TABLES locks on the tables, except `own`. */
+  tableLocksOn(tableIds: readonly number[], own: string | undefined): readonly string[] {
+    return tableIds.flatMap((id) => [...(this.#tables.get(id)?.locks.keys() ?? [])]).filter((name) => name !== own);
   }
 
   /** `take` tries to acquire the lock. It returns a release function, or undefined if the lock is not available. */

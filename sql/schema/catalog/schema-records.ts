@@ -68,6 +68,8 @@ export interface DdlLockRecord {
   readonly gatewayId: string;
   /** The name of the LOCK TABLES lock that the DDL's session holds on the table. */
   readonly own?: string | undefined;
+  /** The session whose LOCK TABLES lock blocks this claim needs the table for DDL itself, so the claim must be withdrawn. */
+  readonly mustYield?: boolean | undefined;
 }
 
 export interface SchemaRecords {

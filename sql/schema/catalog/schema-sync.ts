@@ -42,7 +42,7 @@ import { putFeatureRecord, readFeatureRecord } from './feature-record.ts';
 import { ClusterGatewayFeatures } from './gateway-features.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
-import { encodeRecord } from './json-records.ts';
+import { encodeRecord, readRecord } from './json-records.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import { type ExclusiveLockRequest, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
@@ -157,6 +157,8 @@ export class SchemaSync implements ClusterWideLocks {
   #ddlLockCounter = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
   readonly #ownDdlLockIds = new Set<string>();
+  /** The claims that had `mustYield` at the last poll. */
+  #yieldingClaimIds: readonly string[] = [];
   /**
    * The number of changes running under claims. Re-registration waits for them, because it does not carry their claims
    * over.
@@ -277,7 +279,7 @@ export class SchemaSync implements ClusterWideLocks {
 
   /**
    * Runs `change` while no transaction on any gateway writes the tables. While it waits, it blocks new writers only for
-   * short periods.
+   * short periods, unless a LOCK TABLES lock blocks them anyway.
    */
   async withExclusiveLocks<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     if (tableIds.length === 0) return change();
@@ -299,7 +301,6 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   async #withDdlLock<T>(tableIds: readonly number[], wait: DdlLockWaitOptions, change: () => Promise<T>): Promise<T> {
-    const { deadlineMs, holdMs, own, checkInterrupted } = wait;
     const claimId = `${this.gatewayId}:${++this.#ddlLockCounter}`;
     const registration = this.#registration;
     this.#ownDdlLockIds.add(claimId);
@@ -310,24 +311,47 @@ export class SchemaSync implements ClusterWideLocks {
       throw error;
     }
     this.#runningChangeCount++;
+    const { metadataLocks } = this.#requireCatalog();
+    const requests = [...new Set(tableIds)].map((tableId) => metadataLocks.requestExclusive(tableId, wait.own));
     try {
       if (registration !== this.#registration) throw locksLostError();
-      const { clock } = this.#env;
-      const untilMs = Math.min(deadlineMs, clock.monotonicMs() + holdMs);
-      const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
-      const begin = async (): Promise<T> => {
-        const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
-        await this.#waitForOtherGateways(wants, untilMs, checkInterrupted);
-        return change();
-      };
-      const { metadataLocks } = this.#requireCatalog();
-      return await metadataLocks.withExclusiveLocks(tableIds, { timeoutMs, checkInterrupted, own }, begin);
+      wait.onQueued?.();
+      const { clock, timers } = this.#env;
+      // Stepping back right after an unlock would let the queued writers pass, so even a stalled gateway is waited for.
+      const extraMs = (await this.#waitForTableLocks(tableIds, claimId, wait)) ? SCHEMA_LEASE_MS : 0;
+      const untilMs = Math.min(wait.deadlineMs, clock.monotonicMs() + wait.holdMs + extraMs);
+      while (!requests.every((request) => request.isGranted())) {
+        this.#checkClaim(claimId, untilMs, wait);
+        await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
+      }
+      const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
+      await this.#waitForOtherGateways(wants, untilMs, wait.checkInterrupted);
+      return await change();
     } finally {
+      for (const request of requests) request.release();
       this.#runningChangeCount--;
       this.#ownDdlLockIds.delete(claimId);
       // If this fails, a later poll deletes the claim.
       await this.#releaseDdlLock(tableIds, claimId).catch(reportIfBug);
     }
+  }
+
+  /** Waits for the LOCK TABLES locks that the tables have now, and returns whether there were any. */
+  async #waitForTableLocks(tableIds: readonly number[], claimId: string, wait: DdlLockWaitOptions): Promise<boolean> {
+    const { metadataLocks } = this.#requireCatalog();
+    const ahead = metadataLocks.tableLocksOn(tableIds, wait.own);
+    while (metadataLocks.tableLocksOn(tableIds, wait.own).some((name) => ahead.includes(name))) {
+      this.#checkClaim(claimId, wait.deadlineMs, wait);
+      await pause(this.#env.timers, QUICK_POLL_MS);
+    }
+    return ahead.length > 0;
+  }
+
+  /** Throws 1205 if this attempt must end and withdraw its claim. */
+  #checkClaim(claimId: string, untilMs: number, { checkInterrupted }: TableWait): void {
+    checkInterrupted?.();
+    if (this.#env.clock.monotonicMs() >= untilMs || !this.isRegistered || this.#yieldingClaimIds.includes(claimId))
+      throw sqlErrors.lockWaitTimeout();
   }
 
   async publishLock(lock: LockRecord): Promise<void> {
@@ -542,6 +566,7 @@ export class SchemaSync implements ClusterWideLocks {
     this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
     if (records.schemaVersion !== host.snapshot().version || records.claims.length > 0) this.#pollQuickly();
     if (records.schemaVersion !== host.snapshot().version) await host.reload();
+    this.#yieldingClaimIds = records.claims.filter(({ mustYield }) => mustYield).map(({ claimId }) => claimId);
     const claimed = new Set<string>();
     for (const { claimId, tableId, gatewayId, own } of records.claims) {
       const key = `${claimId}/${tableId}`;
@@ -691,12 +716,18 @@ export class SchemaSync implements ClusterWideLocks {
   async #acquireDdlLock(
     tableIds: readonly number[],
     claimId: string,
-    { deadlineMs, own, checkInterrupted }: DdlLockWaitOptions,
+    { deadlineMs, own, checkInterrupted, onQueued }: DdlLockWaitOptions,
   ): Promise<void> {
     for (;;) {
       checkInterrupted?.();
       const isTaken = await inTransaction(this.#storage, async (transaction) => {
-        for (const tableId of tableIds) if ((await transaction.get(ddlLockKey(tableId))) !== undefined) return true;
+        for (const tableId of tableIds) {
+          const other = await readRecord<DdlLockRecord>(transaction, ddlLockKey(tableId));
+          if (other === undefined) continue;
+          if (own !== undefined && other.mustYield !== true)
+            transaction.put(ddlLockKey(tableId), encodeRecord<DdlLockRecord>({ ...other, mustYield: true }));
+          return true;
+        }
         for (const tableId of tableIds)
           transaction.put(
             ddlLockKey(tableId),
@@ -706,6 +737,7 @@ export class SchemaSync implements ClusterWideLocks {
         return false;
       });
       if (!isTaken) return this.#storage.notices?.publish('schema');
+      onQueued?.();
       if (this.#env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       await pause(this.#env.timers, ACKNOWLEDGEMENT_POLL_MS);
     }

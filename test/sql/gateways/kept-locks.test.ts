@@ -159,3 +159,40 @@ test('the global read lock of an unresponsive gateway expires with its lease, an
     await right.close();
     await b.session().query('INSERT INTO d.t VALUES (3, 3)');
   }));
+
+test('a RENAME that waits for LOCK TABLES runs before the waiting writers of every gateway', () =>
+  withTable(async (fixture) => {
+    const { world, left, a, b } = fixture;
+    for (const [round, delayMs] of [0, 0, 300, 300, 1200, 1200].entries()) {
+      const renamer = round % 2 === 0 ? a : b;
+      await left.query('CREATE TABLE next LIKE t');
+      await left.query('LOCK TABLES t WRITE');
+      const running = [a, b].map((gateway, id) =>
+        gateway.session().start(`INSERT INTO d.t VALUES (${10 * round + 10 + id}, 0)`),
+      );
+      await world.run(100);
+      running.push(renamer.session().start(`RENAME TABLE d.t TO d.old${round}, d.next TO d.t`));
+      const isWaiting = () =>
+        renamer.layer.context.processes
+          .all()
+          .some((each) => each.info()?.startsWith('RENAME') && each.stage().includes('metadata lock'));
+      while (!isWaiting()) await world.run(1);
+      await world.run(delayMs);
+      await left.query('UNLOCK TABLES');
+      await world.settle(Promise.all(running));
+      assert.deepEqual(await left.query('SELECT COUNT(*) FROM t'), [['2']], `round ${round}`);
+    }
+  }));
+
+test('the holder of a table lock can alter the table while DDL on another gateway waits for it', () =>
+  withTable(async (fixture) => {
+    const { world, left, right } = fixture;
+    await left.query('SET lock_wait_timeout = 5');
+    await left.query('LOCK TABLES t WRITE');
+    const { done } = await waiting(fixture, right, 'RENAME TABLE t TO u');
+    await left.query('UPDATE t SET v = 2');
+    await left.query('ALTER TABLE t ADD w INT DEFAULT 3');
+    await left.query('UNLOCK TABLES');
+    await world.settle(done);
+    assert.deepEqual(await left.query('SELECT * FROM u'), [['1', '2', '3']]);
+  }));
