@@ -13,14 +13,13 @@ import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-rep
 import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
-import { idAllocatorKeys } from './execution/ddl/table-statements.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import type { QueryWorkerSettings } from './offload/helper-pool.ts';
 import { QueryOffloader } from './offload/offload.ts';
 import { Catalog } from './schema/catalog/catalog.ts';
 import { allTables } from './schema/catalog/catalog-snapshot.ts';
 import { FeatureUpgrade, type FeatureUpgradeOptions } from './schema/catalog/feature-upgrade.ts';
-import { autoIncrementKey } from './schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys } from './schema/catalog/meta-keys.ts';
 import { SchemaSync } from './schema/catalog/schema-sync.ts';
 import { capabilitiesOf } from './schema/catalog/storage-capabilities.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';

@@ -27,7 +27,7 @@ import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { autoIncrementKey, rowIdKey } from '../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys, rowIdKey } from '../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { MaxKeyTracker } from '../schema/table/ascending-keys.ts';
 import { preSplit } from '../schema/table/pre-split.ts';
@@ -165,8 +165,7 @@ async function swapInShadowTable(
     await publish(schema.transaction);
     schema.dropTable(info, empty);
     schema.putTable(info, full);
-    schema.transaction.delete(autoIncrementKey(empty.databaseId, empty.id));
-    schema.transaction.delete(rowIdKey(empty.databaseId, empty.id));
+    for (const key of idAllocatorKeys(empty)) schema.transaction.delete(key);
     schema.discardRange(tableRange(empty.id));
     // This transaction makes the rows visible to others, including the binlog.
     const notes = context.changeNotes;

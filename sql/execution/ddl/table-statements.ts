@@ -1,13 +1,13 @@
 /** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
 
-import type { Key, TableId } from '../../../base/index.ts';
+import type { TableId } from '../../../base/index.ts';
 import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
@@ -256,10 +256,6 @@ function dropOneTable(context: DdlContext, schema: SchemaEdit, table: TableInfo,
   for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
 
-export function idAllocatorKeys(table: TableInfo): Key[] {
-  return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
-}
-
 export function clearIdCaches(context: DdlContext, table: TableInfo): void {
   for (const key of idAllocatorKeys(table)) context.catalog.ids.dropCachedRange(key);
 }
@@ -329,10 +325,9 @@ async function moveIdAllocators(
   for (const keyOf of [rowIdKey, autoIncrementKey]) {
     const [from, to] = [keyOf(table.databaseId, table.id), keyOf(databaseId, table.id)];
     const value = await schema.transaction.get(from);
-    if (value === undefined) continue;
-    schema.transaction.put(to, value);
-    schema.transaction.delete(from);
+    if (value !== undefined) schema.transaction.put(to, value);
   }
+  for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
 
 /** Truncates a table by giving it a new key range. The old range is deleted later. */

@@ -5,20 +5,11 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import {
-  type ColumnInfo,
-  type Datum,
-  type FieldType,
-  INTEGER_BYTES,
-  SqlError,
-  sqlErrors,
-} from '../../../engine/index.ts';
+import { type ColumnInfo, type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { type AutoIncrementIdSource, type IdSeries, idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import type { AutoIncrementSettings, StatementContext } from '../../statement/statement-context.ts';
 
 const MAX_UNSIGNED = 2n ** 64n - 1n;
-/** The number of bits up to which floating-point types represent every integer. */
-const FLOAT_MANTISSA_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
 const EXPLICIT_AUTO_RANDOM_MESSAGE =
   'Explicit insertion on auto_random column is disabled. Try to set @@allow_auto_random_explicit_insert = true.';
@@ -105,18 +96,18 @@ export class InsertIds {
       const settings = this.#statement.takeIdSettings();
       this.#autoIncrementSeries = idSeriesForSettings(settings, everyId);
       const next = BigInt(settings.next);
-      if (next > 0n) return chain(allocator.rebase(key, next), () => next);
+      if (next > 0n) return chain(allocator.rebase(key, next, everyId.max), () => next);
     }
     return allocator.allocate(key, this.#autoIncrementSeries ?? everyId);
   }
 
   /** Advances the allocator past an explicit id. */
   #advancePastExplicitId(given: Datum): ValueOrPromise<void> {
-    const { allocator, key, refusesExplicitIds } = this.#autoIncrementSource as AutoIncrementSource;
+    const { allocator, key, everyId, refusesExplicitIds } = this.#autoIncrementSource as AutoIncrementSource;
     if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_AUTO_RANDOM_MESSAGE);
     this.#lastRowAutoId = given;
     const used = idAsBigInt(given);
-    return used > 0n ? allocator.rebase(key, used) : undefined;
+    return used > 0n ? allocator.rebase(key, used, everyId.max) : undefined;
   }
 
   /** Returns the id that the `ahead`-th following row probably gets if `given` is its value, without allocating it. */
@@ -186,10 +177,14 @@ export class InsertIds {
 
   #discardReservedIds(): ValueOrPromise<void> {
     if (this.#autoIncrementSource === undefined || this.#rejectedRowId === null) return;
-    const { allocator, key, losesIds } = this.#autoIncrementSource;
-    if (losesIds) return allocator.rebase(key, idAsBigInt(this.#rejectedRowId));
+    const { allocator, key, everyId, losesIds } = this.#autoIncrementSource;
+    if (losesIds) return allocator.rebase(key, idAsBigInt(this.#rejectedRowId), everyId.max);
     if (this.#idsUnusedByUpserts > 0n)
-      return allocator.rebase(key, this.#firstUnusedId + (this.#idsUnusedByUpserts - 1n) * this.#autoIncrementStep());
+      return allocator.rebase(
+        key,
+        this.#firstUnusedId + (this.#idsUnusedByUpserts - 1n) * this.#autoIncrementStep(),
+        everyId.max,
+      );
   }
 
   #autoIncrementStep(): bigint {
@@ -238,13 +233,6 @@ export class InsertIds {
     // The protocol field is unsigned, so clients see -1 as 2^64 - 1.
     return id < 0n ? BigInt.asUintN(64, id) : (this.#lastRowAutoId as number | bigint);
   }
-}
-
-/** Returns the series of all ids that a column of this type can hold. */
-export function fullIdSeries(type: FieldType): IdSeries {
-  const bytes: number | undefined = INTEGER_BYTES[type.name as keyof typeof INTEGER_BYTES];
-  if (bytes === undefined) return { increment: 1n, offset: 1n, max: 2n ** (FLOAT_MANTISSA_BITS[type.name] ?? 53n) };
-  return { increment: 1n, offset: 1n, max: 2n ** BigInt(8 * bytes - (type.unsigned ? 0 : 1)) - 1n };
 }
 
 function idSeriesForSettings({ increment, offset }: AutoIncrementSettings, every: IdSeries): IdSeries {

@@ -29,6 +29,7 @@ import {
 } from '../../planning/binder/bind-insert.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { fullIdSeries } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { OrderedIds } from '../../schema/catalog/ordered-ids.ts';
 import { AutoRandomIds, columnLayout, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
@@ -56,7 +57,7 @@ import {
   ColumnAssignerCache,
   hasExpressionDefault,
 } from './assigned-value.ts';
-import { type AutoIncrementSource, fullIdSeries, InsertIds } from './insert-ids.ts';
+import { type AutoIncrementSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */

@@ -23,16 +23,14 @@ import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
-  autoIncrementKey,
   databaseContents,
   databaseKey,
   databasesRange,
-  idRecoveryMarkKey,
+  idAllocatorKeys,
   idRecoveryMarksRange,
   nextGlobalIdKey,
   parseSchemaKey,
   policiesRange,
-  rowIdKey,
   runningJobKey,
   runningJobs,
   storedProgramKey,
@@ -65,11 +63,6 @@ export const schemaKeyRanges = inKeyOrder([
 /** Returns the ranges of a table's rows and of the entries of its indexes, in key order. */
 export function dataRanges(table: TableInfo): readonly KeyRange[] {
   return inKeyOrder([...recordRanges(table), ...table.indexes.flatMap((index) => indexRanges(table, index))]);
-}
-
-function autoIdCounterKeys({ databaseId, id }: TableInfo): readonly Key[] {
-  const counter = autoIncrementKey(databaseId, id);
-  return [rowIdKey(databaseId, id), counter, idRecoveryMarkKey(counter)];
 }
 
 /** The contents of a database, or one table with its triggers. */
@@ -108,7 +101,7 @@ export async function rangesOfObjects(
     for (const { id } of selection.programs) ranges.push(rangeOfKey(storedProgramKey(id)));
     for (const table of selection.tables) {
       const job = table.job === undefined ? [] : [runningJobKey(table.job)];
-      ranges.push(...[tableKey(table.databaseId, table.id), ...autoIdCounterKeys(table), ...job].map(rangeOfKey));
+      ranges.push(...[tableKey(table.databaseId, table.id), ...idAllocatorKeys(table), ...job].map(rangeOfKey));
       ranges.push(...tableRanges(table));
     }
   }
@@ -212,7 +205,7 @@ export class BackedUpSchema {
       for (const program of programs?.values() ?? []) schema.putProgram(info, program);
       for (const table of tables.values()) {
         schema.putTable(info, table);
-        for (const key of autoIdCounterKeys(table)) {
+        for (const key of idAllocatorKeys(table)) {
           const value = this.get(key);
           if (value !== undefined) transaction.put(key, value);
         }

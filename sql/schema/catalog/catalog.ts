@@ -43,6 +43,7 @@ import {
   autoIncrementKey,
   databaseKey,
   databaseRange,
+  idAllocatorKeys,
   nextGlobalIdKey,
   rowIdKey,
   runningJobKey,
@@ -203,7 +204,10 @@ export class SchemaEdit {
   async dropDatabase(info: DatabaseInfo): Promise<void> {
     this.#touchDatabase(info);
     const { tables, programs } = this.#editableDatabase(info.name);
-    for (const table of tables.values()) this.#touchTable(table);
+    for (const table of tables.values()) {
+      this.#touchTable(table);
+      for (const key of idAllocatorKeys(table)) this.transaction.delete(key);
+    }
     for (const program of programs.values()) this.transaction.delete(storedProgramKey(program.id));
     this.#databases.delete(info.name);
     this.#editedDatabases.delete(info.name);

@@ -12,7 +12,7 @@ import { destroyImmediately, recordDiscarded } from './discarded-ranges.ts';
 import type { IdAllocator } from './id-allocator.ts';
 import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
 import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
-import { autoIncrementKey, rowIdKey } from './meta-keys.ts';
+import { idAllocatorKeys } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { scanLatest } from './range-scans.ts';
 import { SchemaLeaseError } from './registration.ts';
@@ -100,7 +100,7 @@ export class HiddenTables {
 
   async #delete({ id, databaseId }: TableKey): Promise<void> {
     const { storage, ids } = this.#catalogServices;
-    const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
+    const counters = idAllocatorKeys({ id, databaseId });
     for (const key of counters) ids.dropCachedRange(key);
     const isDestroyed = await destroyImmediately(storage, [tableRange(id)]);
     await inTransaction(storage, (transaction) => {

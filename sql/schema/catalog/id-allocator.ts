@@ -13,7 +13,7 @@
  */
 
 import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
-import type { Datum, TableInfo } from '../../../engine/index.ts';
+import { type Datum, type FieldType, generatesIds, INTEGER_BYTES, type TableInfo } from '../../../engine/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { autoIncrementKey, idRecoveryMarkKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
@@ -24,6 +24,10 @@ export const AUTO_ID_CACHE = 'auto_id_cache';
 
 const FIRST_RESERVATION_SIZE = 1_000;
 const MAX_RESERVATION_SIZE = 1_000_000;
+/** A range takes at most one in so many of the ids that a column has left, because a crash or an idle gateway wastes it. */
+const IDS_LEFT_PER_RESERVED_ID = 256n;
+/** The number of bits up to which floating-point types represent every integer. */
+const FLOAT_MANTISSA_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 /** The maximum number of times a range's mark is advanced. After that the mark is dropped, and a crash may skip ids. */
 const MAX_RECOVERY_MARK_MOVES = 16;
 /** The factor by which the number of skipped ids grows while another gateway keeps storing ids of an idle range. */
@@ -73,7 +77,7 @@ interface CounterAdvance {
 /** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. */
 export interface AutoIncrementIdSource {
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
-  rebase(key: Key, used: bigint): ValueOrPromise<void>;
+  rebase(key: Key, used: bigint, max: bigint): ValueOrPromise<void>;
   mark(key: Key): bigint;
   returnUnusedId(key: Key, mark: bigint, after: bigint): void;
   /** Completes the `rebase` calls. It is called at the end of the statement. */
@@ -84,6 +88,9 @@ export interface AutoIncrementIdSource {
 interface IdReservationRequest {
   readonly behind: bigint;
   readonly ahead: bigint;
+  /** Near `max`, the largest value of the column, fewer ids are reserved, but at least `needed`. */
+  readonly needed: bigint;
+  readonly max: bigint;
   /** The ids are visible to users, who would notice a gap after a crash. */
   readonly isSeen: boolean;
 }
@@ -102,6 +109,9 @@ export class IdAllocator implements AutoIncrementIdSource {
   /** For each counter that is being advanced, the changes for its next transaction. A statement has at most one. */
   readonly #queuedCounterAdvances = new Map<Key, CounterAdvance[]>();
 
+  /** Set if marks from before a crash are still stored. It has the counters whose mark has been removed since. */
+  #clearedMarks: Set<Key> | undefined;
+
   /** `peers` is undefined if no other node uses the storage. */
   constructor(storage: Storage, peers: PeerIdRanges | undefined) {
     this.#storage = storage;
@@ -118,7 +128,9 @@ export class IdAllocator implements AutoIncrementIdSource {
   /** Advances the table's AUTO_INCREMENT counter past an id that was stored by other means than INSERT. */
   advancePast(table: TableInfo, used: bigint): ValueOrPromise<void> {
     const key = autoIncrementKey(table.databaseId, table.id);
-    return this.isOrdered(table) ? this.raiseCounter(key, used) : this.rebase(key, used);
+    if (this.isOrdered(table)) return this.raiseCounter(key, used);
+    const column = table.columns.find(generatesIds);
+    return this.rebase(key, used, column && fullIdSeries(column.type).max);
   }
 
   /**
@@ -133,34 +145,32 @@ export class IdAllocator implements AutoIncrementIdSource {
       range.skipped = 1n;
       return id;
     }
-    const needed = id - range.last;
-    const ahead = range.step > needed ? range.step : needed;
-    return this.#reserve(key, range, { behind: 0n, ahead, isSeen: series !== DEFAULT_ID_SERIES }).then(() =>
-      this.allocate(key, series),
-    );
+    const isSeen = series !== DEFAULT_ID_SERIES;
+    const wanted = { behind: 0n, ahead: range.step, needed: id - range.last, max: series.max, isSeen };
+    return this.#reserve(key, range, wanted).then(() => this.allocate(key, series));
   }
 
   /**
    * Makes later ids larger than `used`, which a statement supplied explicitly. Dumps supply thousands of explicit ids,
-   * so from the second one on a range after it is reserved as well.
+   * so from the second one on a range after it is reserved as well. That needs `max`, the largest value of the column.
    */
-  rebase(key: Key, used: bigint): ValueOrPromise<void> {
+  rebase(key: Key, used: bigint, max = used): ValueOrPromise<void> {
     const peers = this.#peers;
-    const rebased = this.#rebaseLocalRange(key, used);
+    const rebased = this.#rebaseLocalRange(key, used, max);
     return peers === undefined ? rebased : chain(rebased, () => this.#excludeFromPeers(peers, key, used));
   }
 
-  #rebaseLocalRange(key: Key, used: bigint): ValueOrPromise<void> {
+  #rebaseLocalRange(key: Key, used: bigint, max: bigint): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
     if (used < range.next) return;
     if (used <= range.last) {
       range.next = used + 1n;
       return;
     }
-    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseLocalRange(key, used));
+    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseLocalRange(key, used, max));
     const ahead = range.isGiven ? range.step : 0n;
     range.isGiven = true;
-    return this.#reserve(key, range, { behind: used, ahead, isSeen: true });
+    return this.#reserve(key, range, { behind: used, ahead, needed: 0n, max, isSeen: true });
   }
 
   /** Ensures that no other gateway generates `used` from now on. */
@@ -264,8 +274,15 @@ export class IdAllocator implements AutoIncrementIdSource {
    */
   recordDeletedId(key: Key, id: bigint): ValueOrPromise<void> {
     const range = this.#ranges.get(key);
-    if (range?.openFrom === undefined || id < range.openFrom) return;
-    return this.#advanceRecoveryMark(key, range);
+    if (range?.openFrom !== undefined) return id < range.openFrom ? undefined : this.#advanceRecoveryMark(key, range);
+    const cleared = this.#clearedMarks;
+    if (cleared === undefined || cleared.has(key)) return;
+    return this.#updateCounter(key, NO_RECOVERY_MARK, (stored) => stored).then(() => void cleared.add(key));
+  }
+
+  /** Reports that crash recovery has left marks behind. The first delete from each table then removes its mark. */
+  expectLeftoverMarks(): void {
+    this.#clearedMarks = new Set();
   }
 
   async #advanceRecoveryMark(key: Key, range: ReservedIdRange): Promise<void> {
@@ -290,6 +307,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   /** Forgets cached ranges (the table was dropped, truncated or rebased by DDL). */
   dropCachedRange(key: Key): void {
     this.#ranges.delete(key);
+    this.#clearedMarks?.delete(key);
   }
 
   dropAllCachedRanges(): void {
@@ -325,7 +343,8 @@ export class IdAllocator implements AutoIncrementIdSource {
     return range.reserving;
   }
 
-  async #reserveNow(key: Key, range: ReservedIdRange, { behind, ahead, isSeen }: IdReservationRequest): Promise<void> {
+  async #reserveNow(key: Key, range: ReservedIdRange, wanted: IdReservationRequest): Promise<void> {
+    const { behind, ahead, isSeen } = wanted;
     const opened = { openFrom: range.openFrom };
     let before = 0n;
     let from = 0n;
@@ -334,7 +353,7 @@ export class IdAllocator implements AutoIncrementIdSource {
       from = behind > stored ? behind : stored;
       if (isSeen && ahead > 0n && this.#isOnlyGateway)
         opened.openFrom = range.openFrom ?? (from === range.last ? range.next : from + 1n);
-      return from + ahead;
+      return from + reservationSize(wanted, from);
     });
     if (range.openFrom === undefined) range.marks = 0;
     range.openFrom = opened.openFrom;
@@ -368,9 +387,22 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 }
 
+function reservationSize({ ahead, needed, max }: IdReservationRequest, from: bigint): bigint {
+  const share = (max - from) / IDS_LEFT_PER_RESERVED_ID;
+  const size = ahead < share ? ahead : share;
+  return size > needed ? size : needed;
+}
+
 export function parseRecoveryMark(value: Uint8Array): CounterRecoveryMark {
   const [openFrom = '0', last = '0'] = Buffer.from(value).toString('latin1').split(' ');
   return { openFrom: BigInt(openFrom), last: BigInt(last) };
+}
+
+/** Returns the series of all ids that a column of this type can hold. */
+export function fullIdSeries(type: FieldType): IdSeries {
+  const bytes: number | undefined = INTEGER_BYTES[type.name as keyof typeof INTEGER_BYTES];
+  if (bytes === undefined) return { increment: 1n, offset: 1n, max: 2n ** (FLOAT_MANTISSA_BITS[type.name] ?? 53n) };
+  return { increment: 1n, offset: 1n, max: 2n ** BigInt(8 * bytes - (type.unsigned ? 0 : 1)) - 1n };
 }
 
 /** The first id of the series that is not below `from`. */

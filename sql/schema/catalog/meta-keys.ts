@@ -150,6 +150,12 @@ export function idRecoveryMarkKey(counter: Key): Key {
   return hashKey('OpenCounters', counter);
 }
 
+/** Returns all keys that the id allocator stores for a table. */
+export function idAllocatorKeys({ databaseId, id }: { readonly databaseId: number; readonly id: number }): Key[] {
+  const counter = autoIncrementKey(databaseId, id);
+  return [rowIdKey(databaseId, id), counter, idRecoveryMarkKey(counter)];
+}
+
 /** Finished DDL jobs, by job id. */
 export const endedJobs: KeyRange = prefixRange(hashPrefix('DDLJobHistory'));
 

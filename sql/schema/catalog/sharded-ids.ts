@@ -79,7 +79,7 @@ export class AutoRandomIds implements AutoIncrementIdSource {
 
   rebase(key: Key, used: bigint): ValueOrPromise<void> {
     const value = counterValueOfId(this.#column, used);
-    return value > 0n ? this.#counter.rebase(key, value) : undefined;
+    return value > 0n ? this.#counter.rebase(key, value, this.#maxCounter) : undefined;
   }
 
   mark(key: Key): bigint {

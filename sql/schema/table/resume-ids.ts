@@ -3,18 +3,17 @@
  * sequence has no gap, as in MySQL 8. `sql/schema/catalog/id-allocator.ts` explains why that is safe.
  */
 
-import type { Clock, Key } from '../../../base/index.ts';
+import type { Clock, Key, KvPair, Ts } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, indexRanges, recordRanges, type TableInfo, UTC } from '../../../engine/index.ts';
 import { type Reader, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { allTables, type CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { allTables } from '../catalog/catalog-snapshot.ts';
 import { encodeCounter, idAsBigInt, parseCounter, parseRecoveryMark } from '../catalog/id-allocator.ts';
 import { autoIncrementKey, idRecoveryMarkKey, idRecoveryMarksRange } from '../catalog/meta-keys.ts';
-import { firstPage, firstPair } from '../catalog/range-scans.ts';
+import { firstPair, pagesOf } from '../catalog/range-scans.ts';
 import { readXaRecords } from '../catalog/xa-records.ts';
 import { tableCodec } from './table-codec.ts';
 
-const SCAN_PAGE_SIZE = 1_024;
 const TRANSACTION_BYTES = 16 << 20;
 /** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
 const LOCK_WAIT_MS = 1_000;
@@ -30,31 +29,46 @@ export async function recoverIdCounters(catalog: Catalog, clock: Clock): Promise
         'timed out reading the highest AUTO_INCREMENT value: rows are still locked',
       );
   };
-  const ts = await storage.currentTs();
-  const options = { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES, checkInterrupted } as const;
-  const transaction = storage.begin(ts, options);
   try {
-    const scanner = transaction.scan(idRecoveryMarksRange, {});
-    const open = await firstPage(scanner, SCAN_PAGE_SIZE);
-    const tables = open.length === 0 ? undefined : tablesByCounterKey(catalog.snapshot());
-    // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
-    const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
-    const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
-    for (const { key, value } of open) {
-      const table = tables?.get(key);
-      if (table !== undefined && !skipped.has(table.id)) await recoverIdCounter(transaction, table, value);
+    const ts = await storage.currentTs();
+    let tables: ReadonlyMap<Key, TableInfo> | undefined;
+    for await (const marks of pagesOf(storage.snapshot(ts, { checkInterrupted }).scan(idRecoveryMarksRange, {}))) {
+      tables ??= await recoverableTables(catalog, ts);
+      const options = { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES, checkInterrupted } as const;
+      await applyMarks(storage.begin(await storage.currentTs(), options), marks, tables);
+    }
+  } catch (error) {
+    if (!(error instanceof TransactionError)) throw error;
+    catalog.ids.expectLeftoverMarks();
+  }
+}
+
+async function applyMarks(
+  transaction: Transaction,
+  marks: readonly KvPair[],
+  tables: ReadonlyMap<Key, TableInfo>,
+): Promise<void> {
+  try {
+    for (const { key, value } of marks) {
+      const table = tables.get(key);
+      if (table !== undefined) await recoverIdCounter(transaction, table, value);
       transaction.delete(key);
     }
     await transaction.commit();
   } catch (error) {
     await transaction.rollback();
-    if (!(error instanceof TransactionError)) throw error;
+    throw error;
   }
 }
 
 /** Returns the tables with an AUTO_INCREMENT column, by the key of their reservation record. */
-function tablesByCounterKey(schema: CatalogSnapshot): Map<Key, TableInfo> {
-  const tables = allTables(schema.databases).filter(({ columns }) => columns.some((column) => column.autoIncrement));
+async function recoverableTables(catalog: Catalog, ts: Ts): Promise<Map<Key, TableInfo>> {
+  // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
+  const prepared = await readXaRecords(catalog.storage, ts);
+  const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
+  const tables = allTables(catalog.snapshot().databases).filter(
+    ({ id, columns }) => !skipped.has(id) && columns.some((column) => column.autoIncrement),
+  );
   return new Map(tables.map((table) => [idRecoveryMarkKey(autoIncrementKey(table.databaseId, table.id)), table]));
 }
 

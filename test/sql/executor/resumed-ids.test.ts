@@ -2,6 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { keyOf } from '../../../base/index.ts';
+import { idRecoveryMarkKey, idRecoveryMarksRange } from '../../../sql/schema/catalog/meta-keys.ts';
+import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { TransactionError } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
@@ -65,3 +70,48 @@ test('an AUTO_INCREMENT value that a statement has set survives a crash', async 
   assert.equal(await nextId(TABLE, ROWS, 'INSERT INTO t VALUES (5000, 1)'), 5001);
   assert.equal(await nextId(TABLE, ROWS, 'TRUNCATE TABLE t'), 1);
 });
+
+test('a table that is dropped, truncated or moved leaves no recovery mark', async (t) => {
+  const storage = await openTestStorage();
+  const sql = await SqlHarness.open(storage);
+  t.after(() => sql.close());
+  await sql.query('CREATE DATABASE other');
+  for (const end of ['DROP TABLE t', 'TRUNCATE t', 'RENAME TABLE t TO other.t', 'DROP DATABASE d']) {
+    for (const statement of ['DROP DATABASE IF EXISTS d', 'CREATE DATABASE d', 'USE d', TABLE, ROWS, end])
+      await sql.query(statement);
+    assert.deepEqual(await scanLatest(storage, idRecoveryMarksRange), [], end);
+  }
+});
+
+for (const obstacle of ['many other marks', 'a full disk']) {
+  test(`a deleted id is not generated again if crash recovery meets ${obstacle}`, async (t) => {
+    const storage = await openTestStorage();
+    const servers = [await SqlHarness.open(storage)];
+    t.after(async () => {
+      for (const server of servers.reverse()) await server.close();
+    });
+    const run = (statement: string) => servers.at(-1)!.query(statement);
+    for (const statement of ['CREATE DATABASE d', 'USE d', TABLE, ROWS]) await run(statement);
+    const begin = storage.begin.bind(storage);
+    if (obstacle === 'a full disk') {
+      storage.begin = (...given) => {
+        const transaction = begin(...given);
+        const commit = transaction.commit.bind(transaction);
+        transaction.commit = () =>
+          transaction.isDirty ? Promise.reject(new TransactionError('disk-full', '')) : commit();
+        return transaction;
+      };
+    } else {
+      const keys = Array.from({ length: 1100 }, (_, i) => idRecoveryMarkKey(keyOf(`a${i}`)));
+      await changeKeys(
+        storage,
+        keys.map((key) => ({ key, value: Buffer.from('1 1000') })),
+      );
+    }
+    servers.push(await SqlHarness.open(storage));
+    storage.begin = begin;
+    await run('DELETE FROM d.t WHERE id > 1');
+    servers.push(await SqlHarness.open(storage));
+    assert.equal((await run('INSERT INTO d.t (v) VALUES (0)')).lastInsertId, obstacle === 'a full disk' ? 1001 : 4);
+  });
+}

@@ -130,3 +130,10 @@ test('ALTER TABLE switches AUTO_ID_CACHE=1 on and off on every gateway', async (
   assert.equal(await generate(left, 'switched'), first + 3);
   assert.ok((await generate(right, 'switched')) > first + 1000);
 });
+
+test('two gateways can use every id of a TINYINT column', async () => {
+  await left.query('CREATE TABLE tiny (id TINYINT AUTO_INCREMENT PRIMARY KEY, n INT)');
+  await left.query('INSERT INTO tiny VALUES (1, 0), (2, 0), (3, 0)');
+  for (let id = 4; id <= 127; id++) assert.equal(await generate(id % 2 === 0 ? right : left, 'tiny'), id);
+  await assert.rejects(generate(right, 'tiny'), { errno: 1062 });
+});

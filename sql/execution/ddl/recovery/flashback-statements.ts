@@ -6,7 +6,7 @@ import type * as ast from '../../../../parser/index.ts';
 import { flashbackTarget } from '../../../../parser/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys } from '../../../schema/catalog/meta-keys.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
@@ -15,7 +15,7 @@ import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, qualify, requirePrivilege, writableDatabase } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
-import { clearIdCaches, idAllocatorKeys } from '../table-statements.ts';
+import { clearIdCaches } from '../table-statements.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
 import {
   PROGRAM_PRIVILEGES,
