@@ -16,6 +16,13 @@ export interface GatedFeature {
 
 export const GATED_FEATURES: readonly GatedFeature[] = [
   {
+    name: 'declared vector formats',
+    gate: 'declared-vector-formats',
+    columns: 'e VECTOR(3) VECTOR FORMAT BINARY',
+    shown: /VECTOR FORMAT BINARY/,
+    refusal: { errno: 1235 },
+  },
+  {
     name: 'vectors',
     gate: 'vectors',
     columns: 'e VECTOR(3), VECTOR INDEX (e)',
