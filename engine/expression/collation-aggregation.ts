@@ -128,7 +128,7 @@ function dominantOf(
 function illegalCollationMixError(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {
   const parts = args.map((arg): readonly [string, string] => {
     const { collation, coercibility } = derivationOf(arg, options);
-    return [collation.name, COERCIBILITY_NAMES[coercibility]];
+    return [arg.type.class === 'null' ? 'binary' : collation.name, COERCIBILITY_NAMES[coercibility]];
   });
   if (parts.length === 2) return sqlErrors.cantAggregate2Collations(parts[0]!, parts[1]!, operation);
   if (parts.length === 3) return sqlErrors.cantAggregate3Collations(parts[0]!, parts[1]!, parts[2]!, operation);

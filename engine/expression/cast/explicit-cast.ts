@@ -135,9 +135,9 @@ function resultFitter(call: CallExpression): Converter {
       return (context, value) => {
         const date = enforceNoZeroInDate(context, value as DateTime);
         if (date === null || isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
-        return (
-          (context.sqlMode.timeTruncateFractional ? date.truncateTo(type.scale) : date.roundTo(type.scale)) ?? null
-        );
+        const fitted = context.sqlMode.timeTruncateFractional ? date.truncateTo(type.scale) : date.roundTo(type.scale);
+        if (fitted === undefined) reportDataError(context, sqlErrors.datetimeFunctionOverflow('datetime'));
+        return fitted ?? null;
       };
     case 'time':
       return (context, value) => fitTimeFraction(context, value as number, type.scale);

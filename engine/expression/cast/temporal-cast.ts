@@ -93,7 +93,7 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
           return textToDateTime(context, root);
         }
-        reportInvalidJsonCast(context, to.name.toUpperCase());
+        reportInvalidJsonCast(context, TEMPORAL_TYPE_NAMES);
         return null;
       };
     default: {
@@ -102,6 +102,9 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
     }
   }
 }
+
+/** Warning 3156 does not tell the temporal types apart. */
+const TEMPORAL_TYPE_NAMES = 'DATE/TIME/DATETIME/TIMESTAMP';
 
 export function temporalOf(value: Json): JsonTemporal | undefined {
   const { root } = value;
@@ -134,6 +137,7 @@ export function splitSecondsFraction(
 }
 
 function decimalToDateTime(context: EvaluationContext, value: Decimal): DateTime | null {
+  if (value.sign < 0) return reportIncorrectValue(context, value.toString());
   const { whole, micros } = splitSecondsFraction(context, value);
   return numberToDateTime(context, whole, micros, value.toString());
 }
@@ -178,7 +182,7 @@ export function timeConverter(from: FieldType): Converter {
           return typeof temporal.value === 'number' ? temporal.value : temporal.value.micros;
         }
         if (typeof root === 'string' && parseTime(root) !== undefined) return textToTime(context, root);
-        reportInvalidJsonCast(context, 'TIME');
+        reportInvalidJsonCast(context, TEMPORAL_TYPE_NAMES);
         return null;
       };
     default: {

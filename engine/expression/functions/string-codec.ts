@@ -36,7 +36,7 @@ import { codePointLength } from '../text/code-points.ts';
 import { ENGLISH_SEPARATORS, type NumberSeparators, numberSeparatorsIn, withSeparators } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
-import { isNumeric } from './type-groups.ts';
+import { isNumeric, isTextual } from './type-groups.ts';
 
 /** A result rule for ASCII text in the connection's character set. */
 function asciiResultType(length: number) {
@@ -130,8 +130,8 @@ const asciiFunction = scalar({
 /** ORD returns the bytes of the first character as one number. */
 const ord = immutableUnary('ord', {
   resolve: (arg, options) => {
-    const isBinary = arg.type.class === 'bytes' || isBitString(arg.type);
-    const text = castTo(arg, 'text', isBinary ? binaryCollation : options.collationConnection);
+    const own = isTextual(arg.type.class) ? arg.type.collation : options.collationConnection;
+    const text = castTo(arg, 'text', isBitString(arg.type) ? binaryCollation : own);
     return callOf('ord', [text], withNullable(bigintType(false, 21), arg.type.nullable));
   },
   bind: (call) => {
