@@ -24,6 +24,7 @@ import { largeQuery, largeTables } from './large-tables.ts';
 import { type Piece, print, shrink } from './piece.ts';
 import { Queries } from './queries.ts';
 import { type ColumnOptions, randomTable, type Table } from './tables.ts';
+import { DIFF_VOCABULARY } from './templates.ts';
 
 export interface Finding {
   readonly sql: string;
@@ -87,8 +88,8 @@ export class Differ {
   constructor({ ours, theirs }: Servers, oddness: number, report: (finding: Finding) => void) {
     const watched: Server = {
       ...ours,
-      ask: async (sql) => this.#watch(sql, await ours.ask(sql)),
-      run: async (sql) => this.#watch(sql, await ours.run(sql)),
+      ask: async (sql) => this.#watch(sql, withUtf8mb3Metadata(await ours.ask(sql))),
+      run: async (sql) => this.#watch(sql, withUtf8mb3Metadata(await ours.run(sql))),
     };
     const qualified = (sql: string): string => sql.replace(TABLE_NAME, `${this.#qualifier}$&`);
     const qualifying = (server: Server): Server => ({
@@ -129,7 +130,7 @@ export class Differ {
     const tables = choices.some(choices.between(1, 3), (i) => randomTable(`r${i + 1}`, choices, options));
     this.#definitions = new Map(tables.map(({ name, definition }) => [name, definition]));
     if (!(await this.#setUp([...this.#definitions.values()]))) return;
-    const expressions = new Expressions(choices, this.#oddness);
+    const expressions = new Expressions(choices, this.#oddness, DIFF_VOCABULARY);
     const queries = new Queries(choices, expressions, tables);
     const changes = new Changes(choices, expressions, tables);
     for (let i = 0; i < STATEMENTS_PER_ROUND && !isOver(); i++) {
@@ -311,4 +312,16 @@ function isAlike(now: Difference, first: Difference): boolean {
   if (now.aspect !== 'error') return true;
   const code = (text: string): string => text.split(' ', 1)[0] ?? '';
   return code(now.ours) === code(first.ours) && code(now.theirs) === code(first.theirs);
+}
+
+/** MySQL keeps column names and messages in utf8mb3, where an emoji is a question mark. */
+function withUtf8mb3Metadata(answer: Answer): Answer {
+  const narrow = (text: string): string => text.replace(/[\u{10000}-\u{10ffff}]/gu, '?');
+  const { columns, warnings, error } = answer;
+  return {
+    ...answer,
+    columns: columns.map(narrow),
+    warnings: [...new Set(warnings.map(narrow))].sort(),
+    ...(error !== undefined && { error: narrow(error) }),
+  };
 }

@@ -71,7 +71,12 @@ export async function evaluateSubexpressions(
 
   const visit = async (piece: Piece): Promise<Subexpression> => {
     const { shape, operands: inner } = splitAtOperands(piece);
-    if ((shape === '(?)' || shape === '?') && inner[0] !== undefined) return visit(inner[0]);
+    const [only] = shape === '(?)' || shape === '?' ? inner : [];
+    if (only !== undefined) {
+      // A bare value that serves as a condition is converted to a number.
+      const isConverted = piece.kind === 'condition' && only.kind !== 'condition' && only.kind !== 'number';
+      return visit(isConverted ? { kind: 'condition', parts: [only, ' IS TRUE'] } : only);
+    }
     const sql = print(piece);
     const known = found.get(sql);
     if (known !== undefined) return known;

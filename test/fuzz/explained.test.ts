@@ -51,6 +51,11 @@ const WRONG: readonly (readonly [string, Difference])[] = [
   ['SELECT {{1} / {3} * 3}', rows(['0.9999'], ['1.0000'])],
   ['SELECT {{NULL} <=> {NULLIF({0}, {t1.c1})}} FROM r1 t1', rows(['0'], ['1'])],
   ['SELECT {1}', error("1064 near 'a' at line 1", "1064 near 'ab' at line 1")],
+  ["SELECT {{CAST('15' AS JSON)} BETWEEN {10} AND {20}}", rows(['0'], ['1'])],
+  ['SELECT {MAX({t1.c2})} FROM r1 t1', rows(['a'], ['b'])],
+  ["SELECT {CONVERT({'é'} USING ascii)}", rows(['é'], ['?'])],
+  ['SELECT {t1.id} FROM r1 t1 WHERE {t1.c2}', rows(['1'], [])],
+  ['SELECT {{t1.c1} IN ({40}, {NULL})} FROM r1 t1', rows(['0'], ['1'])],
   // Only the first of these rows differs in a known way.
   ['SELECT {CONCAT({1.50}, {t1.c1})} FROM r1 t1', rows(['1.50', '7'], ['1.5', '8'])],
   // No subexpression raises this error.
@@ -125,7 +130,7 @@ describe('the filter for known differences from MySQL', () => {
   it('tolerates exactly the kinds of difference from MySQL that docs/mysql-edge-cases.md lists', () => {
     const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql-edge-cases.md'), 'utf8');
     const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
-    const listed = [...section.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, kind]) => kind);
+    const listed = [...section.matchAll(/^\| `([a-z\d-]+)` \|/gm)].map(([, kind]) => kind);
     assert.deepEqual(listed.toSorted(), EXCUSES.map(({ kind }) => kind).toSorted());
   });
 });

@@ -69,6 +69,9 @@ const ODD_CONSTANTS: Readonly<Record<ValueKind, readonly string[]>> = {
   condition: ["'a'", '0.5'],
 };
 
+/** Strings with characters that sort before the padding space, or that ascii, latin1 or utf8mb3 lack. */
+const SPECIAL_STRINGS: readonly string[] = ["'a\t'", "'a\n'", "'abc\r'", "'?'", "'Zoë'", "'表'", "'a😀'"];
+
 export class Expressions {
   readonly #choices: Choices;
 
@@ -107,6 +110,8 @@ export class Expressions {
   leaf(kind: ValueKind, scope: Scope): Piece {
     const fitting = scope.columns.filter((column) => column.kind === kind);
     if (fitting.length > 0 && !this.#choices.once(3)) return piece(kind, this.#choices.of(fitting).sql);
+    if (kind === 'text' && this.#vocabulary.hasSpecialStrings === true && this.#choices.once(8))
+      return piece(kind, this.#choices.of(SPECIAL_STRINGS));
     return piece(kind, this.#choices.of((this.#choices.once(this.#oddness) ? ODD_CONSTANTS : CONSTANTS)[kind]));
   }
 

@@ -95,6 +95,22 @@ export interface Vocabulary {
   readonly scalars: typeof TEMPLATES;
   readonly aggregates: typeof AGGREGATES;
   readonly windows: typeof WINDOWS;
+  /** Whether literals may have control characters, and characters that a column's character set lacks. */
+  readonly hasSpecialStrings?: boolean;
 }
 
 export const FULL_VOCABULARY: Vocabulary = { scalars: TEMPLATES, aggregates: AGGREGATES, windows: WINDOWS };
+
+/** For the comparison with MySQL. It adds narrowing conversions, and bare values of every type as conditions. */
+export const DIFF_VOCABULARY: Vocabulary = {
+  ...FULL_VOCABULARY,
+  scalars: {
+    ...TEMPLATES,
+    text: [
+      ...TEMPLATES.text,
+      ...words('CONVERT(:s USING ascii)|CONVERT(:s USING utf8mb3)|CAST(:s AS CHAR CHARSET latin1)'),
+    ],
+    condition: [...TEMPLATES.condition, ...words(':s|:d|:t|:j')],
+  },
+  hasSpecialStrings: true,
+};

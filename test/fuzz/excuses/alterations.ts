@@ -54,7 +54,8 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
     'alter-conversion-error',
     (found) =>
       (bothRefuse(found) || found.aspect === 'warnings') &&
-      CONVERSION_ERRORS.has(numberOf(withoutLevel(found.ours))) &&
+      (CONVERSION_ERRORS.has(numberOf(withoutLevel(found.ours))) ||
+        /^Warning 1292 Truncated incorrect (INTEGER|DECIMAL) /.test(found.theirs)) &&
       CONVERSION_ERRORS.has(numberOf(withoutLevel(found.theirs))) &&
       typeChanges(found).some(([from]) => /^(JSON|DECIMAL|DOUBLE|FLOAT)/.test(from)),
   ),
@@ -74,14 +75,17 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
         : aspect === 'warnings' &&
           theirs !== 'none' &&
           [ours, theirs].flatMap(messagesIn).every((one) => /^12(64|65|92) /.test(one));
-    const refusesZero = ours === 'no error' && /^1292 Incorrect date(time)? value: '0(\.0+)?' /.test(theirs);
+    const withoutMicroseconds = (row: string): string => row.replace(/(:\d\d)\.\d{6}/g, '$1');
+    const roundsUp = aspect === 'rows' && withoutMicroseconds(ours) === withoutMicroseconds(theirs);
+    const refusesShortNumber =
+      ours === 'no error' && /^1292 Incorrect date(time)? value: '\d{1,5}(\.\d+)?' /.test(theirs);
     // The zeros after a decimal point become the month or the day.
     const readsPoint =
       aspect === 'rows' &&
       /'\d{4}-\d\d-00/.test(theirs) &&
       typeChanges(found).some(([from]) => from.startsWith('DECIMAL'));
     return (
-      (isZeroInMySql || refusesZero || readsPoint) &&
+      (isZeroInMySql || refusesShortNumber || roundsUp || readsPoint) &&
       typeChanges(found).some(
         ([from, to]) => /^(\w*INT|YEAR|DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(TIME|DATE)/.test(to),
       )
@@ -92,10 +96,32 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
     ({ aspect, ours, theirs }) =>
       aspect === 'rows' && ours.includes('CREATE TABLE "') && ours === theirs.replaceAll('`', '"'),
   ),
+  excuse('alter-decimal-message', ({ sql, ours, theirs }) => {
+    const messages = [ours, theirs].flatMap(messagesIn);
+    const isAboutDecimal = (message: string): boolean => /^(1366|1292) (Truncated )?incorrect decimal/i.test(message);
+    return (
+      (sql.includes(' DECIMAL(') &&
+        messages.some(isAboutDecimal) &&
+        ours !== 'no error' &&
+        messages.every((message) => isAboutDecimal(message) || /^(1067|1265) /.test(message))) ||
+      (numberOf(ours) === 1067 && isAboutDecimal(theirs))
+    );
+  }),
   excuse(
-    'alter-decimal-message',
-    ({ ours, theirs }) =>
-      [1067, 1366].includes(numberOf(withoutLevel(ours))) && /^1366 Incorrect decimal/i.test(withoutLevel(theirs)),
+    'alter-null-message',
+    ({ sql, ours, theirs }) => sql.includes(' NOT NULL') && [ours, theirs].map(numberOf).sort().join() === '1138,1265',
+  ),
+  excuse(
+    'alter-duplicate-index-warning',
+    ({ sql, ours, theirs }) =>
+      sql.includes('DROP COLUMN') &&
+      ours === 'none' &&
+      messagesIn(theirs).every((message) => numberOf(message) === 1831),
+  ),
+  excuse(
+    'alter-time-dropped-note',
+    ({ sql, ours, theirs }) =>
+      sql.includes(' DEFAULT ') && ours.startsWith('Note 1292 Incorrect date value') && theirs.startsWith('Note 1265 '),
   ),
   excuse(
     'alter-prefix-of-number',

@@ -2,6 +2,7 @@
 
 import type { Answer } from '../answers.ts';
 import { type Case, type Excuse, messagesIn, numberOf, withoutLevel } from './excuse.ts';
+import { is, valuesOf } from './suspects.ts';
 
 /** Returns the number of a message and, for the many kinds of 1292, the value that it is about. */
 function topicOf(message: string): string {
@@ -154,21 +155,86 @@ const RULES: readonly MessageRule[] = [
       theirs === 'no error' &&
       / WHERE /.test(sql) &&
       /^12(67|70) .*\((\w+),IMPLICIT\).*\((?!\2,)\w+,IMPLICIT\)/.test(message) &&
-      /( IN \(SELECT |FIELD\()/.test(sql),
+      / (IN|ANY|ALL) \(SELECT /.test(sql),
   },
   {
-    kind: 'json-text-beside-other-charset',
+    kind: 'mix-of-character-sets',
+    covers: (message, side, { sql, tables, subexpressions }) => {
+      if (side !== 'theirs' || !/^12(67|70|71) /.test(message)) return false;
+      // Message 1271 names no collations.
+      if (numberOf(message) === 1271)
+        return /'[^']*(表|😀|é|ë)'|USING|CHARSET|OCT\(/u.test(sql) && /latin1|ascii|utf8mb3|utf16/.test(sql + tables);
+      const charsets = new Set(message.match(/(?<=\()[a-z\d]+(?=_)/g));
+      return charsets.size > 1 || (!message.includes('IMPLICIT') && subexpressions.some(is('date', 'time')));
+    },
+  },
+  {
+    kind: 'condition-before-member-of',
+    covers: (message, side, { theirs }) =>
+      /^1064 .* near '(MEMBER )?OF\(/.test(theirs) && (side === 'theirs' || numberOf(message) === 3146),
+  },
+  {
+    kind: 'index-lookup-warning',
+    covers: (message, side, { aspect, sql, tables, isShrunk }) => {
+      const column = /^(?:1264|1265|1292|1366) .* for column '(.+?)' at row/s.exec(message)?.[1];
+      const isIndexed =
+        column === 'id' ||
+        tables.match(/KEY \w+ \([^)]*/g)?.some((key) => key.split(/[ ,(]+/).includes(column ?? '')) === true;
+      const condition = / (?:WHERE|ON) (?!DUPLICATE).*/s.exec(sql)?.[0] ?? '';
+      return isShrunk && side === 'theirs' && aspect === 'warnings' && condition.includes(`.${column}`) && isIndexed;
+    },
+  },
+  {
+    kind: 'zero-date-in-temporary-table',
     covers: (message, side, { sql }) =>
       side === 'theirs' &&
-      /^1267 (?=.*\(utf8mb4_bin,COERCIBLE\)).*\(latin1_\w+,IMPLICIT\)/.test(message) &&
-      /JSON_UNQUOTE\(|->>/.test(sql),
+      /^1292 Incorrect date(time)? value: '0000-00-00.* for column/s.test(message) &&
+      /^SELECT .* (UNION|ORDER BY|GROUP BY|OVER) /s.test(sql),
+  },
+  {
+    kind: 'unused-operand',
+    covers: (message, _side, { sql, isShrunk, subexpressions }) =>
+      isShrunk &&
+      /^(1292 (Truncated i|I)ncorrect (?!.* for column )|3156 )/s.test(message) &&
+      subexpressions.some(
+        (one) =>
+          (one.isConstant && sql.includes(` ORDER BY (${one.sql})`)) ||
+          // A NULL operand decides the result, so the others need not be converted.
+          (one.operands.length > 1 &&
+            raises(one.ours, message) !== raises(one.theirs, message) &&
+            one.operands.some(({ theirs }) => theirs.rows.some(([value]) => value === null))),
+      ),
+  },
+  {
+    kind: 'overlong-number-warning',
+    covers: (message, side, { sql, tables }) =>
+      side === 'theirs' &&
+      /^1292 Truncated incorrect DECIMAL value: '-?[\da-f]{17}/i.test(message) &&
+      (sql.includes('CONV(') || (!sql.startsWith('SELECT') && tables.includes(' YEAR '))),
+  },
+  {
+    kind: 'value-in-message',
+    covers: (message, side, found) => {
+      const [, start, value = ''] = /^((?:1292|1525) [\w ()]+ value: ')(.*)$/s.exec(message) ?? [];
+      if (start === undefined) return false;
+      // MySQL overwrites a constant where it cuts it, and warns again about the result.
+      if (side === 'theirs' && / (CHAR|BINARY)\(/.test(start) && value.includes('\\x00')) return true;
+      const hasCounterpart = found[side === 'ours' ? 'theirs' : 'ours'].includes(start);
+      const isGarbled = /[^ -~]|\?|\\x|^[^']*$/.test(value.replace(/ for column .*/s, ''));
+      const hasOtherBytes = found.subexpressions.some((one) => valuesOf(one).some((text) => /[^ -~]/.test(text)));
+      return (
+        hasCounterpart &&
+        ((hasOtherBytes && (isGarbled || side === 'theirs')) ||
+          (found.isShrunk && / AS (CHAR|BINARY)\(|COLLATION\(|CHARSET\(/.test(found.sql)))
+      );
+    },
   },
   {
     kind: 'split-character-in-message',
-    covers: (message, _side, { ours, theirs }) => {
+    covers: (message, _side, { sql, ours, theirs }) => {
       const [start = '', end = ''] = ours.split(/(?=' at line \d+$)/);
       const isSameOtherwise = numberOf(message) === 1064 && theirs.startsWith(start) && theirs.endsWith(end);
-      return isSameOtherwise && /^[^ -~]{1,3}$/.test(theirs.slice(start.length, -end.length));
+      return isSameOtherwise && (sql.includes('😀') || /^[^ -~]{1,3}$/.test(theirs.slice(start.length, -end.length)));
     },
   },
   {

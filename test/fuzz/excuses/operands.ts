@@ -1,84 +1,23 @@
-/**
- * Known differences of operators and functions for certain types of operands. These excuses apply to shrunk statements only. If the servers
- * already differ on a subexpression alone, then the excuse has to fit the innermost such subexpression.
- */
+/** Known differences of operators and functions for certain types of operands. */
 
 import { findTimeZone, MICROS_PER_DAY } from '../../../engine/index.ts';
 import { decoded, differences } from '../answers.ts';
 import { NAMED_ZONES } from '../conditions.ts';
 import type { Subexpression } from '../evidence.ts';
-import type { Case, Excuse } from './excuse.ts';
-
-type Family = 'integer' | 'fraction' | 'year' | 'bit' | 'string' | 'binary' | 'date' | 'time' | 'json' | 'null';
-
-const FAMILIES: readonly (readonly [RegExp, Family])[] = [
-  [/^\w*INT\b/, 'integer'],
-  [/^(DECIMAL|DOUBLE|FLOAT)/, 'fraction'],
-  [/^YEAR/, 'year'],
-  [/^BIT/, 'bit'],
-  [/^(VARBINARY|BINARY|BLOB)/, 'binary'],
-  [/^(DATE|TIMESTAMP)/, 'date'],
-  [/^TIME/, 'time'],
-  [/^JSON/, 'json'],
-  [/^NULL/, 'null'],
-];
-
-function familyOf({ type }: Subexpression): Family {
-  return FAMILIES.find(([pattern]) => pattern.test(type))?.[1] ?? 'string';
-}
-
-function is(...families: readonly Family[]): (operand: Subexpression | undefined) => boolean {
-  return (operand) => operand !== undefined && families.includes(familyOf(operand));
-}
-
-function valuesOf({ ours, theirs }: Subexpression): readonly string[] {
-  return [...ours.rows, ...theirs.rows].flatMap(([value]) => value ?? []);
-}
-
-const DATE = /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])( \d\d:\d\d:\d\d(\.\d+)?)?$/;
-const TIME = /^-?\d{2,3}:\d\d:\d\d(\.\d+)?$/;
-
-/** Returns true if the operand has a value that is neither of the temporal family nor a valid string for it. */
-function isForeignTo(family: 'date' | 'time', operand: Subexpression): boolean {
-  if (is(family, 'null')(operand)) return false;
-  return !is('string')(operand) || valuesOf(operand).some((value) => !(family === 'date' ? DATE : TIME).test(value));
-}
-
-function differs({ ours, theirs }: Subexpression, inValues: boolean): boolean {
-  return differences(ours, theirs, true).some(({ aspect }) => !inValues || aspect === 'rows' || aspect === 'error');
-}
-
-/** Returns the subexpressions that may be the cause of the difference. */
-function suspects({ subexpressions, isShrunk, aspect }: Case): readonly Subexpression[] {
-  if (!isShrunk) return [];
-  const hasDifference = (one: Subexpression): boolean => differs(one, aspect === 'rows' || aspect === 'outcome');
-  const hasOneBelow = ({ operands }: Subexpression): boolean =>
-    operands.some((one) => hasDifference(one) || hasOneBelow(one));
-  const innermost = subexpressions.filter((one) => hasDifference(one) && !hasOneBelow(one));
-  return innermost.length > 0 ? innermost : subexpressions;
-}
-
-function excuse(kind: string, fits: (suspect: Subexpression, found: Case) => boolean): Excuse {
-  return { kind, holds: (found) => suspects(found).some((suspect) => fits(suspect, found)) };
-}
-
-/** Operators and functions that bring their operands to a common type. */
-const COMPARING = /[<>=] (\?|A(NY|LL) )| IN \(|BETWEEN|^(GREATEST|LEAST|NULLIF)\(|^CASE \? WHEN/;
-const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
-
-/** Returns the operands of which IF and similar functions return one. */
-function choicesOf({ shape, operands }: Subexpression): readonly Subexpression[] {
-  return CHOOSING.test(shape) ? operands.slice(/^(IF\(|CASE WHEN)/.test(shape) ? 1 : 0) : [];
-}
-
-function mixes(operands: readonly Subexpression[], family: 'date' | 'time'): boolean {
-  return operands.some(is(family)) && operands.some((operand) => isForeignTo(family, operand));
-}
-
-/** Returns true if the suspect or one of its operands fits. */
-function atOrBelow(suspect: Subexpression, fits: (one: Subexpression) => boolean): boolean {
-  return fits(suspect) || suspect.operands.some(fits);
-}
+import type { Excuse } from './excuse.ts';
+import {
+  atOrBelow,
+  CHOOSING,
+  COMPARING,
+  choicesOf,
+  DATE,
+  excuse,
+  is,
+  isForeignTo,
+  mixes,
+  TIME,
+  valuesOf,
+} from './suspects.ts';
 
 /** Returns true if the local time occurs twice in one of the fuzzer's time zones. */
 function isRepeatedTime(value: string): boolean {
@@ -160,11 +99,20 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       isForeignTo('date', operand),
   ),
   excuse(
-    'json-in-list',
-    ({ shape, operands }, { theirs }) =>
-      (/BETWEEN| IN \(\?|^(GREATEST|LEAST)\(/.test(shape) ||
-        (COMPARING.test(shape) && theirs.startsWith('Warning 3156 '))) &&
-      operands.some(is('json')),
+    'json-beside-string',
+    ({ shape, operands }, { sql }) =>
+      (/BETWEEN|^(GREATEST|LEAST)\(/.test(shape) ||
+        (shape === '? = ?' && /JOIN |\(SELECT /.test(sql) && !operands.some((one) => one.isConstant))) &&
+      operands.some(is('json')) &&
+      !operands.some(is('integer', 'fraction', 'year')),
+  ),
+  excuse(
+    'json-non-number-in-join',
+    ({ shape, operands }, { sql }) =>
+      /^\? (= |(NOT )?IN \(SELECT)/.test(shape) &&
+      /JOIN |\(SELECT /.test(sql) &&
+      operands.some((one) => is('integer', 'fraction', 'year')(one) && !one.isConstant) &&
+      operands.some((one) => is('json')(one) && valuesOf(one).some((value) => !/^"?-?[\d.]+"?$/.test(value))),
   ),
   excuse(
     'year-column-conversion',
@@ -179,7 +127,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'bit-column',
     ({ shape, operands }) =>
-      operands.some(is('bit')) && (CHOOSING.test(shape) || /^M(IN|AX)\(|^JSON_| AS (JSON|CHAR|BINARY)/.test(shape)),
+      operands.some(is('bit')) && (CHOOSING.test(shape) || /^JSON_| AS (JSON|CHAR|BINARY)/.test(shape)),
   ),
   excuse(
     'year-beside-unsigned',
@@ -202,25 +150,25 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     'count-distinct-of-null-subquery',
     ({ shape, operands }) =>
       shape.startsWith('COUNT(DISTINCT') &&
-      operands.some((one) => one.sql.startsWith('(SELECT') && valuesOf(one).length === 0),
+      operands.some((one) => one.sql.includes('(SELECT') && valuesOf(one).length === 0),
   ),
   excuse(
     'group-concat-of-null-subquery',
     ({ shape, operands }, { ours }) =>
       shape.startsWith('GROUP_CONCAT(') &&
-      ours === 'NULL' &&
-      operands.some((one) => one.sql.startsWith('(SELECT') && valuesOf(one).length === 0),
+      ours.endsWith('NULL') &&
+      operands.some((one) => one.sql.includes('(SELECT') && valuesOf(one).length === 0),
   ),
   excuse(
     'union-of-character-sets',
-    (suspect, { sql, tables, aspect, ours, theirs }) =>
+    (suspect, { sql, tables, aspect, ours, theirs, rows }) =>
       sql.includes(' UNION ') &&
       (aspect === 'error'
         ? ours === 'no error' && /^12(67|71) .*'UNION'/.test(theirs)
         : aspect === 'rows' &&
           is('binary')(suspect) &&
           /latin1|utf16/.test(sql + tables) &&
-          /[^ -~]/.test(ours + theirs)),
+          /[^ -~]/.test([rows?.ours, rows?.theirs].join())),
   ),
   excuse(
     'quote-of-wide-null',
@@ -248,7 +196,8 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       operands.some(
         (one) =>
           valuesOf(one).some((value) => value.startsWith('-')) ||
-          (shape.startsWith('UNIX_TIMESTAMP') && is('string', 'null')(one)),
+          valuesOf(one).length === 0 ||
+          (shape.startsWith('UNIX_TIMESTAMP') && is('string')(one)),
       ) &&
       [ours, theirs].every((column) => /: (integer|decimal|floating-point)$/.test(column)),
   ),
@@ -270,7 +219,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ shape, operands }) =>
       operands.some((one) =>
         valuesOf(one).some(
-          (value) => value.startsWith('0000-00-00') || (value === '0' && shape.startsWith('EXTRACT(')),
+          (value) => value.startsWith('0000-00-00') || (value === '0' && /^(EXTRACT|DATE_FORMAT)\(/.test(shape)),
         ),
       ) && !/^\? [<>=]+ \?$/.test(shape),
   ),
@@ -320,7 +269,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'fraction-beyond-bigint',
     ({ shape, operands }) =>
-      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+|ADDDATE|SUBDATE)\(|^~|[&|^]|<<|>>/.test(shape) &&
+      /^(HEX|BIN|OCT|MAKETIME|SEC_TO_TIME|CHAR|BIT_\w+|ADDDATE|SUBDATE)\(|^~|[&|^]|<<|>>/.test(shape) &&
       operands.some((one) => is('fraction')(one) && valuesOf(one).some((value) => Math.abs(Number(value)) >= 9.2e18)),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {

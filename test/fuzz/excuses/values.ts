@@ -1,6 +1,6 @@
 /** Known differences in how a value is written. Every value of every row has to be the same once that is set aside. */
 
-import { isSameValue, type Row, sortedRows } from '../answers.ts';
+import { decoded, isSameValue, type Row, sortedRows } from '../answers.ts';
 import type { Case, Excuse } from './excuse.ts';
 
 function areSameRows({ rows }: Case, normalize: (value: string) => string): boolean {
@@ -55,6 +55,25 @@ export const VALUE_EXCUSES: readonly Excuse[] = [
       found.isShrunk &&
       found.subexpressions.some(({ operands }) => operands.some(({ type }) => /CHAR|TEXT|^NULL/.test(type))) &&
       areSameRows(found, (value) => value.replace(/(:\d\d)(?:(\.\d*[1-9])0+|\.0+)\b/g, '$1$2')),
+  },
+  {
+    kind: 'unconverted-date',
+    holds: (found) =>
+      found.sql.includes('CONVERT_TZ(') &&
+      involves(found, /^DATE$/) &&
+      areSameRows(found, (value) => value.replace(' 00:00:00', '')),
+  },
+  {
+    kind: 'choice-among-equal-strings',
+    holds: (found) =>
+      found.isShrunk &&
+      /\b(MIN\(|MAX\(|GROUP_CONCAT\(DISTINCT )/.test(found.sql) &&
+      areSameRows(found, (value) =>
+        decoded(value)
+          .normalize('NFD')
+          .replace(/\p{M}| +(?=,|$)/gu, '')
+          .toUpperCase(),
+      ),
   },
   {
     kind: 'binary-type-in-json',
