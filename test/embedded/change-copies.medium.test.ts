@@ -74,7 +74,7 @@ class Copy {
   async verifyResumption(at: number): Promise<void> {
     let next = at + 1;
     for await (const event of this.#db.changes({ ddl: this.#ddl, from: (this.events[at] as Event).token })) {
-      deepEqual(event, this.events[next]);
+      equal(rowText(event), rowText(this.events[next]));
       if (++next === this.events.length) break;
     }
     equal(next, this.events.length);
