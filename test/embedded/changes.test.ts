@@ -92,3 +92,17 @@ test('CONVERT TO CHARACTER SET binary gives the same padded bytes in queries and
     ],
   );
 });
+
+test('a stream that starts before EXCHANGE PARTITION reads rows with the definition of their time', async () => {
+  await using db = await Shoal.create();
+  await db.run('CREATE TABLE p (id INT, a INT) PARTITION BY HASH (id); CREATE TABLE t (id INT, b INT)');
+  const changes = db.changes();
+  await db.run(
+    'INSERT INTO p VALUES (1, 2); ALTER TABLE p RENAME COLUMN a TO b; ALTER TABLE p EXCHANGE PARTITION p0 WITH TABLE t',
+  );
+  deepEqual((await take(changes, 3)).map(plain), [
+    ['insert', 'p', null, { id: 1, a: 2 }],
+    ['delete', 'p', { id: 1, b: 2 }, null],
+    ['insert', 't', null, { id: 1, b: 2 }],
+  ]);
+});

@@ -222,8 +222,11 @@ export class SchemaHistory {
         else databases.set(id, decodeDatabase(encodeRecord(before)));
       }
       for (const { databaseId, id, before } of diff.tables) {
-        if (before === null) tables.delete(id);
-        else tables.set(id, decodeTable(databaseId as TableInfo['databaseId'], encodeRecord(before)));
+        const table =
+          before === null ? undefined : decodeTable(databaseId as TableInfo['databaseId'], encodeRecord(before));
+        // The diff of EXCHANGE PARTITION also has the partitioned table under the id of its partition.
+        if (table?.id === id) tables.set(id, table);
+        else tables.delete(id);
       }
     }
     return new Map(
