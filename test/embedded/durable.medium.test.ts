@@ -14,7 +14,7 @@ test('a data directory keeps its rows when an embedded database and a server ope
   const dataDir = join(directory, 'data');
   const db = await Shoal.create({ dataDir, database: 'shop' });
   await db.run('CREATE TABLE item (id INT PRIMARY KEY); INSERT INTO item VALUES (1)');
-  await rejects(Shoal.create({ dataDir }), /already open in this process/);
+  await rejects(Shoal.create({ dataDir }), /already in use in this process/);
   await db.close();
 
   const server = await startServer({ dataDirectory: dataDir });

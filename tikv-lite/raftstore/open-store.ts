@@ -179,7 +179,7 @@ export async function acquireDirectoryLock(disk: Disk, directory: string): Promi
     return await disk.lock(`${directory}/LOCK`);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'ELOCKED') throw error;
-    const state = error instanceof OwnLockError ? 'already open in this process' : 'in use by another process';
+    const state = error instanceof OwnLockError ? 'already in use in this process' : 'in use by another process';
     throw new StoreError('locked', `the data directory ${directory} is ${state} (${error.message})`);
   }
 }
