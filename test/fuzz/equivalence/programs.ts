@@ -14,10 +14,16 @@ const STRING_TYPES = [
 ];
 const TEMPORAL = /^'-?\d+[-:]\d/;
 
+/** Joins the values of a statement, which are the same with and without a BATCH clause. */
+function parameterText(part: Piece | string): string {
+  if (typeof part === 'string') return '';
+  return part.redraw === undefined ? part.parts.map(parameterText).join('') : print(part);
+}
+
 /** Returns a position in `STRING_TYPES`, or undefined if the literal is no text. A statement uses a single type. */
 function stringTypeOf(literal: string, statement: Piece): number | undefined {
   if (!literal.startsWith("'") || TEMPORAL.test(literal)) return undefined;
-  const text = print(statement);
+  const text = parameterText(statement);
   return /[\u{10000}-\u{10ffff}]/u.test(text) ? 0 : text.length % STRING_TYPES.length;
 }
 
