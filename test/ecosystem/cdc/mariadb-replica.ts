@@ -105,7 +105,7 @@ export const mariadbReplica: ConsumerKind = {
   start: (around) => start(around, around.source.start, { serverId: 3004, ignores: [`${FOLLOWED}.documents`] }),
 };
 
-/** It begins where that log does: in front of the first table. */
+/** It begins where that log does: in front of the first row. */
 export const replicaOfOwnLog: ConsumerKind = {
   ...COMMON,
   name: 'mariadb-log',

@@ -295,14 +295,15 @@ export async function runCdc(args: readonly string[]): Promise<number> {
   );
   const running = await openSource(values.source);
   const connection = await connect(running.url);
+  const prologue = wanted.some(({ knowsOldCollations }) => knowsOldCollations) ? OLD_COLLATIONS : NEW_COLLATIONS;
+  await connection.query(prologue);
+  const source = await prepareSource(connection, new URL(running.url));
+  // A setting may start a further log, which must not contain the early tables either.
   for (const [i, { name, setting }] of wanted.entries()) {
     const isSet = async (): Promise<unknown> => setting && connection.query(`SET GLOBAL ${setting}`);
     missing[i] ??= await isSet().then(() => undefined, String);
     if (missing[i] !== undefined) console.log(`${name}: failed to start, ${missing[i]}`);
   }
-  const prologue = wanted.some(({ knowsOldCollations }) => knowsOldCollations) ? OLD_COLLATIONS : NEW_COLLATIONS;
-  await connection.query(prologue);
-  const source = await prepareSource(connection, new URL(running.url));
   const run = new Run(running, connection, source, {
     prologue,
     transactions: Number(values.transactions),

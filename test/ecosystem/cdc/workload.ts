@@ -20,9 +20,12 @@ export async function hasExtensions(connection: Connection): Promise<boolean> {
   return rows.length > 0;
 }
 
+function createDatabaseSql(): string {
+  return workloadStatements('begin.sql')[0] ?? '';
+}
+
 export async function createEarlyTables(connection: Connection): Promise<void> {
-  const [createDatabase = ''] = workloadStatements('begin.sql');
-  for (const sql of [createDatabase, ...workloadStatements('extension-tables.sql', 'early')])
+  for (const sql of [createDatabaseSql(), ...workloadStatements('extension-tables.sql', 'early')])
     await connection.query(sql);
 }
 
@@ -35,7 +38,7 @@ export async function copyEarlyTables(
   const rowsOf = async (sql: string): Promise<RowDataPacket[]> => (await source.query<RowDataPacket[]>(sql))[0];
   const definitionOf = async (object: string): Promise<string> => (await rowsOf(`SHOW CREATE ${object}`))[0]?.[1];
   try {
-    await connection.query((await definitionOf(`DATABASE ${FOLLOWED}`)).replace(FOLLOWED, prefix));
+    await connection.query(createDatabaseSql().replace(FOLLOWED, prefix));
     for (const row of await rowsOf('SHOW TABLES'))
       await connection.query((await definitionOf(`TABLE ${row[0]}`)).replace('TABLE ', `TABLE ${prefix}.`));
   } finally {
