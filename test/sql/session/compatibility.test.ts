@@ -116,6 +116,7 @@ test('settings that match what the server does anyway, or only tune speed, raise
     "SET sql_auto_is_null = 0, unique_checks = 0, sql_big_selects = 1, transaction_isolation = 'READ-COMMITTED'",
     "CREATE TABLE plain (id INT) ENGINE=MyISAM ENCRYPTION='N' STATS_PERSISTENT=0",
     'SELECT /*+ SET_VAR(sort_buffer_size = 16M) */ 1',
+    'CREATE PROCEDURE handled() BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION DO 1; END',
   ])
     assert.deepEqual(await warningsOf(statement), [], statement);
 });

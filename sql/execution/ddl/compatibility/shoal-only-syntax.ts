@@ -61,7 +61,9 @@ function extensionName(node: Node): string | undefined {
 
 /** Returns MySQL's error for one node of a syntax tree. */
 export function shoalOnlySyntaxError(node: Node): SqlError | undefined {
-  if (node.kind === 'handler' || node.kind === 'help') return sqlErrors.spBadStatement(node.kind.toUpperCase());
+  // DECLARE … HANDLER has the same kind as the HANDLER statement, but no table.
+  if ((node.kind === 'handler' && 'table' in node) || node.kind === 'help')
+    return sqlErrors.spBadStatement(node.kind.toUpperCase());
   if (node.kind === 'table-maintenance' && Reflect.get(node, 'operation') === 'check')
     return sqlErrors.spBadStatement('CHECK');
   const name = extensionName(node);
