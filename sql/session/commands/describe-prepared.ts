@@ -9,9 +9,20 @@ import { isLong } from '../state/statement-kinds.ts';
 import { statementToValidate } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
+import { variableHintsOf, withHintedVariables } from './variable-hints.ts';
 
 /** Resolves the names in the statement. A shared text caches the description for other sessions. */
 export function describePrepared(
+  session: Session,
+  text: PreparedText,
+): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
+  const hints = variableHintsOf(text.statement, text.source);
+  return hints.length === 0
+    ? describe(session, text)
+    : withHintedVariables(session, hints, () => describe(session, text));
+}
+
+function describe(
   session: Session,
   text: PreparedText,
 ): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {

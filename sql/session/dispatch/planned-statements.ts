@@ -15,6 +15,7 @@ import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaChangedError } from '../../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
+import { variableHintsOf, withHintedVariables } from '../commands/variable-hints.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
@@ -30,7 +31,6 @@ import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
 import { isInSystemDump } from './system-table-dump.ts';
-import { variableHintsOf, withHintedVariables } from './variable-hints.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 

@@ -4,12 +4,12 @@ import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { canonicalInt, type Datum, fieldTypes, SqlError, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { Hint, Statement } from '../../../parser/index.ts';
 import { isStrictlyCompatible, reportIgnored } from '../../statement/compatibility.ts';
-import { addWarning } from '../commands/rows.ts';
-import { convertAssignedValue, reportIgnoredSetting } from '../commands/set-variable.ts';
 import { hintableNodes } from '../plan-bindings/bound-statement.ts';
 import type { Session } from '../state/session.ts';
 import { isSafelyIgnoredVariable } from '../variables/ignored-variables.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { addWarning } from './rows.ts';
+import { convertAssignedValue, reportIgnoredSetting } from './set-variable.ts';
 
 /** None of these needs a privilege, and setting one has no effect beyond its value. */
 const SETTABLE_VARIABLES: ReadonlySet<string> = new Set(
@@ -42,11 +42,11 @@ export function variableHintsOf(statement: Statement, source: Buffer): readonly 
   return hints.filter(({ name }) => name === 'SET_VAR');
 }
 
-export function withHintedVariables(
+export function withHintedVariables<T>(
   session: Session,
   hints: readonly Hint[],
-  run: () => ValueOrPromise<void>,
-): ValueOrPromise<void> {
+  run: () => ValueOrPromise<T>,
+): ValueOrPromise<T> {
   const { state } = session;
   const hinted = new Map<VariableDefinition, Datum>();
   for (const hint of hints) {
