@@ -73,9 +73,10 @@ export async function evaluateSubexpressions(
     const { shape, operands: inner } = splitAtOperands(piece);
     const [only] = shape === '(?)' || shape === '?' ? inner : [];
     if (only !== undefined) {
-      // A bare value that serves as a condition is converted to a number.
+      // A bare value may serve as a condition, and is then converted to a number.
       const isConverted = piece.kind === 'condition' && only.kind !== 'condition' && only.kind !== 'number';
-      return visit(isConverted ? { kind: 'condition', parts: [only, ' IS TRUE'] } : only);
+      if (isConverted) await visit({ kind: 'condition', parts: [only, ' IS TRUE'] });
+      return visit(only);
     }
     const sql = print(piece);
     const known = found.get(sql);

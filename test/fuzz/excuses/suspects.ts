@@ -49,7 +49,10 @@ function differs({ ours, theirs }: Subexpression, inValues: boolean): boolean {
 /** Returns the subexpressions that may be the cause of the difference. */
 export function suspects({ subexpressions, isShrunk, aspect }: Case): readonly Subexpression[] {
   if (!isShrunk) return [];
-  const hasDifference = (one: Subexpression): boolean => differs(one, aspect === 'rows' || aspect === 'outcome');
+  // A warning about a subexpression may be the error of a write, unless another one already differs in its error.
+  const isOwnError = aspect === 'error' && subexpressions.some(({ ours, theirs }) => ours.error !== theirs.error);
+  const inValues = aspect === 'rows' || aspect === 'outcome' || isOwnError;
+  const hasDifference = (one: Subexpression): boolean => differs(one, inValues);
   const hasOneBelow = ({ operands }: Subexpression): boolean =>
     operands.some((one) => hasDifference(one) || hasOneBelow(one));
   const innermost = subexpressions.filter((one) => hasDifference(one) && !hasOneBelow(one));
