@@ -19,6 +19,7 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
+import { sameStoredFormat } from '../../schema/table/stored-type.ts';
 import {
   type BuiltColumn,
   buildColumn,
@@ -34,7 +35,6 @@ import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
 import { refreshHiddenColumnType } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexRequest } from './index-definition.ts';
 import { optionsWithPolicy, partitionWithPolicy } from './placement-options.ts';
-import { sameStoredFormat } from './stored-form.ts';
 import { asKeyColumn, buildCheck } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';

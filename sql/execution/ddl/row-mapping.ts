@@ -20,6 +20,7 @@ import {
   valueFormatterOf,
 } from '../../../engine/index.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
+import { sameStoredFormat } from '../../schema/table/stored-type.ts';
 import { finishRow, type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { AutoIncrementAssigner } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
@@ -32,7 +33,6 @@ import {
 } from './compatibility/source-values.ts';
 import { keptColumns } from './compatibility/table-checks.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { sameStoredFormat } from './stored-form.ts';
 
 export function asInsertEvaluation(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });

@@ -1,10 +1,11 @@
 /** MySQL's restrictions on an ALTER TABLE that copies the table and changes a column on either side of a foreign key. */
 
 import { sqlErrors } from '../../../../engine/index.ts';
+import { sameStoredFormat } from '../../../schema/table/stored-type.ts';
 import { checksForeignKeys } from '../../../schema/table/write-session.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
-import { isSameType, sameStoredFormat } from '../stored-form.ts';
+import { isSameType } from '../stored-form.ts';
 import { mysqlCopiesRows } from './mysql-copies.ts';
 import { type KeptColumn, keptColumns } from './table-checks.ts';
 

@@ -6,12 +6,12 @@
 
 import { type ColumnInfo, type TableInfo, timestampFromUtc, timestampToUtc } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
+import { sameStoredFormat } from '../../../schema/table/stored-type.ts';
 import { checksForeignKeys } from '../../../schema/table/write-session.ts';
 import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
-import { sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { isVirtual } from './mysql-limits.ts';
 import { addedColumns, type KeptColumn, keptColumns } from './table-checks.ts';

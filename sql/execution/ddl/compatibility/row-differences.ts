@@ -9,13 +9,13 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
+import { sameStoredFormat } from '../../../schema/table/stored-type.ts';
 import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { columnNamesIn } from '../column-dependents.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { scanRows } from '../scan-rows.ts';
-import { sameStoredFormat } from '../stored-form.ts';
 import { mysqlMayCopy } from './mysql-copies.ts';
 import { addedColumns, type KeptColumn, keptColumns } from './table-checks.ts';
 

@@ -9,7 +9,7 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
-import { isMatchingColumn } from '../column-matching.ts';
+import { isMatchingColumn } from '../../../schema/table/column-matching.ts';
 import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { scanRows } from '../scan-rows.ts';
 import { needsTableCopy } from '../stored-form.ts';

@@ -4,8 +4,8 @@
  */
 
 import type { ColumnInfo, Datum, EvaluationContext, TableInfo } from '../../../engine/index.ts';
-import type { TableRules } from '../../schema/table/table-rules.ts';
-import { sameStoredFormat } from './stored-form.ts';
+import { sameStoredFormat } from './stored-type.ts';
+import type { TableRules } from './table-rules.ts';
 
 /** A declared column is identified by its name, and the hidden column of a functional index by its expression. */
 export function isMatchingColumn(from: ColumnInfo, to: ColumnInfo): boolean {
