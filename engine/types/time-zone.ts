@@ -160,6 +160,8 @@ function offsetZone(name: string): TimeZone | undefined {
 }
 
 function namedZone(name: string): TimeZone | undefined {
+  // Newer versions of Intl also accept offsets, in more forms and a wider range than MySQL.
+  if (!/^[a-z]/i.test(name)) return undefined;
   try {
     const format = new Intl.DateTimeFormat('en-US', {
       timeZone: name,
