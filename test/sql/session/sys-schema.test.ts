@@ -30,6 +30,8 @@ test('every sys view can be read, and has the columns that information_schema li
 });
 
 test('sys views show current sessions and statement statistics', async () => {
+  // Under mysql2's default collation, LIKE on a formatted column is an illegal mix, as in MySQL.
+  await root.query('SET NAMES utf8mb4');
   await root.query('CREATE TABLE d.t (a INT)');
   await root.query('USE d');
   await root.query('SELECT a + 1, a + 2, a + 3, a + 4, a + 5, a + 6, a + 7 FROM t WHERE a > 100');
