@@ -59,6 +59,13 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
       CONVERSION_ERRORS.has(numberOf(withoutLevel(found.theirs))) &&
       typeChanges(found).some(([from]) => /^(JSON|DECIMAL|DOUBLE|FLOAT)/.test(from)),
   ),
+  excuse(
+    'alter-invalid-date-warning',
+    (found) =>
+      found.aspect === 'warnings' &&
+      found.ours.replaceAll('1264 Out of range value', '1265 Data truncated') === found.theirs &&
+      typeChanges(found).some(([from, to]) => /CHAR|TEXT/.test(from) && /^(DATE|TIMESTAMP)/.test(to)),
+  ),
   excuse('alter-zero-date', ({ sql, ours, theirs }) => {
     const isAboutZero = (error: string): boolean => /^1292 Incorrect date(time)? value: '0000-00-00/.test(error);
     if (ours === 'no error') return isAboutZero(theirs);
