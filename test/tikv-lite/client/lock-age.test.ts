@@ -12,7 +12,7 @@ test("the age in the TTL of a lock follows PD's time, and not the client's wall 
   const storage = await world.settle(openStorage({ regions, oracle, clock, timers }));
   const now = () => world.settle(Promise.resolve(storage.currentTs()));
   const start = { startTs: await now(), startedMs: clock.monotonicMs() };
-  const ageSeconds = () => Math.round(ageMsOf(storage.context, start) / 1000);
+  const ageSeconds = () => Math.round(ageMsOf(storage['context'], start) / 1000);
   jumpClock(5 * HOUR_MS);
   await world.run(2000);
   assert.equal(ageSeconds(), 2);
