@@ -1,6 +1,6 @@
 /**
  * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|nodes|tikv-only|mysql|mysql://…] [--seed N]
- * [--transactions N] [--patience SECONDS]`
+ * [--rounds 1] [--minutes N] [--transactions N] [--patience SECONDS]`
  *
  * Real binlog consumers replicate from a server during a mixed workload, and are stopped and resumed. Then each
  * consumer's copy is compared with the source tables, row by row.
@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
+import { RANDOM_RUN_OPTIONS, RandomRun, repeatLine } from '../../support/random-run.ts';
 import { isOnTikv } from '../../support/tikv.ts';
 import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
@@ -255,12 +256,13 @@ async function connect(url: string): Promise<Connection> {
   return connection;
 }
 
-async function follow(run: Run, kinds: readonly ConsumerKind[]): Promise<void> {
+/** `startsRound` decides whether another round of random traffic runs before the schema changes. */
+async function follow(run: Run, kinds: readonly ConsumerKind[], startsRound: () => boolean): Promise<void> {
   await run.begin(kinds.filter(({ takesSnapshot }) => takesSnapshot !== true));
   await run.work('begin.sql', { traffic: false });
   await run.useExtensions('early', 'rows');
   await run.begin(kinds.filter(({ takesSnapshot }) => takesSnapshot === true));
-  await run.endure();
+  while (startsRound()) await run.endure();
   await run.catchUp();
   const endWatch = run.watch();
   await run.useExtensions('early', 'changes');
@@ -280,11 +282,14 @@ export async function runCdc(args: readonly string[]): Promise<number> {
     allowPositionals: true,
     options: {
       source: { type: 'string', default: isOnTikv ? 'cluster' : 'shoal' },
-      seed: { type: 'string', default: '1' },
+      ...RANDOM_RUN_OPTIONS,
+      rounds: { type: 'string' },
       transactions: { type: 'string', default: '300' },
       patience: { type: 'string', default: '120' },
     },
   });
+  const random = new RandomRun({ ...values, steps: values.rounds, defaultSteps: 1 });
+  console.log(`seed ${random.seed}`);
   const wanted = chosen(positionals);
   mkdirSync(folders.cache, { recursive: true });
   const missing = await Promise.all(
@@ -307,14 +312,20 @@ export async function runCdc(args: readonly string[]): Promise<number> {
   const run = new Run(running, connection, source, {
     prologue,
     transactions: Number(values.transactions),
-    seed: Number(values.seed),
+    seed: random.seed,
     patience: Number(values.patience),
   });
-  let failed = 0;
+  let [rounds, failed, isComplete] = [0, 0, false];
+  const startsRound = (): boolean => {
+    const starts = random.hasMore(rounds);
+    if (starts) rounds++;
+    return starts;
+  };
   try {
     await follow(
       run,
       wanted.filter((_, i) => missing[i] === undefined),
+      startsRound,
     );
     for (const follower of run.followers) {
       const problems = await run.verify(follower);
@@ -322,7 +333,9 @@ export async function runCdc(args: readonly string[]): Promise<number> {
       console.log(`${follower.kind.name}: ${problems.length === 0 ? 'its copy is equal' : problems.join('\n  ')}`);
     }
     if (running.faults !== undefined) console.log(`Meanwhile ${running.faults()}.`);
+    isComplete = true;
   } finally {
+    if (failed > 0 || !isComplete) console.log(repeatLine('test:ecosystem', { seed: random.seed, rounds }));
     await run.close();
   }
   const passed = run.followers.length - failed;
