@@ -18,7 +18,7 @@ import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { CatalogDatabase } from './catalog-snapshot.ts';
-import { type DdlJob, type JobWork } from './ddl-job.ts';
+import type { DdlJob, JobWork } from './ddl-job.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
