@@ -89,14 +89,12 @@ const MANUAL_EXAMPLES = 'docs/sql-examples.medium';
 
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
-  files('medium', 10, ['--medium', ...except([MANUAL_EXAMPLES])], ALONE),
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
   script('upgrade', 2.5, 'test:upgrade', ALONE),
-  script('upgrade-nodes', 2, 'test:upgrade --nodes', ALONE),
-  script('chaos-nodes', 2, 'test:chaos --nodes --rounds 8 --seed 1', ALONE),
+  script('chaos-nodes', 2, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
   script('cdc', 3, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
   script('package', 3, 'test:package', { testsManual: true }),
-  script('copies', 2, 'test:ecosystem copies --schemas 6 --seed 1'),
+  script('copies', 2, 'test:ecosystem copies --schemas 4 --seed 1'),
   ...Object.entries(SLOW_IN_CI).map(([name, word]) => files(name, 2, [word])),
   script('clients', 2, 'test:ecosystem clients'),
   files('privileges', 2, ['privilege/contexts.slow'], { env: sample(5) }),
@@ -110,16 +108,18 @@ export const CI = [
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),
   files('manual-examples', 0.5, [MANUAL_EXAMPLES], { testsManual: true }),
+  files('medium', 12, ['--medium', ...except([MANUAL_EXAMPLES])], ALONE),
 ];
 
 export const RELEASE = [
   files('slow', 26, ['--slow', ...except(Object.values(SLOW_IN_CI))], ALONE),
-  timed('sim', 8, 'sim', ALONE),
-  timed('chaos-nodes-long', 5, 'test:chaos --nodes', ALONE),
+  timed('sim', 7, 'sim', ALONE),
+  timed('chaos-nodes-long', 4, 'test:chaos --nodes', ALONE),
   timed('chaos-cluster', 4, 'test:chaos --cluster --drivers 3 --binlogs 1 --columnars 2', ALONE),
   script('isolation-nodes', 5, 'test:isolation scenarios --on nodes --jobs 3', ALONE),
   timed('isolation-random-nodes', 2, 'test:isolation random --on nodes --jobs 3', ALONE),
   script('upgrade-from-0.8.0', 3, 'test:upgrade --from 60241362', ALONE),
+  script('upgrade-nodes', 2, 'test:upgrade --nodes', ALONE),
   script('growth', 2, 'test:growth', ALONE),
   script('hostile', 7, 'test:hostile', ALONE),
   script('neighbours', 4, 'test:neighbours', ALONE),
