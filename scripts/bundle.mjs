@@ -11,6 +11,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
+import { minifySync } from 'rolldown/utils';
 import { bundleDashboard } from './bundle-dashboard.mjs';
 import { writeCredits } from './credits.mjs';
 
@@ -58,6 +59,26 @@ const builtinsWithoutRequire = {
   }),
 };
 
+/** Shortens the local names in dependencies, which keeps the package small. Functions and classes keep their names. */
+const shortNamesInDependencies = {
+  name: 'short-names-in-dependencies',
+  transform: {
+    filter: { id: /[\\/]node_modules[\\/].*\.[cm]?js$/ },
+    handler: (code, id) => {
+      const mangle = { toplevel: false, keepNames: true };
+      // Removing whitespace would also remove the annotations that tree shaking needs.
+      const result = minifySync(id, code, {
+        compress: false,
+        mangle,
+        codegen: { removeWhitespace: false },
+        sourcemap: true,
+      });
+      if (result.errors.length > 0) throw new Error(`failed to minify ${id}: ${result.errors[0].message}`);
+      return { code: result.code, map: result.map };
+    },
+  },
+};
+
 /** Returns a hash of the sources, which identifies a build regardless of where it was made. */
 function digestOf(folders) {
   const hash = createHash('sha256');
@@ -90,14 +111,14 @@ export async function bundle() {
     platform: 'node',
     transform: { target: 'node20.19', inject: IMPORTED_GLOBALS },
     external: EXTERNAL,
-    plugins: [versionText, builtinsWithoutRequire],
+    plugins: [versionText, shortNamesInDependencies, builtinsWithoutRequire],
     logLevel: 'warn',
     output: {
       dir: target,
       format: 'cjs',
       // Jest does not support import().
       dynamicImportInCjs: false,
-      // Names are not mangled, to keep stack traces and profiles readable.
+      // Shoal's own names are not mangled, to keep stack traces and profiles readable.
       minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
       intro: PRELUDE,
       footer: ({ isEntry, isDynamicEntry }) => (isEntry || isDynamicEntry ? '' : EXPORTS_AS_VALUES),
