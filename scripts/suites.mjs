@@ -1,6 +1,6 @@
 /**
- * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed by half, so it
- * should take at most 30 on a fast one. `RELEASE` has what else a release needs, and `SOAK` is optional.
+ * The test suites, in three tiers for two cores. `CI` must end within 45 minutes. Machines differ in speed, so it should
+ * leave about ten to spare. `RELEASE` has what else a release needs, and `SOAK` is optional.
  *
  * A suite has a name, a command and a budget in `minutes`, and may have `env`. Two suites run at a time, in the order
  * given here, unless one is `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not
@@ -82,28 +82,29 @@ function corpus(mode, minutes) {
 
 /** The slow test files that CI runs in full. */
 const SLOW_IN_CI = {
-  'sim-regressions': 'simulation/fixed/regressions.slow',
-  'old-directories': 'upgrade/stored-',
+  regressions: 'simulation/fixed/regressions.slow',
+  oldDirectories: 'upgrade/stored-',
 };
 const MANUAL_EXAMPLES = 'docs/sql-examples.medium';
 
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 5, alone: true, testsManual: true },
   script('check', 1.5, 'check', { alone: true, isSingleTest: true, testsManual: true }),
-  script('upgrade', 2.5, 'test:upgrade', ALONE),
+  script('upgrade', 3.5, 'test:upgrade', ALONE),
   script('chaos-nodes', 2, 'test:chaos --nodes --rounds 6 --seed 1', ALONE),
-  script('cdc', 3, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
-  script('package', 3, 'test:package', { testsManual: true }),
+  script('cdc', 2.5, 'test:ecosystem cdc mysql-gtid debezium canal --seed 1'),
+  script('package', 4.5, 'test:package', { testsManual: true }),
   script('copies', 2, 'test:ecosystem copies --schemas 4 --seed 1'),
-  ...Object.entries(SLOW_IN_CI).map(([name, word]) => files(name, 2, [word])),
-  script('clients', 2, 'test:ecosystem clients'),
+  files('sim-regressions', 5, [SLOW_IN_CI.regressions]),
+  files('old-directories', 2.5, [SLOW_IN_CI.oldDirectories]),
+  script('clients', 3.5, 'test:ecosystem clients'),
   files('privileges', 2, ['privilege/contexts.slow'], { env: sample(5) }),
-  script('replica', 1, 'test:ecosystem replica --seed 1'),
+  script('replica', 1.5, 'test:ecosystem replica --seed 1'),
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
   script('fuzz', 1, 'fuzz diff --statements 2500 --seed 1', INSTALLS),
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
-  script('equivalence', 1, 'fuzz equivalence --statements 2500 --seed 2'),
-  script('chaos', 1, 'test:chaos --rounds 15 --seed 20'),
+  script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
+  script('chaos', 1.5, 'test:chaos --rounds 15 --seed 20'),
   ...Object.entries(CORPUS_STEPS_IN_CI).map(([mode, step]) =>
     files(`corpus-${mode}-sample`, 1, ['sql/cases'], { env: { ...CORPUS_MODES[mode], ...sample(step) } }),
   ),
