@@ -84,6 +84,8 @@ export const FEATURES = {
   'extended-logged-keys': 26,
   /** A column definition may name its VECTOR FORMAT, and SHOW CREATE TABLE prints it. */
   'declared-vector-formats': 26,
+  /** Global variables are stored, and gateways load them under their lease. */
+  'stored-globals': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
