@@ -3,6 +3,7 @@
  * process keeps its address and directory across restarts. With `TEST_TIKV_DIR`, PD and the stores are TiKV's.
  */
 
+import { renameSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,6 +47,8 @@ export interface ClusterOptions {
   readonly argumentsOf?: ((name: string) => readonly string[]) | undefined;
   /** Settings of all members as variables. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
+  /** Allows `shiftClock`. */
+  readonly hasShiftableClocks?: boolean | undefined;
   /** The counterpart of `environment` for TiKV's stores and PD. */
   readonly tikv?: TikvTuning | undefined;
   readonly storeArguments?: readonly string[] | undefined;
@@ -156,6 +159,8 @@ export interface ClusterProcesses {
   readonly members: readonly Member[];
   /** Starts further stores, and adds them to `stores` and `members`. */
   addStores(count: number): Promise<void>;
+  /** Sets a member's wall clock to the real time plus `shiftMs`, within 20 ms. The shift outlasts restarts. */
+  shiftClock(member: Member, shiftMs: number): void;
   /** Sends the signal, by default SIGTERM, from the gateways down to PD. Removes a temporary directory. */
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
@@ -187,12 +192,24 @@ async function planTikvNodes(options: ClusterOptions, directory: string): Promis
   });
 }
 
-function roleOptionsOf(options: ClusterOptions, name: string): RoleOptions {
-  return {
+function clockFileOf(directory: string, name: string): string {
+  return join(directory, `${name}.clock`);
+}
+
+function roleOptionsOf(options: ClusterOptions, directory: string, name: string): RoleOptions {
+  const plain: RoleOptions = {
     wrapper: options.siteOf?.(name).wrapper,
     nodeArguments: options.nodeArguments?.(name),
     environment: options.environment,
     checkout: options.checkoutOf?.(name),
+  };
+  if (options.hasShiftableClocks !== true) return plain;
+  const path = clockFileOf(directory, name);
+  writeFileSync(path, '', { flag: 'a' });
+  return {
+    ...plain,
+    nodeArguments: [...(plain.nodeArguments ?? []), `--import=${new URL('shifted-clock.js', import.meta.url)}`],
+    environment: { ...plain.environment, TEST_CLOCK_FILE: path },
   };
 }
 
@@ -203,7 +220,11 @@ function makeNodes(options: ClusterOptions, directory: string, ports: number[]):
     const name = `node${nodes.length + 1}`;
     const joins = nodes[0] === undefined ? [] : ['--join', nodes[0].address];
     const start = (args: readonly string[]): Promise<RoleProcess> =>
-      startRole('start', [...args, ...joins, ...(options.argumentsOf?.(name) ?? [])], roleOptionsOf(options, name));
+      startRole(
+        'start',
+        [...args, ...joins, ...(options.argumentsOf?.(name) ?? [])],
+        roleOptionsOf(options, directory, name),
+      );
     nodes.push(
       new NodeProcess(name, options.siteOf?.(name) ?? LOOPBACK, join(directory, name), ports.splice(-3), start),
     );
@@ -228,7 +249,7 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
       startRole(
         kind,
         [...args(`${site.host}:${port}`), '--status-port', '0', ...(options.argumentsOf?.(name) ?? [])],
-        roleOptionsOf(options, name),
+        roleOptionsOf(options, directory, name),
       ),
     );
   };
@@ -307,6 +328,12 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
       const added = Array.from({ length: count }, (_, i) => makeStore(stores.length + i));
       for (const list of [stores, allStores, members]) list.push(...added);
       await Promise.all(added.map((member) => member.start()));
+    },
+    shiftClock: ({ name }, shiftMs) => {
+      if (options.hasShiftableClocks !== true) throw new Error('the cluster was started without hasShiftableClocks');
+      const path = clockFileOf(directory, name);
+      writeFileSync(`${path}.new`, String(shiftMs));
+      renameSync(`${path}.new`, path);
     },
     stop: async (signal = 'SIGTERM') => {
       await endAll(signal);
