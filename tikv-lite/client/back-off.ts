@@ -57,6 +57,8 @@ export interface BackOffOptions {
   readonly limitMs?: number | undefined;
   /** The retry budget shared with other operations. Without it, each operation backs off independently. */
   readonly budget?: RetryBudget | undefined;
+  /** Called before each wait. It throws if the statement was killed. */
+  readonly checkInterrupted?: (() => void) | undefined;
 }
 
 export class BackOff {
@@ -81,6 +83,7 @@ export class BackOff {
    * when the limit is reached.
    */
   async wait(kind: BackOffClass, reason: string, askedMs = 0): Promise<void> {
+    this.#options.checkInterrupted?.();
     const isAsked = askedMs > 0;
     const [waitedMs, limitMs] = isAsked
       ? [this.#serverRequestedWaitMs, MAX_BUSY_BACK_OFF_MS]

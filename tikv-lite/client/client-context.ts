@@ -74,9 +74,10 @@ export function contextForReads(context: ClientContext, reads: ReadOptions | und
 export function newBackOff(
   context: ClientContext,
   limitMs = context.isTikv ? MAX_TIKV_BACK_OFF_MS : undefined,
+  checkInterrupted?: () => void,
 ): BackOff {
   const { timers, random, retries: budget } = context;
-  return new BackOff({ timers, random, budget, limitMs });
+  return new BackOff({ timers, random, budget, limitMs, checkInterrupted });
 }
 
 /**

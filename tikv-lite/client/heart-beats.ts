@@ -13,6 +13,7 @@ import {
 } from '../../base/index.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
+import { hasCommitPriority, ttlWithoutPriority, ttlWithPriority } from './commit-priority.ts';
 import { forEachRegion } from './region-groups.ts';
 
 /** The TTL of such locks without a heartbeat (TiDB's managed lock TTL). */
@@ -40,6 +41,8 @@ export interface HeartBeatSender {
 export class HeartBeats {
   /** How long a lock lives without a heartbeat. */
   readonly lockTtlMs: number;
+  /** The start_ts of the commits whose heartbeats claim priority over readers (`commit-priority.ts`). */
+  readonly prioritized = new Set<Ts>();
   readonly #ticksPerBeat: number;
   readonly #timers: Timers;
   readonly #senders = new GcFriendlySet<HeartBeatSender>();
@@ -84,9 +87,15 @@ export class HeartBeats {
 export async function keepAlive(context: ClientContext, primary: Key, start: TransactionStart): Promise<void> {
   const { startTs } = start;
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
-  await forEachRegion(context, [primary], backOff, (region) =>
-    region.txnHeartBeat({ primary, startTs, adviseTtlMs: ageMsOf(context, start) + context.heartBeats.lockTtlMs }),
-  );
+  await forEachRegion(context, [primary], backOff, async (region) => {
+    const hasPriority = context.heartBeats.prioritized.has(startTs);
+    const round = hasPriority ? ttlWithPriority : ttlWithoutPriority;
+    const adviseTtlMs = round(ageMsOf(context, start) + context.heartBeats.lockTtlMs);
+    const reply = await region.txnHeartBeat({ primary, startTs, adviseTtlMs });
+    // The store keeps a TTL that is longer than the advised one.
+    if (hasPriority && reply.kind === 'ok' && !hasCommitPriority(reply))
+      await region.txnHeartBeat({ primary, startTs, adviseTtlMs: round(reply.ttlMs) });
+  });
 }
 
 /** Returns the age of a transaction in PD's time, by which its locks expire. That time may have jumped ahead. */

@@ -13,6 +13,7 @@ import type { TxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff, type BackOffOptions } from './back-off.ts';
+import { hasCommitPriority } from './commit-priority.ts';
 import { isRetryable, keyFailure, regionFailure, throwIfFailed } from './failures.ts';
 import { dropLocks } from './locks/release-locks.ts';
 import { groupByRegion, inParallel, withRegionOf } from './region-groups.ts';
@@ -105,18 +106,22 @@ export class LockResolver {
 
   async #checkTxnStatus(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
     const currentTs = await this.#context.oracle.getTs();
-    const reply = await this.#withRegionOf(lock.primary, (region) =>
-      region.checkTxnStatus({
-        primary: lock.primary,
-        lockTs: lock.startTs,
-        callerStartTs: callerTs,
-        currentTs,
-        rollbackIfNotExist: isExpired(lock, currentTs),
-        forceSyncCommit,
-        resolvingPessimisticLock: lock.kind === 'pessimistic',
-        verifyIsPrimary: true,
-      }),
-    );
+    const check = (callerStartTs: Ts) =>
+      this.#withRegionOf(lock.primary, (region) =>
+        region.checkTxnStatus({
+          primary: lock.primary,
+          lockTs: lock.startTs,
+          callerStartTs,
+          currentTs,
+          rollbackIfNotExist: isExpired(lock, currentTs),
+          forceSyncCommit,
+          resolvingPessimisticLock: lock.kind === 'pessimistic',
+          verifyIsPrimary: true,
+        }),
+      );
+    let reply = await check(this.isPrepared(lock.startTs) ? callerTs : NO_TS);
+    if (reply.kind === 'ok' && reply.status.kind === 'alive' && mayPush(reply.status.lock, callerTs))
+      reply = await check(callerTs);
     if (reply.kind === 'failed') {
       if (reply.error.kind === 'txn-not-found') return 'wait';
       if (reply.error.kind === 'primary-mismatch') return this.#resolveOrphanLock(lock, currentTs);
@@ -143,8 +148,8 @@ export class LockResolver {
           if (!isExpired(status.lock, currentTs)) return 'wait';
           return this.#decideAsyncCommit(lock, status.lock, callerTs);
         }
-        const isPushed = status.action === 'min-commit-ts-pushed' && callerTs !== NO_TS && callerTs !== MAX_TS;
-        return isPushed ? 'bypass' : 'wait';
+        const isPushed = status.action === 'min-commit-ts-pushed' || status.lock.minCommitTs > callerTs;
+        return isPushed && callerTs !== NO_TS && callerTs !== MAX_TS ? 'bypass' : 'wait';
       }
     }
   }
@@ -215,4 +220,9 @@ export class LockResolver {
     this.#preparedTransactionLocks.delete(startTs);
     this.#decisionCache.set(startTs, commitTs);
   }
+}
+
+function mayPush(primary: LockInfo, callerTs: Ts): boolean {
+  if (callerTs === MAX_TS || callerTs === NO_TS || primary.minCommitTs > callerTs) return false;
+  return primary.secondaries === undefined && (primary.kind === 'pessimistic' || !hasCommitPriority(primary));
 }

@@ -7,6 +7,7 @@ import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
+import { ttlWithoutPriority } from '../commit-priority.ts';
 import { keyFailure, mayHaveWritten, requestMayHaveExecuted } from '../failures.ts';
 import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
@@ -36,7 +37,7 @@ export interface CommittingTransaction extends Writes, TransactionStart {
   readonly references?: ForeignKeyChecks | undefined;
   /** Waits until a key lies in no range lock of another transaction. */
   readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
-  /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
+  /** Throws to interrupt a commit that is large or has to wait, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
@@ -81,7 +82,7 @@ export class CommitState {
     if ('endOfPiece' in mutations) this.many = mutations;
     else this.few = mutations;
     this.primary = committing.primary ?? choosePrimary(mutations);
-    this.backOff = newBackOff(this.context, MAX_PREWRITE_BACK_OFF_MS);
+    this.backOff = newBackOff(this.context, MAX_PREWRITE_BACK_OFF_MS, () => this.checkInterrupted());
   }
 
   async requireValueSizes(): Promise<void> {
@@ -97,7 +98,9 @@ export class CommitState {
     throw new TransactionError('too-large', message, key);
   }
 
+  /** Throws if the statement was killed, unless that could leave its client without the outcome. */
   checkInterrupted(): void {
+    if (this.isOpen) return;
     this.isInterrupted = true;
     this.committing.checkInterrupted?.();
     this.isInterrupted = false;
@@ -147,7 +150,7 @@ export class CommitState {
       mutations,
       primary: this.primary,
       startTs,
-      lockTtlMs: this.lockTtlMs(mutations),
+      lockTtlMs: ttlWithoutPriority(this.lockTtlMs(mutations)),
       forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
       txnSize: this.few?.length ?? this.many!.length,
       minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.committing) : mode.minCommitTs,

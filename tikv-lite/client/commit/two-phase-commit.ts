@@ -56,6 +56,9 @@ const SECONDARIES_WAIT_MS = 3000;
 /** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
 const HEARTBEAT_THRESHOLD_BYTES = 8 << 20;
 
+/** Only readers that ignore the commit priority, such as older gateways, make a store reject more than one commit_ts. */
+const MAX_REJECTED_COMMIT_TS = 16;
+
 interface PrewriteMode {
   readonly isAsync: boolean;
   readonly minCommitTs: Ts;
@@ -86,6 +89,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   readonly #prewrittenRegions: KeyRange[] = [];
   #isPrimaryCommitted = false;
   #hasLocks = false;
+  #rejectedCommitTsCount = 0;
   /** The last wait for a range lock. */
   #rangeLockWaits = Promise.resolve();
 
@@ -104,6 +108,8 @@ export class TwoPhaseCommit implements HeartBeatSender {
       return await this.#commitInBatches();
     } finally {
       if (isLarge) this.#state.context.heartBeats.delete(this);
+      if (this.#rejectedCommitTsCount > 0)
+        this.#state.context.heartBeats.prioritized.delete(this.#state.committing.startTs);
     }
   }
 
@@ -229,7 +235,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   /** The point of no return of a two-phase commit. */
   async #commitPrimary(): Promise<CommitResult> {
     const { startTs } = this.#state.committing;
-    const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
+    const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS, () => this.#state.checkInterrupted());
     // A commit whose response was lost may have succeeded, so it is retried with the same timestamp.
     let commitTs: Ts | undefined;
     for (;;) {
@@ -254,6 +260,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         return { commitTs };
       }
       if (done.error.kind === 'commit-ts-expired') {
+        this.#rejectedCommitTsCount++;
         commitTs = undefined;
         continue;
       }
@@ -264,12 +271,25 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   async #newCommitTs(): Promise<Ts> {
     const { bound, sharesKeys, ranges, references } = this.#state.committing;
+    const isRepeated = this.#rejectedCommitTsCount > 0;
+    if (isRepeated) await this.#claimPriority();
     // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
     if (sharesKeys === true) await this.#state.context.oracle.getTs();
-    const commitTs = await (references?.validate() ?? this.#state.context.oracle.getTs());
+    // The check of the foreign keys holds for every later timestamp.
+    const commitTs = await ((isRepeated ? undefined : references?.validate()) ?? this.#state.context.oracle.getTs());
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
     if (ranges?.needsValidation === true) await ranges.validate(commitTs);
     return commitTs;
+  }
+
+  /** Makes readers wait for the next attempt instead of pushing it (`../commit-priority.ts`). */
+  async #claimPriority(): Promise<void> {
+    const { context, committing, primary } = this.#state;
+    this.#state.checkInterrupted();
+    if (this.#rejectedCommitTsCount > MAX_REJECTED_COMMIT_TS)
+      throw new TransactionError('write-conflict', 'concurrent readers kept postponing the commit', primary);
+    context.heartBeats.prioritized.add(committing.startTs);
+    await this.heartBeat();
   }
 
   #markRegionCommitted({ range }: RegionService): void {
