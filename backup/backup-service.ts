@@ -114,7 +114,8 @@ export class BackupService implements Backups {
   }
 
   get #context(): RestoreDestination & BackupServiceOptions & Env {
-    return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
+    const sql = this.#sql as SqlLayer;
+    return { ...this.#options, ...this.#options.env, clock: sql.context.env.clock, sql };
   }
 
   #runRestore(

@@ -18,6 +18,7 @@ import {
   type ChangeFeed,
   ChangesCollectedError,
   type FeedSubscription,
+  openClusterClock,
   type Storage,
   TransactionError,
 } from '../tikv-lite/index.ts';
@@ -103,6 +104,7 @@ export class Pipeline {
     const files = await LogFiles.open({
       ...options,
       ...env,
+      clusterClock: await openClusterClock(env.clock, storage),
       recentBytes: memoryShares(env.host).bufferBytes / 2,
       start,
       startTs: BigInt(start.after) as Ts,

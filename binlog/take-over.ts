@@ -30,7 +30,7 @@ export interface PeerBinlogNodes {
   areExpected(): Promise<boolean>;
 }
 
-export interface LocalBinlog extends LogFilesOptions {
+export interface LocalBinlog extends Omit<LogFilesOptions, 'clusterClock'> {
   readonly storage: Storage;
   /** True if the local files have lost events, so that the copy cannot continue them. */
   readonly isIncomplete?: boolean;

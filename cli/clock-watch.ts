@@ -4,7 +4,7 @@
  */
 
 import { type Logger, type Metrics, PeriodicTask, type Timers } from '../base/index.ts';
-import type { ClockSkew } from '../sql/index.ts';
+import { type ClockSkew, MAX_SKEW_MS } from '../sql/index.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 
 const INTERVAL_MS = 5000;
@@ -22,11 +22,13 @@ export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatch
   exportMetric(metrics, 'shoal_clock_skew_seconds', () => skew.skewMs / 1000);
   let wasSkewed = false;
   const report = (): void => {
-    const isSkewed = skew.largeSkewMs !== 0;
+    const isSkewed = Math.abs(skew.skewMs) > MAX_SKEW_MS;
     if (isSkewed && !wasSkewed) {
       logger.warn(
         { skewSeconds: Math.round(skew.skewMs / 1000) },
-        'PD timestamps differ from the clock of this machine; a restore to a time in this period of clock skew will be refused',
+        skew.largeSkewMs === 0
+          ? 'the clock of this machine is wrong; the time of PD is used until it is corrected'
+          : 'PD timestamps differ from the clock of this machine; a restore to a time in this period of clock skew will be refused',
       );
     } else if (wasSkewed && !isSkewed) logger.info('PD timestamps agree with the clock of this machine again');
     wasSkewed = isSkewed;

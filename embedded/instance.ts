@@ -209,7 +209,6 @@ async function open(options: InstanceOptions, opened: ResourceStack): Promise<In
     await openSql({
       env: seed === undefined || now !== undefined ? env.sql : await withSeededUuids(env.sql, storage),
       storage,
-      storageClock: clock,
       isShared: false,
       featureVersion,
       binlog,

@@ -77,6 +77,33 @@ const SINGLE_MECHANISMS = [
     ],
   },
   {
+    pattern: /\bclock\.now(Ms|Micros)\b/,
+    remedy: "the machine's wall clock may be wrong; use monotonicMs, or a clusterClock from openClusterClock",
+    allowed: [
+      // Their clock shows cluster time: see openSql, BackupService and MajorityClock.
+      'sql',
+      'backup/take-backup.ts',
+      'pd/cluster/tso.ts',
+      'pd/replica/replicated-pd.ts',
+      'pd/rpc/pd-service.ts',
+      'pd/server',
+      // A single server has no other clock.
+      'tikv-lite/server/memory-copies.ts',
+      'tikv-lite/server/memory-store.ts',
+      // OpenSSL, grpc-js and S3 signatures go by the machine's clock.
+      'backup/s3',
+      'base/rpc',
+      'cli/certificates',
+      'cli/tls-files.ts',
+      // These only report times.
+      'backup/backup-service.ts',
+      'cli/ctl',
+      'cli/status',
+      'dashboard',
+      'tikv-lite/server/store-node.ts',
+    ],
+  },
+  {
     pattern: /\bnew Worker\(/,
     remedy: 'start a worker with startThread',
     allowed: ['base/env/real/real-threads.ts', 'base/env/real/real-processes.ts'],

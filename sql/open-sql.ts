@@ -2,7 +2,7 @@
 
 import type { Env, ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
-import { LOST_NOTICE_MS, noticeTriggeredTask } from '../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask, openClusterClock } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { ChannelRunner } from './background/replica/channel-runner.ts';
@@ -120,7 +120,10 @@ async function openCatalog(
 }
 
 /** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
-export async function openSql(options: SqlOptions): Promise<SqlLayer> {
+export async function openSql(given: SqlOptions): Promise<SqlLayer> {
+  // No part of the layer gets the machine's wall clock.
+  const clock = await openClusterClock(given.env.clock, given.isShared === true ? given.storage : undefined);
+  const options = { ...given, env: { ...given.env, clock } };
   const { env, storage } = options;
   const { catalog, sync, upgrade } = await openCatalog(options);
   if (sync === undefined) await recoverIdCounters(catalog, env.clock);

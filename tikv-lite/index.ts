@@ -4,6 +4,7 @@ export { CachedEngine } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';
 export { ChangeNotices, LOST_NOTICE_MS, noticeTriggeredTask } from './client/change-notices.ts';
 export { ClusterStorage, openClusterStorage } from './client/cluster-storage.ts';
+export { type ClusterClock, openClusterClock } from './client/cluster-time.ts';
 export { type ClusterView, clusterViewOf, type RegionStatus, type StoreStatus } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES } from './client/key-list-scanner.ts';

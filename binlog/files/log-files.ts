@@ -11,7 +11,6 @@
 
 import {
   assert,
-  type Clock,
   defined,
   isPromise,
   type Logger,
@@ -22,6 +21,7 @@ import {
 } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, DEFAULT_EXPIRY_SECONDS, MARIADB_LOG, versionIdOf } from '../../sql/index.ts';
+import type { ClusterClock } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
@@ -44,7 +44,7 @@ import { ReplicationSlotRetention, type SlotRetentionOptions } from './slot-file
 import { syncPoint } from './sync-points.ts';
 
 export interface LogFilesOptions extends RecoverOptions, LogTailOptions, SlotRetentionOptions {
-  readonly clock: Clock;
+  readonly clusterClock: ClusterClock;
   /** The base name of the files as clients see them. */
   readonly name?: string | undefined;
   /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
@@ -426,9 +426,7 @@ export class LogFiles {
   async #purgeExpiredFiles(): Promise<void> {
     const { expireSeconds: seconds = DEFAULT_EXPIRY_SECONDS, keepsExpired } = this.#settings;
     if (seconds === 0 || keepsExpired === true) return;
-    // Either this machine's clock or PD's may be ahead.
-    const nowMs = Math.min(this.#options.clock.nowMs(), (secondsOf(this.#checkpoints.saved.ts) + 1) * 1000);
-    const first = this.#firstFileSince(nowMs - seconds * 1000);
+    const first = this.#firstFileSince(this.#options.clusterClock.nowMs() - seconds * 1000);
     await this.#removeFilesBefore(Math.min(first, this.#checkpoints.saved.file));
   }
 

@@ -178,9 +178,9 @@ export class RemoteLog implements BinaryLog {
         return;
       } catch (error) {
         if (client.isGone) return;
-        if (sent.eventCount > before) giveUpAtMs = clock.nowMs() + FAILOVER_MS;
+        if (sent.eventCount > before) giveUpAtMs = clock.monotonicMs() + FAILOVER_MS;
         const mayTryNext = this.#node === undefined && attempt < MAX_ATTEMPTS;
-        if (!canFailOver(error) || (clock.nowMs() > giveUpAtMs && !mayTryNext)) throw error;
+        if (!canFailOver(error) || (clock.monotonicMs() > giveUpAtMs && !mayTryNext)) throw error;
       }
       await pause(timers, RETRY_MS);
       if (sent.eventCount > 0) next = sent.next(this.written.purged);

@@ -7,7 +7,7 @@ import { ConfigError, hasFeature, Metrics, type ResourceStack } from '../../base
 import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusPublisher } from '../../binlog/remote/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { type Storage, waitUntilStorageReady } from '../../tikv-lite/index.ts';
+import { openClusterClock, type Storage, waitUntilStorageReady } from '../../tikv-lite/index.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
@@ -59,7 +59,7 @@ export async function announceBinlog(
   opened.add(startStatusPublisher(node, storage, links.timers));
   opened.add(startFormatUpgrade(cluster));
   const metrics = new Metrics();
-  const skew = new ClockSkew(links.clock, storage);
+  const skew = new ClockSkew(await openClusterClock(links.clock, storage), storage);
   opened.add(watchClock({ ...links, metrics, skew, sample: () => skew.sample() }));
   registerBinlogMetrics(metrics, skew, node);
   const health = async (): Promise<void> => void (await node.status());

@@ -14,6 +14,7 @@ import {
   SyncLatency,
 } from '../../base/index.ts';
 import { MIN_FREE_DISK_BYTES } from './limits.ts';
+import type { ClockReading } from './majority-clock.ts';
 
 /** The mildest first. The journal is preallocated, so a member with a full disk still serves until its state grows. */
 export const MEMBER_DISK_FAULTS = ['disk-full', 'disk-slow'] as const;
@@ -25,6 +26,8 @@ export interface MemberHealthReport {
   readonly syncMs: number | undefined;
   /** Unlike the trouble, this is true as soon as the disk is full. */
   readonly isFull: boolean;
+  /** The member's clocks when it sent the report. Earlier versions send none. */
+  readonly clocks?: ClockReading | undefined;
 }
 
 export class MemberHealth {

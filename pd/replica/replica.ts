@@ -44,8 +44,10 @@ import {
   VOTE_RETRY_TICKS,
   WRITE_RETRY_MS,
 } from './limits.ts';
+import { MajorityClock } from './majority-clock.ts';
 import { MemberHealth, type MemberHealthReport } from './member-health.ts';
 import { applyChange, decodeMap, encodeChange, encodeMap, type MapChange, type SharedMap } from './shared-map.ts';
+import { tsoBoundInMap } from './shared-state.ts';
 
 /** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
@@ -82,6 +84,7 @@ const MAX_BACKOFF_EXPONENT = 4;
 export class Replica {
   readonly memberId: number;
   readonly health: MemberHealth;
+  readonly time: MajorityClock;
   readonly #options: ReplicaOptions;
   readonly #storage = new MemoryStorage();
   readonly #node: RawNode;
@@ -121,6 +124,11 @@ export class Replica {
     this.memberId = options.memberId;
     this.#options = options;
     this.health = new MemberHealth(clock, options.logger);
+    this.time = new MajorityClock(clock, {
+      memberId: this.memberId,
+      voters: () => this.#confState.voters,
+      issuedUpToMs: () => tsoBoundInMap(this.#replicatedState),
+    });
     this.#hardState = restoreRaftStorage(this.#storage, rounds);
     const { index, confState, data } = this.#storage.snapshot();
     this.#appliedIndex = index;
@@ -235,7 +243,7 @@ export class Replica {
   /** `health` is the sender's report. Earlier versions send none. */
   receive(messages: readonly Message[], health?: MemberHealthReport): void {
     if (this.#isClosed) return;
-    if (health !== undefined && messages[0] !== undefined) this.health.recordPeerReport(messages[0].from, health);
+    if (health !== undefined && messages[0] !== undefined) this.#recordReport(messages[0], health);
     const nowMs = this.#options.clock.monotonicMs();
     const mayVote = nowMs >= this.#mayVoteAfterMs;
     const { transport } = this.#options;
@@ -248,6 +256,12 @@ export class Replica {
       if (isFromLeader(message) && message.from === this.#node.lead) this.#onLeaderContact(nowMs);
     }
     this.#startReadyLoop();
+  }
+
+  #recordReport(message: Message, report: MemberHealthReport): void {
+    this.health.recordPeerReport(message.from, report);
+    const isLeader = isFromLeader(message) && message.term >= this.#node.term;
+    if (report.clocks !== undefined) this.time.record(message.from, report.clocks, { isLeader });
   }
 
   /** A heartbeat's commit index is at most what this member has acknowledged. Throws if the log is shorter. */
@@ -461,7 +475,7 @@ export class Replica {
    */
   #send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
-    this.#options.transport.send(messages, this.health.report);
+    this.#options.transport.send(messages, { ...this.health.report, clocks: this.time.read() });
     for (const { type, to } of messages) if (type === 'MsgSnap') this.#node.reportSnapshot(to, 'finished');
   }
 

@@ -295,8 +295,9 @@ export class ReplicatedPd {
   }
 
   async #startLeading(term: number): Promise<void> {
-    const { env, logger, schedule } = this.#options;
+    const { logger, schedule } = this.#options;
     const replica = this.replica;
+    const env = { ...this.#options.env, clock: replica.time.clock };
     let state = decodePdState(replica.replicatedState);
     if (state === undefined) {
       state = newClusterState(newClusterId(env.random), env.clock.nowMs());
@@ -316,6 +317,7 @@ export class ReplicatedPd {
       state: replicatedState(replica, state),
       oracle,
       regions: file,
+      majorityTimeMs: () => replica.time.majorityTimeMs(),
       memberVersions: () => this.#memberVersions(),
     });
     this.#pd = driver;

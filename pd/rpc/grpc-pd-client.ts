@@ -91,12 +91,18 @@ export class GrpcPdClient implements PdClient {
 
   /** Calls the PD leader directly if it is in this process. */
   getTs(): ValueOrPromise<Ts> {
-    const ts = this.#ownMember?.placementDriver?.getTs();
-    if (ts === undefined) return this.#tso.getTs();
+    const driver = this.#ownMember?.placementDriver;
+    if (driver === undefined) return this.#tso.getTs();
+    const ts = driver.getTs();
+    this.#tso.majorityTimeMs = driver.majorityTimeMs();
     if (!isPromise(ts)) return ts;
     // The leader has to save a new bound first. The stream has the timeout for that wait, and follows a new leader.
     ts.catch(reportIfBug);
     return this.#tso.getTs();
+  }
+
+  majorityTimeMs(): number | undefined {
+    return this.#tso.majorityTimeMs;
   }
 
   /** Returns the members as the leader knows them. TiKV's PD does not support this. */

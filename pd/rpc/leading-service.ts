@@ -69,7 +69,7 @@ export class LeaderForwardingService {
     if (driver === undefined) return undefined;
     if (driver !== this.#pdOfCachedHandlers) {
       this.#pdOfCachedHandlers = driver;
-      this.#handlers = leaderHandlers(driver, this.#context.clock, this.#server);
+      this.#handlers = leaderHandlers(driver, this.#member.replica.time.clock, this.#server);
     }
     const handler = this.#handlers[name as keyof PdHandlers];
     if (handler === undefined) throw new RpcError('unimplemented', `${name} is not implemented`);

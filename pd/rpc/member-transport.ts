@@ -86,12 +86,12 @@ class MemberLink {
     return this.#failures > 1;
   }
 
-  send(messages: readonly Message[], { trouble, syncMs, isFull }: MemberHealthReport): void {
+  send(messages: readonly Message[], { trouble, syncMs, isFull, clocks }: MemberHealthReport): void {
     if (this.#isAwaitingReconnect) return;
     const stream = (this.#stream ??= this.#connect());
     if (stream.unsentMessages >= MAX_UNSENT_MESSAGES) return;
     const { clusterId, address } = this.#options;
-    const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull };
+    const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull, ...clocks };
     stream.send({
       clusterId: clusterId(),
       address,

@@ -112,6 +112,7 @@ function receiveMemberMessages(
         trouble: MEMBER_DISK_FAULTS.find((known) => known === health.trouble),
         syncMs: health.syncMs < 0 ? undefined : health.syncMs,
         isFull: health.isFull,
+        clocks: health.wallMs === undefined ? undefined : { wallMs: health.wallMs, groupMs: health.groupMs },
       },
       supported,
     );

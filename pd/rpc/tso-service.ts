@@ -19,7 +19,7 @@ export function serveTso(
   /** Set while a request waits for the timestamp bound to be persisted. Later requests queue after it. */
   let tail: Promise<void> | undefined;
   const answer = (count: number, ts: Ts): void => {
-    stream.send({ header, count, timestamp: timestampToProto(ts) });
+    stream.send({ header, count, timestamp: timestampToProto(ts), majorityTimeMs: driver.majorityTimeMs() });
   };
   const fail = (error: unknown): void => {
     stream.cancel(new RpcError('unavailable', String(error)));

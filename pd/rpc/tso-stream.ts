@@ -30,6 +30,8 @@ const RETRY_MS = 50;
 const MAX_WATCHDOG_MISSES = 10;
 
 export class TsoStream {
+  /** See `TimestampOracle.majorityTimeMs`. */
+  majorityTimeMs: number | undefined;
   readonly #leader: LeaderFinder;
   readonly #timers: Timers;
   readonly #header: pdpb.RequestHeader;
@@ -120,6 +122,7 @@ export class TsoStream {
       return;
     }
     this.#hasReceivedResponse = true;
+    this.majorityTimeMs = response.majorityTimeMs;
     this.#batchesInFlight.shift();
     const last = timestampFromProto(timestamp);
     let ts = last - BigInt(count - 1);

@@ -108,6 +108,8 @@ export interface PdDependencies {
   readonly state: DurableStateStore;
   /** The PlacementDriver closes the oracle. */
   readonly oracle: DurableTimestampOracle;
+  /** See `MajorityClock`. A standalone PD has none. */
+  readonly majorityTimeMs?: () => number | undefined;
   /** The previously known regions, none of which has sent a heartbeat yet. The PlacementDriver closes the file. */
   readonly regions: RegionFile;
   /** Returns the feature versions of the other PD members. It is 0 for a member that has not been heard from. */
@@ -216,6 +218,10 @@ export class PlacementDriver {
   /** Allocates `count` consecutive timestamps and returns the last. */
   getTsBatch(count: number): ValueOrPromise<Ts> {
     return this.#oracle.getTsBatch(count);
+  }
+
+  majorityTimeMs(): number | undefined {
+    return this.#dependencies.majorityTimeMs?.();
   }
 
   get isBootstrapped(): boolean {

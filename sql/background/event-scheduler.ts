@@ -16,7 +16,7 @@ import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
 import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
 import { eventLastDueKey, eventLeaseKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
-import { clockLeadMs, MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
+import { MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';
@@ -75,19 +75,9 @@ export class EventScheduler {
     );
   }
 
-  /**
-   * Returns the time by which events are due. A gateway whose clock is ahead of PD's stays behind PD's time, so that one
-   * with a correct NOW() claims each occurrence first.
-   */
-  async #schedulingTimeMs(): Promise<number> {
-    const wallMs = this.#server.env.clock.nowMs();
-    const leadMs = clockLeadMs(wallMs, await this.#catalog.storage.currentTs());
-    return leadMs === 0 ? wallMs : wallMs - leadMs - 2 * MAX_SKEW_MS;
-  }
-
   async #runDueEvents(events: readonly ProgramInfo[]): Promise<void> {
     if (events.length === 0) return;
-    const nowMs = await this.#schedulingTimeMs();
+    const nowMs = this.#server.env.clock.nowMs();
     const now = Math.floor(nowMs / 1000);
     // The wall clock may have been ahead at the start.
     const uptimeMs = this.#server.env.clock.monotonicMs() - this.#started.monotonicMs;

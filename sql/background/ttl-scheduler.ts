@@ -11,7 +11,6 @@ import { allTables, type CatalogSnapshot } from '../schema/catalog/catalog-snaps
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
-import { clockLeadMs } from '../session/cluster/clock-skew.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
@@ -82,9 +81,7 @@ export class TtlScheduler {
   #runningExpiryPass: Promise<void> | undefined;
   #session: ClientSession | undefined;
   #nextDeleteMs = 0;
-  /** How far the wall clock was ahead of PD's when a job was last considered. */
-  #clockLeadMs = 0;
-  #lastPollWallMs = 0;
+  #lastPollMs = 0;
 
   constructor(server: ServerContext, catalog: Catalog, sessions: SqlSessionFactory, logger?: Logger) {
     this.#server = server;
@@ -122,17 +119,16 @@ export class TtlScheduler {
   }
 
   get #nowMs(): number {
-    return this.#server.env.clock.nowMs() - this.#clockLeadMs;
+    return this.#server.env.clock.nowMs();
   }
 
   #dueTables(): readonly TrackedTable[] {
     this.#refreshTrackedTables();
     if (this.#trackedTables.size === 0 || pauseReasonFromVariables(this.#server) !== undefined) return [];
-    const wallMs = this.#server.env.clock.nowMs();
-    // After the clock was set back, the planned times are too late.
-    if (wallMs < this.#lastPollWallMs) for (const tracked of this.#trackedTables.values()) tracked.nextCheckMs = 0;
-    this.#lastPollWallMs = wallMs;
     const nowMs = this.#nowMs;
+    // After the clock was set back, the planned times are too late.
+    if (nowMs < this.#lastPollMs) for (const tracked of this.#trackedTables.values()) tracked.nextCheckMs = 0;
+    this.#lastPollMs = nowMs;
     return [...this.#trackedTables.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
   }
 
@@ -233,7 +229,6 @@ export class TtlScheduler {
     const { table } = tracked;
     const { storage, leases } = this.#catalog;
     return inTransaction(storage, async (transaction) => {
-      this.#clockLeadMs = clockLeadMs(this.#server.env.clock.nowMs(), transaction.startTs);
       const status = await readTtlStatus(transaction, stableTableId(table.info));
       const { current, last } = status;
       if (current?.owner === leases.owner) return current;

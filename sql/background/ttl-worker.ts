@@ -26,7 +26,6 @@ import { firstPage } from '../schema/catalog/range-scans.ts';
 import { isActive, type TableTtl, ttlColumn, ttlOf } from '../schema/catalog/table-ttl.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { recordsInKeyOrder } from '../schema/table/table-scan.ts';
-import { clockLeadMs } from '../session/cluster/clock-skew.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { resultOf } from '../session/dispatch/internal-session.ts';
 import { CapturingWriter } from '../session/state/capture.ts';
@@ -86,8 +85,7 @@ export class TtlWorker {
    */
   async computeCutoff(zone: TimeZone): Promise<Pick<TtlJob, 'cutoff' | 'zone'>> {
     const { ttl, column } = this.#table;
-    const { clock, storage } = this.#catalog;
-    const nowMicros = clock.nowMicros() - 1000 * clockLeadMs(clock.nowMs(), await storage.currentTs());
+    const nowMicros = this.#catalog.clock.nowMicros();
     const offset = offsetText(zone.offsetSecondsAt(nowMicros));
     await this.configure(offset);
     const now = `FROM_UNIXTIME(${(nowMicros / 1e6).toFixed(6)})`;

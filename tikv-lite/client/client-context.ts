@@ -12,13 +12,13 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { ActiveReads } from './active-reads.ts';
 import { BackOff, MAX_TIKV_BACK_OFF_MS } from './back-off.ts';
+import type { ClusterTime } from './cluster-time.ts';
 import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
-import type { TimestampClock } from './timestamp-clock.ts';
 
 /** The outcomes of coprocessor requests since the start. */
 export interface PushdownCounts {
@@ -48,7 +48,7 @@ export interface ClientContext {
   /** See `PreparedTransactions.isSupported`. */
   readonly keepsPreparedLocks: () => ValueOrPromise<boolean>;
   readonly oracle: TimestampOracle;
-  readonly timestampClock: TimestampClock;
+  readonly time: ClusterTime;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The source of jitter for retries. */

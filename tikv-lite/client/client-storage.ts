@@ -19,6 +19,7 @@ import { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
 import { IngestedBulkWrite, TransactionalBulkWrite } from './bulk-write.ts';
 import { BackgroundWork, type ClientContext, contextForReads, type PushdownCounts } from './client-context.ts';
+import { ClusterTime } from './cluster-time.ts';
 import { destroyRange } from './destroy-range.ts';
 import { GarbageCollector, type GcOptions, type SafePointAuthority } from './garbage-collector.ts';
 import { HeartBeats } from './heart-beats.ts';
@@ -41,7 +42,6 @@ import {
   TransactionError,
   type TransactionOptions,
 } from './storage.ts';
-import { TimestampClock } from './timestamp-clock.ts';
 import { ClientTransaction } from './transaction.ts';
 
 /** What is left out of the context has the default for a single process. */
@@ -74,7 +74,7 @@ export class ClientStorage implements Storage {
       keepsPreparedLocks: () => true,
       resolver: new LockResolver(given),
       background: new BackgroundWork(),
-      timestampClock: new TimestampClock(clock),
+      time: new ClusterTime(clock),
       heartBeats: new HeartBeats(timers),
       garbage: new SafePointLease(),
       active: new ActiveReads(),
@@ -106,10 +106,19 @@ export class ClientStorage implements Storage {
     return this.context.pushdown;
   }
 
+  get time(): ClusterTime {
+    return this.context.time;
+  }
+
   currentTs(): ValueOrPromise<Ts> {
+    const askedMs = this.context.clock.monotonicMs();
     const ts = this.context.oracle.getTs();
-    const { observe } = this.context.timestampClock;
-    return isPromise(ts) ? ts.then(observe, throwTimestampFailure) : observe(ts);
+    if (!isPromise(ts)) return this.#observe(ts, askedMs);
+    return ts.then((issued) => this.#observe(issued, askedMs), throwTimestampFailure);
+  }
+
+  #observe(ts: Ts, askedMs: number): Ts {
+    return this.context.time.observe(ts, this.context.oracle.majorityTimeMs?.(), askedMs);
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {

@@ -27,6 +27,7 @@ export function clusterOracle(
   }
 
   return {
+    majorityTimeMs: () => pd.majorityTimeMs?.(),
     getTs() {
       const ts = pd.getTs();
       return isPromise(ts) ? ts.catch(retry) : ts;

@@ -99,6 +99,6 @@ export async function keepAlive(context: ClientContext, primary: Key, start: Tra
 }
 
 /** Returns the age of a transaction in PD's time, by which its locks expire. That time may have jumped ahead. */
-export function ageMsOf({ clock, timestampClock }: ClientContext, { startTs, startedMs }: TransactionStart): number {
-  return Math.max(Math.floor(clock.monotonicMs() - startedMs), timestampClock.physicalMs() - physicalMsOf(startTs));
+export function ageMsOf({ clock, time }: ClientContext, { startTs, startedMs }: TransactionStart): number {
+  return Math.max(Math.floor(clock.monotonicMs() - startedMs), time.physicalMs() - physicalMsOf(startTs));
 }

@@ -32,6 +32,7 @@ import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 import type { RangesScan } from '../txn/scan-ranges.ts';
 import type { ChangeNotices } from './change-notices.ts';
+import type { ClusterTime } from './cluster-time.ts';
 
 /** The largest value: enough for a row that fills a packet of MySQL's default size. */
 export const MAX_VALUE_BYTES = 68 * 1024 * 1024;
@@ -47,6 +48,8 @@ export interface ConflictBackOff {
 }
 
 export interface Storage {
+  /** For `openClusterClock`. The SQL layer's wrappers of a storage have none. */
+  readonly time?: ClusterTime | undefined;
   /** The stores are TiKV, which lacks Shoal's extensions of the protocol. */
   readonly isTikv?: boolean;
   /** Returns why requests are being retried at the moment, if they are. It names regions and stores, but no addresses. */

@@ -4,10 +4,10 @@
  * stored in the cluster and included in the binlog backup.
  */
 
-import { type Clock, composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../../base/index.ts';
+import { composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
+import type { ClusterClock, Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
 
@@ -64,7 +64,7 @@ export class ClockHistory {
   #lastSample: ClockSample | undefined;
   #pendingObservation: Promise<unknown> = Promise.resolve();
 
-  constructor(clock: Clock, storage: Storage) {
+  constructor(clock: ClusterClock, storage: Storage) {
     this.#storage = storage;
     this.skew = new ClockSkew(clock, storage);
   }

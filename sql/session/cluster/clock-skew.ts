@@ -1,11 +1,11 @@
 /**
- * Measures the skew between PD timestamps and the wall clock. They diverge after a clock is set back, because
+ * Measures the skew between PD timestamps and cluster time. They diverge after a clock is set back, because
  * timestamps never decrease. A wall-clock time then no longer identifies which commits preceded it.
  */
 
-import { type Clock, physicalMsOf, type Ts } from '../../../base/index.ts';
+import { physicalMsOf } from '../../../base/index.ts';
 import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
-import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { type ClusterClock, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 
 /** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
 export const MAX_SKEW_MS = 5000;
@@ -28,15 +28,6 @@ export function isSkewed(sample: ClockSample): boolean {
   return Math.abs(skewOf(sample)) > MAX_SKEW_MS;
 }
 
-/**
- * Returns how far `wallMs` is ahead of a new timestamp, or 0 within the normal skew. Background jobs subtract it, so that
- * they go by the earlier of this machine's clock and PD's.
- */
-export function clockLeadMs(wallMs: number, ts: Ts): number {
-  const leadMs = wallMs - physicalMsOf(ts);
-  return leadMs > MAX_SKEW_MS ? leadMs : 0;
-}
-
 function hasClockJumped(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {
   const elapsedMs = after.monotonicMs - before.monotonicMs;
   return Math.abs(after[clock] - before[clock] - elapsedMs) > MAX_SKEW_MS + CLOCK_SLEW_FRACTION * elapsedMs;
@@ -49,29 +40,31 @@ interface JumpFreeInterval {
 }
 
 export class ClockSkew {
-  readonly #clock: Clock;
+  readonly #clock: ClusterClock;
   readonly #storage: Pick<Storage, 'currentTs'>;
   #lastSample: ClockSample | undefined;
   /** No clock has jumped since this sample, and the skew has stayed on the same side of the limit. */
   #firstStableClockSample: ClockSample | undefined;
+  /** How far cluster time was ahead of the machine's clock at the last sample. */
+  #correctionMs = 0;
   readonly #startedMs: number;
   /** The intervals in which timestamps did not jump, oldest first. */
   readonly #intervals: JumpFreeInterval[] = [];
 
-  constructor(clock: Clock, storage: Pick<Storage, 'currentTs'>) {
+  constructor(clock: ClusterClock, storage: Pick<Storage, 'currentTs'>) {
     this.#clock = clock;
     this.#storage = storage;
     this.#startedMs = clock.monotonicMs();
   }
 
-  /** How far timestamps were ahead of the wall clock at the last sample. */
+  /** How far timestamps were ahead of the machine's own clock at the last sample. */
   get skewMs(): number {
-    return this.#lastSample === undefined ? 0 : skewOf(this.#lastSample);
+    return this.#lastSample === undefined ? 0 : skewOf(this.#lastSample) + this.#correctionMs;
   }
 
-  /** Like `skewMs`, but 0 while the skew is within the normal range. */
+  /** How far timestamps were ahead of cluster time at the last sample, or 0 if that was within the normal range. */
   get largeSkewMs(): number {
-    return this.#lastSample !== undefined && isSkewed(this.#lastSample) ? this.skewMs : 0;
+    return this.#lastSample !== undefined && isSkewed(this.#lastSample) ? skewOf(this.#lastSample) : 0;
   }
 
   /** Estimates the physical time of a fresh timestamp, for measuring the lag of a CDC subscriber. */
@@ -95,6 +88,7 @@ export class ClockSkew {
   #recordSample(sample: ClockSample): ClockSample {
     const last = this.#lastSample;
     this.#lastSample = sample;
+    this.#correctionMs = this.#clock.correctionMs();
     const timestampsLeapt = last === undefined || hasClockJumped(last, sample, 'timestampMs');
     if (timestampsLeapt) this.#intervals.push({ afterMs: last?.monotonicMs ?? this.#startedMs, first: sample });
     if (this.#intervals.length > MAX_STABLE_CLOCK_INTERVALS) this.#intervals.shift();

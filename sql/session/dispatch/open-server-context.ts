@@ -3,6 +3,7 @@
 import { type Env, LruCache, memoryShares, type OutsideFiles, TemporaryFiles } from '../../../base/index.ts';
 import { type Datum, findTimeZone, UTC } from '../../../engine/index.ts';
 import { Normalizer } from '../../../parser/index.ts';
+import type { ClusterClock } from '../../../tikv-lite/index.ts';
 import { ServerFiles } from '../../execution/files/server-files.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { AccountStore } from '../../schema/privilege/account-store.ts';
@@ -40,8 +41,6 @@ import { findVariable } from '../variables/variable-definition.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
 
 export interface SessionLayerOptions extends ServerServices {
-  /** The clock of storage timestamps, if a test gives the SQL layer a different clock. */
-  readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
   readonly isShared?: boolean | undefined;
   /** The host under which the cluster lists this gateway. The default is `bind_address`. */
@@ -92,7 +91,7 @@ export function addressOf({
 
 /** Creates the context, which loads the accounts and persisted variables. */
 export async function openServerContext(
-  options: SessionLayerOptions,
+  options: SessionLayerOptions & { readonly env: { readonly clock: ClusterClock } },
   sharedPlanner: StatementPlanner,
   sync: SchemaSync | undefined,
   offload?: PlanOffload,
@@ -205,7 +204,7 @@ export async function openServerContext(
     columnar: options.columnarStatus,
     binlog,
     logSettings: binlog && (await BinlogSettingsStore.open(storage, globals, binlog)),
-    clockHistory: new ClockHistory(options.storageClock ?? env.clock, storage),
+    clockHistory: new ClockHistory(env.clock, storage),
     backups: options.backups,
     files: serverFilesOf(options),
     recentGtids: new LruCache<string, true>(MAX_RECENT_GTIDS),

@@ -16,6 +16,7 @@ import { EventBuffer, LogFiles, type LogFilesOptions, query, xid } from '../../.
 import type { LogEntry } from '../../../binlog/translate/log-entry.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import type { BinlogSettings } from '../../../sql/index.ts';
+import { openClusterClock } from '../../../tikv-lite/index.ts';
 
 export const UUID = '3e11fa47-71ca-11e1-9e33-c80aa9429562';
 export const OTHER_UUID = '00000000-0000-0000-0000-000000000001';
@@ -89,9 +90,12 @@ export interface Machine {
   readonly timers: Timers;
 }
 
-export function openLog({ clock, disk, timers }: Machine, options: Partial<LogFilesOptions> = {}): Promise<LogFiles> {
+export async function openLog(
+  { clock, disk, timers }: Machine,
+  options: Partial<LogFilesOptions> = {},
+): Promise<LogFiles> {
   return LogFiles.open({
-    clock,
+    clusterClock: await openClusterClock(clock),
     disk,
     timers,
     logger: createLogger({ level: 'silent' }),

@@ -4,6 +4,7 @@ import { composeTs, SeededRandom } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import { type BinlogSlot, moveSlot, newSlot } from '../../../sql/schema/catalog/binlog-slots.ts';
+import { ClusterTime, openClusterClock } from '../../../tikv-lite/client/cluster-time.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { openLog, randomHistory, SETTINGS, START_MS, UUID, writeHistory } from './histories.ts';
@@ -108,9 +109,12 @@ test('a replication slot retains a binlog file for ten minutes after its consume
 
 test('files expire after binlog_expire_logs_seconds', async () => {
   let nowMs = START_MS;
-  const clock = { nowMs: () => nowMs, nowMicros: () => nowMs * 1000, monotonicMs: () => nowMs };
+  const clock = { nowMs: () => nowMs, nowMicros: () => nowMs * 1000, monotonicMs: () => 0 };
+  const time = new ClusterTime(clock);
+  const currentTs = () => time.observe(composeTs(nowMs, 0), undefined, 0);
+  const clusterClock = await openClusterClock(clock, { time, currentTs });
   const settings = { ...SETTINGS, expireSeconds: 3600 };
-  const { world, files } = await open({ clock, settings });
+  const { world, files } = await open({ clusterClock, settings });
   await world.settle(writeHistory(files, history));
   files.applySettings(settings);
   await world.run(3000);
@@ -118,14 +122,14 @@ test('files expire after binlog_expire_logs_seconds', async () => {
   nowMs = START_MS + 3600_000 + 10_000;
   await world.run(3000);
   assert.equal(files.files[0]?.number, 1, 'only the local clock has advanced');
-  files.markResolved(composeTs(nowMs, 0));
+  files.markResolved(currentTs());
   await world.run(3000);
   assert.equal(
     files.files[1]?.seconds,
     files.files.find(({ seconds }) => seconds * 1000 >= START_MS + 10_000)?.seconds,
   );
   nowMs = START_MS * 2;
-  files.markResolved(composeTs(nowMs, 0));
+  files.markResolved(currentTs());
   await world.run(3000);
   assert.equal(files.files.length, 1);
 });

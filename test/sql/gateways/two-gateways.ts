@@ -53,6 +53,10 @@ class GatedStorage implements Storage {
     };
   }
 
+  get time(): Storage['time'] {
+    return this.#storage.time;
+  }
+
   hold(): void {
     this.#gate = new Promise((resolve) => {
       this.#open = resolve;

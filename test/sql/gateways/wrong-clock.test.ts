@@ -40,3 +40,22 @@ test('a gateway whose clock is ahead neither runs events early nor stops them', 
   }
   await close();
 });
+
+test('a gateway whose clock is ahead keeps to the schedule window of row expiry', async () => {
+  const { world, a, b, close } = await openTwoGateways();
+  const session = a.session();
+  for (const [bound, hours] of [
+    ['start', 1],
+    ['end', 3],
+  ]) {
+    const time = `DATE_FORMAT(NOW() + INTERVAL ${hours} HOUR, '%H:%i +0000')`;
+    await session.query(`SET GLOBAL tidb_ttl_job_schedule_window_${bound}_time = ${time}`);
+  }
+  await session.query('CREATE DATABASE d');
+  await session.query('CREATE TABLE d.t (id INT PRIMARY KEY, at DATETIME) TTL = at + INTERVAL 1 HOUR');
+  await session.query('INSERT INTO d.t VALUES (1, NOW() - INTERVAL 1 DAY)');
+  b.jumpClock(SKEW_MS);
+  await world.run(3000);
+  assert.deepEqual(await session.query('SELECT id FROM d.t'), [['1']]);
+  await close();
+});

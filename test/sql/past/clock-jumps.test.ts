@@ -10,7 +10,7 @@ import { liveBarriers } from '../../../pd/cluster/gc.ts';
 import { GcBarrierExpiryClock } from '../../../pd/server/barrier-clock.ts';
 import { whyTimeIsUnreliable } from '../../../sql/index.ts';
 import { ClockHistory } from '../../../sql/session/cluster/clock-history.ts';
-import { MemoryEngine, MemoryStore, openStorage } from '../../../tikv-lite/index.ts';
+import { MemoryEngine, MemoryStore, openClusterClock, openStorage } from '../../../tikv-lite/index.ts';
 import { openBackedServer } from '../../backup/backed-server.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
@@ -113,7 +113,7 @@ test('AS OF TIMESTAMP reads correctly before and after a clock jump, and refuses
 
 test('a brief backward jump of the wall clock is not kept in the stored list of clock jumps', async () => {
   const { clock, storage } = await open();
-  const history = new ClockHistory(clock, storage);
+  const history = new ClockHistory(await openClusterClock(clock), storage);
   await history.observe();
   clock.aheadMs = -DAY_MS;
   clock.elapsedMs += 3000;
