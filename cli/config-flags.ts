@@ -31,6 +31,8 @@ const SQL_FLAGS: Flags = {
   ...LOG,
 };
 
+const RAFT: Flags = { '--election-timeout-ms <ms>': 'raft.election-timeout-ms' };
+
 function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
   return {
     '--data-dir <dir>': `${table}.data-dir`,
@@ -57,12 +59,14 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--advertise-addr <host:port>': 'node.advertise-addr',
     '--join <host:port,…>': 'node.join',
     '--pd-members <count>': 'node.pd-members',
+    ...RAFT,
     '--labels <key=value,…>': 'store.labels',
     ...TLS_FLAGS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
   },
   pd: {
     ...nodeFlags('pd'),
+    ...RAFT,
     '--name <name>': 'pd.name',
     '--initial-cluster <name=host:port,…>': 'pd.initial-cluster',
     '--join <host:port,…>': 'pd.join',
@@ -71,6 +75,7 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
   store: {
     ...PD,
     ...nodeFlags('store'),
+    ...RAFT,
     '--labels <key=value,…>': 'store.labels',
     '--shortcuts <mode>': 'store.shortcuts',
   },

@@ -298,6 +298,18 @@ const store = z.strictObject({
   ),
 });
 
+const raftKey = keyReadBy(['start', 'pd', 'store']);
+const raft = z.strictObject({
+  'election-timeout-ms': raftKey(
+    integer(1000, 60_000).default(1000),
+    'How long the leader of a region or of PD may be silent before another one is elected.',
+  ),
+  'stall-grace-ms': startKey(
+    integer(0, 60_000).default(4000),
+    'How much longer a node waits for a leader whose process is alive but busy or paused.',
+  ),
+});
+
 const security = z
   .strictObject({
     'ca-path': mutualTlsKey(
@@ -414,6 +426,7 @@ export const configSchema = z.strictObject({
   'proxy-protocol': proxyProtocol.default(proxyProtocol.parse({})),
   pd: pd.default(pd.parse({})),
   store: store.default(store.parse({})),
+  raft: raft.default(raft.parse({})),
   security: security.default(security.parse({})),
   limits: limits.default(limits.parse({})),
   helper: queryWorkerSection.default(queryWorkerSection.parse({})),

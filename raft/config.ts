@@ -19,6 +19,10 @@ export interface Config {
   readonly id: number;
   /** Ticks without a leader before an election; the timeout used is random in [electionTick, 2·electionTick). */
   readonly electionTick: number;
+  /** Further ticks before a node campaigns, or a leader without a quorum steps down. Votes are not refused for longer. */
+  readonly extraElectionTicks?: number;
+  /** Returns further such ticks for one member. It is called at each tick from shortly before the timeout. */
+  readonly stallGraceTicks?: (id: number) => number;
   /** Ticks between a leader's heartbeats; smaller than electionTick. */
   readonly heartbeatTick: number;
   readonly storage: Storage;
@@ -69,6 +73,8 @@ const DEFAULT_MAX_INFLIGHT_MSGS = 256;
 /** Fills in the defaults; throws AssertionError when the settings contradict each other. */
 export function completeConfig(config: Config, trace: Trace | undefined): FullConfig {
   const full: FullConfig = {
+    extraElectionTicks: 0,
+    stallGraceTicks: () => 0,
     applied: 0,
     asyncStorageWrites: false,
     maxSizePerMsg: Number.POSITIVE_INFINITY,

@@ -16,6 +16,9 @@ import type { Progress } from './tracker/progress.ts';
 /** A transfer campaign skips pre-vote and overrides the lease of the leader that requested it. */
 type CampaignType = 'preElection' | 'election' | 'transfer';
 
+/** The share of `electionTick` after which the host is asked about a silent member, so that it has time to find out. */
+const SUSPICION_SHARE = 0.7;
+
 export class Elections {
   readonly #node: Raft;
   readonly #config: FullConfig;
@@ -24,6 +27,8 @@ export class Elections {
   /** Ticks since the last message of a leader (followers) or the last quorum check (leaders). */
   #electionElapsedTicks = 0;
   #randomizedTimeout = 0;
+  /** The length of the consecutive quorum checks that have failed. */
+  #ticksWithoutQuorum = 0;
 
   constructor(node: Raft, config: FullConfig) {
     this.#node = node;
@@ -34,9 +39,10 @@ export class Elections {
 
   /** Resets the votes, the transfer and the randomized timeout for a new term or role. */
   restart(): void {
-    const { electionTick } = this.#config;
+    const { electionTick, extraElectionTicks } = this.#config;
+    this.#ticksWithoutQuorum = 0;
     this.#electionElapsedTicks = 0;
-    this.#randomizedTimeout = electionTick + this.#config.randomBelow(electionTick);
+    this.#randomizedTimeout = electionTick + extraElectionTicks + this.#config.randomBelow(electionTick);
     this.leadTransferee = NO_NODE_ID;
     this.#node.tracker.resetVotes();
   }
@@ -56,6 +62,8 @@ export class Elections {
   /** Advances the clock without acting on a timeout. */
   tickQuiesced(): void {
     this.#electionElapsedTicks += 1;
+    // The host begins to examine a silent leader now, so that the next `tick` has its verdict.
+    if (this.#node.state === 'StateFollower') this.#stallGraceTicks();
   }
 
   /** Resets the election clock after a message from the leader. */
@@ -64,21 +72,36 @@ export class Elections {
   }
 
   #tickFollower(): void {
-    if (this.#electionElapsedTicks < this.#randomizedTimeout || !this.#promotable()) return;
+    if (this.#electionElapsedTicks < this.#randomizedTimeout + this.#stallGraceTicks() || !this.#promotable()) return;
     this.#electionElapsedTicks = 0;
     this.campaign();
   }
 
+  /** Returns the grace of a follower's silent leader, or the longest among the followers that a leader's quorum lacks. */
+  #stallGraceTicks(): number {
+    const { electionTick, stallGraceTicks } = this.#config;
+    if (this.#electionElapsedTicks < SUSPICION_SHARE * electionTick) return 0;
+    const { state, lead, tracker } = this.#node;
+    if (state !== 'StateLeader') return lead === NO_NODE_ID ? 0 : stallGraceTicks(lead);
+    if (tracker.quorumActive()) return 0;
+    const silent = [...tracker.progress].filter(([, { recentActive, isLearner }]) => !recentActive && !isLearner);
+    return Math.max(0, ...silent.map(([id]) => stallGraceTicks(id)));
+  }
+
   #tickLeader(): void {
+    const graceTicks = this.#stallGraceTicks();
     if (this.#electionElapsedTicks < this.#config.electionTick) return;
     this.#electionElapsedTicks = 0;
-    if (this.#config.checkQuorum) this.#checkQuorum();
+    if (this.#config.checkQuorum) this.#checkQuorum(graceTicks);
     this.leadTransferee = NO_NODE_ID;
   }
 
-  #checkQuorum(): void {
+  #checkQuorum(graceTicks: number): void {
     const { id: own, term, tracker } = this.#node;
-    if (!tracker.quorumActive()) {
+    const { electionTick, extraElectionTicks } = this.#config;
+    this.#ticksWithoutQuorum = tracker.quorumActive() ? 0 : this.#ticksWithoutQuorum + electionTick;
+    if (this.#ticksWithoutQuorum > 0) {
+      if (this.#ticksWithoutQuorum < electionTick + extraElectionTicks + graceTicks) return;
       this.#config.trace?.({ kind: 'quorum-lost' });
       this.#node.becomeFollower(term, NO_NODE_ID);
     }

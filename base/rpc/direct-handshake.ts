@@ -6,7 +6,7 @@
 
 import { connect, type Server, type Socket } from 'node:net';
 import { reportIfBug } from '../bugs.ts';
-import type { Timers } from '../env/env.ts';
+import type { Address, Timers } from '../env/env.ts';
 import type { ClientSecurity } from './client-security.ts';
 import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE_FRAME, OPEN_FRAME } from './direct-stream.ts';
 import { HealthDefinition } from './generated/health.ts';
@@ -36,6 +36,12 @@ function readBytes(socket: Socket, length: number): Promise<Buffer | undefined> 
   });
 }
 
+/** Returns undefined unless the address has the form host:port. */
+export function tcpEndpointOf(address: string): Address | undefined {
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  return port === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
+}
+
 /** Returns the connected socket, or undefined if the server cannot be reached this way, as behind a gRPC proxy. */
 export async function openDirectStream(
   address: string,
@@ -43,9 +49,9 @@ export async function openDirectStream(
   security: ClientSecurity,
   timers: Timers,
 ): Promise<Socket | undefined> {
-  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
-  if (port === undefined) return undefined;
-  const plain = connect({ host, port: Number(port) }).on('error', () => undefined);
+  const endpoint = tcpEndpointOf(address);
+  if (endpoint === undefined) return undefined;
+  const plain = connect(endpoint).on('error', () => undefined);
   const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
   const socket = await security.secureSocket(plain).catch(reportIfBug);
   socket?.write(frameOf(OPEN_FRAME, Buffer.from(path)));

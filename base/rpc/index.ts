@@ -54,3 +54,4 @@ export type {
   UnaryCall,
 } from './service.ts';
 export { pathOf } from './service.ts';
+export { StallProbe } from './stall-probe.ts';

@@ -159,7 +159,15 @@ export async function openPdComponent(
   opened.add(await lockInKernel(env, directory), (lock) => lock.release());
   const clusterId = (): bigint => server.cluster?.clusterId ?? 0n;
   const connect: ReplicatedPdOptions['connect'] = (addressOf) =>
-    opened.add(new GrpcMemberTransport({ ...links, address: reachedAt, addressOf, clusterId }));
+    opened.add(
+      new GrpcMemberTransport({
+        ...links,
+        address: reachedAt,
+        addressOf,
+        clusterId,
+        failureDetector: server.failureDetector,
+      }),
+    );
   const member = opened.add(
     await ReplicatedPd.open({ ...place, env, connect, logger: log, schedule: scheduleOf(config) }),
   );
@@ -172,7 +180,7 @@ export async function openPdComponent(
   };
   const status: StatusSource['status'] = () => clusterStatus(member);
   const role = { role: 'Placement driver', metrics: metricsOf(member), status, health };
-  return { member, source: server.registerRole({ ...role, type: 'pd', tables: ['pd'] }, opened) };
+  return { member, source: server.registerRole({ ...role, type: 'pd', tables: ['pd', 'raft'] }, opened) };
 }
 
 /** Starts the member. Rejects with DiskError, ConfigError or a listen error. */

@@ -4,8 +4,9 @@
  */
 
 import type { Address, ResourceStack } from '../../base/index.ts';
-import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard, type RpcSecurity, StallProbe } from '../../base/rpc/index.ts';
 import type { ReportProviders } from '../../dashboard/index.ts';
+import type { FailureDetector } from '../../raft/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
@@ -46,6 +47,7 @@ export class RoleServer {
   readonly links: ClientOptions;
   readonly tlsStatus: TlsStatus;
   readonly grpc: GrpcServer;
+  readonly failureDetector: FailureDetector<string>;
   /** Calls for another cluster or another store are refused once these are set. */
   cluster: { readonly clusterId: bigint | undefined } | undefined;
   store: StoreNode | undefined;
@@ -70,6 +72,14 @@ export class RoleServer {
     });
     const isTikvOnly = settings['tikv-only'] === 'on';
     this.grpc = new GrpcServer({ security, guard: this.#guard, logger, isTikvOnly, directStreams: env.timers });
+    const { 'election-timeout-ms': electionTimeoutMs, 'stall-grace-ms': graceMs } = process.config.raft;
+    // Only on a node can SQL stall Raft.
+    const probe = settings.gatewayHost === undefined || graceMs === 0 ? undefined : new StallProbe(this.links);
+    this.grpc.onClose(() => probe?.close());
+    this.failureDetector = {
+      electionTimeoutMs,
+      stallGraceMs: (peer) => (probe?.isStalled(peer) === true ? graceMs : 0),
+    };
     addMemberService(this.grpc, () => [...this.#members]);
   }
 

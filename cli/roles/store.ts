@@ -98,7 +98,7 @@ export async function openStoreComponent(
     directory: place.directory,
     claimed: place.claimed,
     pd,
-    transport: opened.add(new GrpcStoreTransport(links)),
+    transport: opened.add(new GrpcStoreTransport(links, server.failureDetector)),
     deadlocks: opened.add(new GrpcDeadlockClient(links)),
     leaderChecks: opened.add(new GrpcLeaderCheckClient(links)),
     address: server.advertisedAddress,
@@ -122,7 +122,7 @@ export async function openStoreComponent(
     node,
     pd,
     expelled,
-    source: server.registerRole({ ...role, type: 'tikv', tables: ['store'], topics }, opened),
+    source: server.registerRole({ ...role, type: 'tikv', tables: ['store', 'raft'], topics }, opened),
   };
 }
 

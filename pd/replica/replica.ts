@@ -15,6 +15,8 @@ import {
   decodeConfChange,
   EMPTY_CONF_STATE,
   type Entry,
+  electionTiming,
+  type FailureDetector,
   type HardState,
   isFromLeader,
   MemoryStorage,
@@ -51,6 +53,7 @@ import { tsoBoundInMap } from './shared-state.ts';
 
 /** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
+  readonly failureDetector?: FailureDetector<number> | undefined;
   /** `health` goes to the receivers along with the messages. */
   send(messages: readonly Message[], health: MemberHealthReport): void;
   /** Called when a message arrives from a member, which shows that the member is reachable. */
@@ -89,6 +92,7 @@ export class Replica {
   readonly #storage = new MemoryStorage();
   readonly #node: RawNode;
   readonly #lease: Lease;
+  readonly #extraElectionTicks: number;
   #timer: TimerHandle | undefined;
   /** The number of ticks that the timer was set to wait for. */
   #timerTicks = 1;
@@ -136,9 +140,11 @@ export class Replica {
     this.#confState = confState;
     this.#tickedAtMs = clock.monotonicMs();
     this.#mayVoteAfterMs = this.#hardState.term === 0 ? 0 : clock.monotonicMs() + ELECTION_MS;
+    const timing = electionTiming(options.transport.failureDetector, { electionTick: ELECTION_TICKS, tickMs: TICK_MS });
+    this.#extraElectionTicks = timing.extraElectionTicks;
     this.#node = new RawNode({
       id: options.memberId,
-      electionTick: ELECTION_TICKS,
+      ...timing,
       heartbeatTick: HEARTBEAT_TICKS,
       storage: this.#createRaftStorage(),
       randomBelow: () => 1 + random.below(ELECTION_JITTER_TICKS),
@@ -379,7 +385,7 @@ export class Replica {
   /** An unfit member campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
     if (this.health.report.trouble === undefined || this.#node.isLeader) return false;
-    return this.#electionDeferralTicks++ < UNHEALTHY_ELECTION_TICKS;
+    return this.#electionDeferralTicks++ < UNHEALTHY_ELECTION_TICKS + this.#extraElectionTicks;
   }
 
   /**

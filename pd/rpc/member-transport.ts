@@ -4,7 +4,7 @@
 
 import { groupBy, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcContext } from '../../base/rpc/index.ts';
-import type { Message } from '../../raft/index.ts';
+import { type FailureDetector, type Message, mapFailureDetector } from '../../raft/index.ts';
 import { messageToProto } from '../replica/eraft-message.ts';
 import type { MemberHealthReport } from '../replica/member-health.ts';
 import type { MemberTransport } from '../replica/replica.ts';
@@ -15,6 +15,7 @@ export interface MemberTransportOptions extends RpcContext {
   /** The address at which the other members reach this one. */
   readonly address: string;
   readonly addressOf: (memberId: number) => string | undefined;
+  readonly failureDetector?: FailureDetector<string> | undefined;
 }
 
 /** The maximum number of queued frames per member. Further messages are dropped, and Raft resends them. */
@@ -25,12 +26,14 @@ const RECONNECT_MS = 100;
 const MIN_HEALTHY_STREAM_MS = 1000;
 
 export class GrpcMemberTransport implements MemberTransport {
+  readonly failureDetector: FailureDetector<number> | undefined;
   readonly #options: MemberTransportOptions;
   readonly #links = new Map<number, MemberLink>();
   #isClosed = false;
 
   constructor(options: MemberTransportOptions) {
     this.#options = options;
+    this.failureDetector = mapFailureDetector(options.failureDetector, options.addressOf);
   }
 
   send(messages: readonly Message[], health: MemberHealthReport): void {

@@ -75,13 +75,13 @@ export class Hibernation<P> {
     return heardAtMs === undefined ? undefined : nowMs - heardAtMs;
   }
 
-  /** The sleeping followers whose leader's store was silent for `silenceMs`. */
-  followersOfSilentStores(nowMs: number, silenceMs: number): readonly P[] {
-    const found: P[] = [];
+  /** Returns the hibernated followers by the store of their leader, for the stores that were silent for `silenceMs`. */
+  followersOfSilentStores(nowMs: number, silenceMs: number): ReadonlyMap<StoreId, ReadonlySet<P>> {
+    const found = new Map<StoreId, ReadonlySet<P>>();
     for (const [storeId, group] of this.#followersByLeaderStore) {
       const heardAtMs = this.#heardAtMs.get(storeId);
       if (heardAtMs === undefined) this.#heardAtMs.set(storeId, nowMs);
-      else if (nowMs - heardAtMs >= silenceMs) found.push(...group);
+      else if (nowMs - heardAtMs >= silenceMs) found.set(storeId, group);
     }
     return found;
   }

@@ -91,7 +91,7 @@ export const CONNECTION_CHECK_TICKS = 10;
 /** How often free space is looked at while writes come in, and recovery is tried while they are refused. */
 export const SPACE_CHECK_MS = 1000;
 
-/** Raft's clock: an election after 1.1 to 1.5 s without a leader, a heartbeat every 200 ms, or 400 ms if idle. */
+/** Raft's clock: by default an election after 1.1 to 1.5 s without a leader, a heartbeat every 200 ms, or 400 ms if idle. */
 export const TICK_MS = 100;
 export const ELECTION_TICKS = 10;
 /**
@@ -105,6 +105,8 @@ export const MAX_CATCH_UP_TICKS = 5;
 export const KEEPALIVE_MS = 4 * TICK_MS;
 /** The most time between two ticks that counts towards the silence of other stores. */
 export const MAX_COUNTED_TICK_GAP_MS = 2 * TICK_MS;
+/** The silence after which the failure detector examines the store of a hibernated leader. */
+export const SUSPECT_STORE_AFTER_MS = 6 * TICK_MS;
 /** How long a leader may be silent while its store is alive. */
 export const MAX_LEADER_SILENCE_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */

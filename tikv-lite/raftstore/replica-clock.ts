@@ -10,6 +10,7 @@ import {
   MAX_CACHED_LARGE_BYTES,
   MAX_CACHED_LOG_BYTES,
   STALE_PEER_CHECK_MS,
+  SUSPECT_STORE_AFTER_MS,
   TICK_MS,
 } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
@@ -138,8 +139,7 @@ export class ReplicaClock {
 
   #checkHibernated(): void {
     if (this.#hibernation.size === 0) return;
-    const orphans = this.#hibernation.followersOfSilentStores(this.attentiveMs, ELECTION_TICKS * TICK_MS);
-    for (const peer of orphans) peer.raft.advanceElectionTimeout();
+    this.#wakeFollowersOfLostStores();
     if (this.#ticks % ELECTION_TICKS === 0) {
       for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS))
         peer.recordActivity();
@@ -147,6 +147,20 @@ export class ReplicaClock {
     for (const peer of this.#hibernation.leadersDueForHeartbeat(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.node.ping();
       this.#host.loop.enqueueIfReady(peer);
+    }
+  }
+
+  /** The followers of a stalled store stay asleep, because their hibernated leaders would send them no heartbeats later. */
+  #wakeFollowersOfLostStores(): void {
+    const detector = this.#host.transport.failureDetector;
+    for (const [storeId, followers] of this.#hibernation.followersOfSilentStores(
+      this.attentiveMs,
+      SUSPECT_STORE_AFTER_MS,
+    )) {
+      const limitMs =
+        (detector?.electionTimeoutMs ?? ELECTION_TICKS * TICK_MS) + (detector?.stallGraceMs(storeId) ?? 0);
+      if (this.msSinceLastMessage(storeId) < limitMs) continue;
+      for (const peer of [...followers]) peer.raft.advanceElectionTimeout(limitMs / TICK_MS);
     }
   }
 

@@ -2,7 +2,7 @@
 
 import type { KeyRange, RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
-import type { EntryId, Message } from '../../raft/index.ts';
+import type { EntryId, FailureDetector, Message } from '../../raft/index.ts';
 
 /** The life cycle signals that accompany Raft messages (raft_serverpb's RaftMessage and ExtraMessage). */
 export type PeerSignal =
@@ -75,6 +75,7 @@ export interface OutgoingSnapshot {
 }
 
 export interface StoreTransport {
+  readonly failureDetector?: FailureDetector<StoreId> | undefined;
   /**
    * May lose, delay, duplicate and reorder messages, and never throws. The store loop calls it with all messages of a
    * round.

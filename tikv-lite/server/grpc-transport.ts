@@ -4,16 +4,19 @@
  */
 
 import { appendTo, type StoreId } from '../../base/index.ts';
+import { type FailureDetector, mapFailureDetector } from '../../raft/index.ts';
 import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../raftstore/transport.ts';
 import type { StoreConnections } from './store-addresses.ts';
 import { StoreLink } from './store-link.ts';
 
 export class GrpcStoreTransport implements StoreTransport {
+  readonly failureDetector: FailureDetector<StoreId> | undefined;
   readonly #options: StoreConnections;
   readonly #links = new Map<StoreId, StoreLink>();
   #isClosed = false;
 
-  constructor(options: StoreConnections) {
+  constructor(options: StoreConnections, failureDetector?: FailureDetector<string>) {
+    this.failureDetector = mapFailureDetector(failureDetector, (storeId) => this.#links.get(storeId)?.lastKnownAddress);
     this.#options = options;
   }
 

@@ -31,6 +31,10 @@ export class StoreAddress {
     this.#onAddressChanged = moved;
   }
 
+  get lastKnown(): string | undefined {
+    return this.#cachedAddress;
+  }
+
   /** Returns host:port. Rejects if the store is a tombstone or was never resolved. */
   async find(): Promise<string> {
     const former = this.#cachedAddress;

@@ -48,6 +48,10 @@ export class StoreLink {
     this.#address = new StoreAddress(options, storeId, () => this.#onStreamError(this.#stream, 'the store has moved'));
   }
 
+  get lastKnownAddress(): string | undefined {
+    return this.#address.lastKnown;
+  }
+
   /** Connects in advance of the first message, backing off after failures. */
   prepare(): void {
     if (this.#state !== 'idle') return;

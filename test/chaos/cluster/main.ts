@@ -1,6 +1,7 @@
 /**
  * `npm run test:chaos -- --cluster [--rounds 100] [--minutes N] [--seed N] [--drivers 1] [--stores 3] [--gateways 2]
- *                [--binlogs 0] [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]`
+ *                [--binlogs 0] [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]
+ *                [--partitions]`
  *
  * The cluster chaos test. PD members, stores and SQL gateways run as processes, each in its own network where possible.
  * `--nodes` in place of `--cluster` runs three nodes instead.
@@ -38,15 +39,17 @@ import { Bank } from './bank.ts';
 import { checked, WrongResult } from './client.ts';
 import { Copies, REPLICA_UNAVAILABLE } from './copies.ts';
 import { auditIndex, splitAccounts } from './definitions.ts';
-import { backUp, describeFaults, effectsOf, inflict, planFaults, type Tools, undoAll } from './faults.ts';
+import { backUp, describeFaults, effectsOf, type Fault, inflict, planFaults, type Tools, undoAll } from './faults.ts';
 import { createLists, Lists } from './lists.ts';
-import { inflictPartialFault, planPartialFault } from './partial-faults.ts';
+import { inflictPartialFault, type PartialFault, planPartialFault } from './partial-faults.ts';
 import { Round } from './round.ts';
 import { TimestampWatch } from './timestamps.ts';
+import { WrongClocks } from './wrong-clocks.ts';
 
 const NODES = 3;
 const ROUNDS_PER_AUDIT = 10;
 const ROUNDS_PER_UNSPLIT = 4;
+const ROUNDS_PER_WRONG_CLOCK = 2;
 const ROUNDS_PER_BACKUP = 5;
 const ROUNDS_PER_PARTIAL_FAULT = 6;
 /** Split checks and heartbeats run every second, and split regions are merged again a few seconds later. */
@@ -70,6 +73,10 @@ interface Settings {
   readonly aim: MemberKind | undefined;
   /** Every round has a partial failure. */
   readonly isPartial: boolean;
+  /** Every round has a network partition and a wrong clock. */
+  readonly hasPartitions: boolean;
+  /** Only a PD group of Shoal tolerates a wrong clock. */
+  readonly hasShiftableClocks: boolean;
 }
 
 function settingsOf(argv: readonly string[]): Settings {
@@ -88,12 +95,15 @@ function settingsOf(argv: readonly string[]): Settings {
       columnars: { type: 'string', default: '0' },
       clients: { type: 'string', default: '8' },
       aim: { type: 'string' },
+      partitions: { type: 'boolean' },
       partial: { type: 'boolean' },
     },
   });
   return {
     aim: values.aim as MemberKind | undefined,
     isPartial: values.partial === true,
+    hasPartitions: values.partitions === true,
+    hasShiftableClocks: !isOnTikv && (hasNodes || Number(values.drivers) > 2),
     run: new RandomRun({ ...values, steps: values.rounds, defaultSteps: 100 }),
     nodes: hasNodes ? NODES : 0,
     drivers: hasNodes ? 0 : Number(values.drivers),
@@ -103,6 +113,30 @@ function settingsOf(argv: readonly string[]): Settings {
     columnars: Number(values.columnars),
     clients: Number(values.clients),
   };
+}
+
+interface RoundPlan {
+  readonly partial?: PartialFault;
+  readonly faults: readonly Fault[];
+  readonly description: string;
+}
+
+function planRound(tools: Tools, settings: Settings, round: number, random: SeededRandom): RoundPlan {
+  const { hasPartitions } = settings;
+  if (hasPartitions && tools.networks === undefined) throw new Error('--partitions needs network namespaces');
+  const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
+  const partial = isPartial
+    ? planPartialFault(hasPartitions ? { ...tools, disks: undefined } : tools, random)
+    : undefined;
+  if (partial !== undefined) return { partial, faults: [], description: `${partial.victim} with ${partial.kind}` };
+  if (settings.isPartial)
+    throw new Error(
+      '--partial needs network namespaces or loop devices, and can aim only at stores or at three PD members',
+    );
+  const faults = planFaults(tools, random).map(
+    (fault, i): Fault => (hasPartitions && i === 0 ? { ...fault, kind: 'cut' } : fault),
+  );
+  return { faults, description: describeFaults(faults) };
 }
 
 /** Counts the rounds that it has started in `progress`. */
@@ -126,6 +160,10 @@ async function runRounds(
   const bank = new Bank(copies);
   const globalIndexes = new GlobalIndexes(settings.run.seed, tolerance);
   await checked(url, tolerance, (query) => globalIndexes.create(query));
+  const clocks = settings.hasShiftableClocks
+    ? new WrongClocks(tools, new SeededRandom(settings.run.seed).fork())
+    : undefined;
+  await clocks?.create(url);
   const recoveries: number[] = [];
   while (settings.run.hasMore(progress.rounds)) {
     const round = ++progress.rounds;
@@ -135,14 +173,10 @@ async function runRounds(
     if (round % ROUNDS_PER_UNSPLIT !== 0)
       await checked(url, tolerance, async (query) => void (await query(splitAccounts())));
     if (settings.drivers === 1 && !isOnTikv && round % ROUNDS_PER_BACKUP === 1) await backUp(tools, cluster.pd.name);
-    const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
-    const partial = isPartial ? planPartialFault(tools, random) : undefined;
-    if (settings.isPartial && partial === undefined)
-      throw new Error(
-        '--partial needs network namespaces or loop devices, and can aim only at stores or at three PD members',
-      );
-    const faults = partial === undefined ? planFaults(tools, random) : [];
-    const described = partial === undefined ? describeFaults(faults) : `${partial.victim} with ${partial.kind}`;
+    const { partial, faults, description } = planRound(tools, settings, round, random);
+    const wrongClock =
+      settings.hasPartitions || round % ROUNDS_PER_WRONG_CLOCK === 0 ? await clocks?.begin() : undefined;
+    const described = wrongClock === undefined ? description : `${description}, ${wrongClock}`;
     const before = bank.acknowledged.size;
     const run = new Round(cluster.gateways, bank, lists, random, tolerance);
     tolerance.allow(faults.flatMap(effectsOf));
@@ -163,6 +197,7 @@ async function runRounds(
     recoveries.push(recoveryMs);
     timestamps.check();
     await members;
+    await clocks?.end(url);
     await checked(url, tolerance, (query) => globalIndexes.verify(query));
     if (copies !== undefined) await checked(url, tolerance, (query) => copies.compare(query), REPLICA_UNAVAILABLE);
     try {

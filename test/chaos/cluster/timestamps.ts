@@ -3,7 +3,7 @@
  * requested.
  */
 
-import { createLogger, realEnv, type Ts } from '../../../base/index.ts';
+import { createLogger, physicalMsOf, realEnv, type Ts } from '../../../base/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import type { ClusterProcesses } from '../../support/cluster-process.ts';
 import { WrongResult } from './client.ts';
@@ -12,6 +12,8 @@ const ASKING = 4;
 const PAUSE_MS = 5;
 /** The number of timestamps kept for duplicate detection. */
 const REMEMBERED = 100_000;
+/** Each election puts timestamps up to three seconds ahead. */
+const MAX_AHEAD_MS = 30_000;
 
 export class TimestampWatch {
   readonly #seen = new Set<Ts>();
@@ -30,7 +32,7 @@ export class TimestampWatch {
     return this.#count;
   }
 
-  /** Throws WrongResult when a timestamp was handed out twice, or went back. */
+  /** Throws WrongResult when a timestamp was handed out twice, went back, or came from a wrong clock. */
   check(): void {
     if (this.#problem !== undefined) throw this.#problem;
   }
@@ -58,6 +60,8 @@ export class TimestampWatch {
     this.#count++;
     if (this.#seen.has(ts)) this.#problem ??= new WrongResult(`timestamp ${ts} was handed out twice`);
     if (ts <= before) this.#problem ??= new WrongResult(`timestamp ${ts} came after ${before}`);
+    const aheadMs = physicalMsOf(ts) - Date.now();
+    if (aheadMs > MAX_AHEAD_MS) this.#problem ??= new WrongResult(`timestamp ${ts} is ${aheadMs} ms ahead`);
     this.#seen.add(ts);
     if (ts > this.#newest) this.#newest = ts;
     if (this.#seen.size <= REMEMBERED) return;

@@ -38,6 +38,7 @@ export interface ClusterOptions {
   /** Stores with a voter of the first region; default all. */
   readonly voters?: readonly number[];
   readonly observers?: (storeId: StoreId) => readonly RegionObserver[];
+  readonly failureDetector?: (storeId: StoreId) => StoreTransport['failureDetector'];
   readonly maxProposalBytes?: number | undefined;
   readonly features?: ActiveFeatures | undefined;
   /** Default: so small that logs are truncated all the time. */
@@ -90,7 +91,7 @@ export class StoreNode {
       openEngine: () => Promise.resolve(this.engine.open()),
       openLog: async (options) => (this.#log = await openRaftLog(options)),
       bootstrap: { clusterId: 1, storeId, ...cluster.firstRegionOf(storeId) },
-      transport: cluster.transport,
+      transport: { ...cluster.transport, failureDetector: cluster.options.failureDetector?.(storeId) },
       observers: cluster.options.observers?.(storeId) ?? [],
     });
   }
@@ -227,8 +228,8 @@ export class Cluster {
     const latencyMs = this.#latencyMs();
     if (isLost) return;
     const [from, to] = [message.from.storeId, message.to.storeId];
-    this.world.queue.schedule(latencyMs, () => {
-      const node = this.nodes[to - 1];
+    const node = this.nodes[to - 1];
+    (node?.machine.events.isFrozen === true ? node.machine.events : this.world.queue).schedule(latencyMs, () => {
       if (node?.isUp === true && !this.#isCut(from, to)) node.store.receive([message]);
     });
   }

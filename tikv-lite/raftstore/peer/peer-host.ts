@@ -13,12 +13,14 @@ import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
 import type { RegionObserver } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
+import type { StoreTransport } from '../transport.ts';
 
 /** What a peer needs of the store it lives in. */
 export interface PeerHost<P> {
   readonly storeId: StoreId;
   readonly engine: KvReader;
   readonly observers: readonly RegionObserver[];
+  readonly transport: Pick<StoreTransport, 'failureDetector'>;
   readonly flow: FlowControl;
   readonly health: StoreHealth;
   readonly tracer?: Tracer | undefined;

@@ -9,10 +9,10 @@
 
 import type { Key, KeyRange, PeerId, RegionId, Ts } from '../../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
-import { type Entry, RawNode } from '../../../raft/index.ts';
+import { type Entry, electionTiming, mapFailureDetector, RawNode } from '../../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
-import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS } from '../limits.ts';
+import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS, TICK_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confStateOf } from '../membership.ts';
 import type { EntryParts, RegionAdmin } from '../region-kv.ts';
@@ -68,9 +68,14 @@ export class Peer implements RegionAdmin, PeerView {
     this.#initialCommitIndex = log.hardState.commit;
     this.published = new PeerRegion(own, region);
     this.errors = new PeerErrors(this, host);
+    const detector = mapFailureDetector(
+      host.transport.failureDetector,
+      (id: number) => this.published.member(id)?.storeId,
+    );
+    const timing = electionTiming(detector, { electionTick: ELECTION_TICKS, tickMs: TICK_MS });
     const node = new RawNode({
       id: own.peerId,
-      electionTick: ELECTION_TICKS,
+      ...timing,
       heartbeatTick: HEARTBEAT_TICKS,
       storage: new PeerStorage(log, confStateOf(region), applied.index, () =>
         this.isMerging || this.isDiverged ? undefined : host.sender.take(this),
@@ -103,7 +108,14 @@ export class Peer implements RegionAdmin, PeerView {
     this.#readIndex = readIndex;
     this.installation = new SnapshotInstallation({ applier: this.applier, readIndex }, installedVersion);
     const steppedDown = (): void => this.#onSteppedDown();
-    this.raft = new RaftDriver<Peer>(this, host, { node, lease, readIndex, isNewborn, steppedDown });
+    this.raft = new RaftDriver<Peer>(this, host, {
+      extraElectionTicks: timing.extraElectionTicks,
+      node,
+      lease,
+      readIndex,
+      isNewborn,
+      steppedDown,
+    });
     if (this.published.isSoleVoter) node.campaign();
   }
 

@@ -30,6 +30,7 @@ export interface RaftDriverReplica extends PeerView {
 
 export interface RaftDriverDependencies {
   readonly node: RawNode;
+  readonly extraElectionTicks: number;
   readonly lease: LeaderLease;
   readonly readIndex: Pick<ReadIndex<PeerView>, 'tick' | 'handleRequest' | 'onQuorumAck'>;
   /** The peer has not existed before, so it cannot have granted a lease. */
@@ -93,12 +94,12 @@ export class RaftDriver<R extends RaftDriverReplica> {
   #defersElection(): boolean {
     const isFit = this.#host.health.leaderHealthProblem === undefined && !this.#replica.isDiverged;
     if (isFit || this.node.isLeader) return false;
-    return this.#deferredTicks++ < ELECTION_TICKS + UNHEALTHY_ELECTION_TICKS;
+    return this.#deferredTicks++ < ELECTION_TICKS + this.#dependencies.extraElectionTicks + UNHEALTHY_ELECTION_TICKS;
   }
 
-  /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
-  advanceElectionTimeout(): void {
-    for (let i = 0; i < ELECTION_TICKS; i++) this.node.tickQuiesced();
+  /** The leader's store has been silent for so many ticks while this peer hibernated. That time counts towards an election. */
+  advanceElectionTimeout(ticks: number): void {
+    for (let i = 0; i < ticks; i++) this.node.tickQuiesced();
     this.#replica.recordActivity();
   }
 
