@@ -15,7 +15,7 @@ import {
   physicalMsOf,
   reportIfBug,
 } from '../base/index.ts';
-import { LogCopy, MAGIC } from '../binlog/index.ts';
+import { LogCopy, logName, logNumber, MAGIC } from '../binlog/index.ts';
 import {
   type BinaryLog,
   binlogStartKey,
@@ -27,6 +27,7 @@ import {
   scanAll,
 } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { lacksBackupSinceFork, markAbandonedLogs, NEEDS_NEW_BACKUP } from './forked-logs.ts';
 import { createMarker, manifestsIn, readMarker } from './layout.ts';
 import {
   acquireShipperLease,
@@ -78,6 +79,8 @@ class LogUpload {
   #position: LogPosition;
   reachedMs: number;
   behindBytes = 0;
+  /** See `lacksBackupSinceFork`. Undefined until it is known. */
+  lacksBackup: boolean | undefined;
   readonly #options: LogShipperOptions;
   #lastSavedProgress = '';
   #progressSavedAtMs = 0;
@@ -122,10 +125,14 @@ class LogUpload {
     const { storage, binlog } = options;
     // Start at the time of the BACKUP LOGS statement: a backup begun just after it may still be running, and has no
     // manifest with its position yet.
-    const { file } = await binlog.status(composeTs(order.sinceMs, 0));
+    const since = await binlog.status(composeTs(order.sinceMs, 0));
     const record = await storage.getLatest(binlogStartKey);
-    if (file === '' || record === undefined) throw new BackupError('the binary log has not started yet');
-    const start = decodeBinlogStart(record).after;
+    if (since.file === '' || record === undefined) throw new BackupError('the binary log has not started yet');
+    const log = decodeBinlogStart(record);
+    const start = log.after;
+    await markAbandonedLogs(target, log);
+    // The files before a fork belong to the folder of the abandoned binlog.
+    const file = (logNumber(since.file) ?? 0) < log.firstFile ? logName(log.firstFile) : since.file;
     const names = new Set((await binlog.files()).map(({ name }) => name));
     const shipped = await readUploadProgress(target, start);
     const settings = await readSettings(target, start);
@@ -164,6 +171,8 @@ class LogUpload {
     const nowMs = env.clock.monotonicMs();
     const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
     if (text !== this.#lastSavedProgress || nowMs - this.#progressSavedAtMs >= LEASE_RENEW_MS) {
+      if (this.lacksBackup !== false)
+        this.lacksBackup = await lacksBackupSinceFork(this.target, decodeBinlogStart(record));
       await writeUploadProgress(this.target, this.start, {
         ...place,
         reachedMs,
@@ -275,9 +284,10 @@ export class LogShipper {
   get localStatus(): LogBackupStatus | undefined {
     if (this.#activeUpload === undefined)
       return this.#statusBeforeFailure && this.#withCurrentLag(this.#statusBeforeFailure);
-    const { order, uploadedPosition: place, reachedMs, behindBytes } = this.#activeUpload;
+    const { order, uploadedPosition: place, reachedMs, behindBytes, lacksBackup } = this.#activeUpload;
     const { file, position } = place;
-    return this.#withCurrentLag({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes });
+    const message = this.#statusMessage || (lacksBackup === true ? NEEDS_NEW_BACKUP : '');
+    return this.#withCurrentLag({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes, message });
   }
 
   #withCurrentLag(status: LogBackupStatus): LogBackupStatus {

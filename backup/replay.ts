@@ -87,6 +87,10 @@ export async function binlogToReplay(
       `${target.url} has no binary log that continues from the backup taken at ${timeText(timeMs)}: ${remedy}`,
     );
   }
+  if (to.forkedAtMs !== undefined && (until === 'end' || ('timeMs' in until && until.timeMs > to.reachedMs)))
+    throw new BackupError(
+      `an unsafe recovery forked the history at ${timeText(to.forkedAtMs)}, and the new history has no backup before this point. The abandoned one can be restored to a time up to ${timeText(to.reachedMs)}`,
+    );
   if (typeof until === 'object' && 'timeMs' in until && until.isTso !== true) {
     const reason = whyTimeIsUnreliable(to.skewedPeriods ?? [], until.timeMs);
     if (reason !== undefined) throw new BackupError(`${reason}: restore to a TSO, to a GTID, or to 'end'`);
@@ -163,6 +167,11 @@ export async function applyBackedUpLog(
   if (cursor.missingGtid !== undefined)
     throw new BackupError(
       `the binary log in ${log.target.url} does not contain ${cursor.missingGtid}; the whole log was restored`,
+    );
+  const { forkedAtMs = Number.POSITIVE_INFINITY } = log.to;
+  if (cursor.reachedMs > forkedAtMs)
+    options.warn?.(
+      `the transactions after ${timeText(forkedAtMs)} are from a history that an unsafe recovery abandoned`,
     );
   return cursor.reachedMs;
 }

@@ -17,6 +17,8 @@ export interface UploadProgress {
   readonly reachedMs: number;
   /** Absent where there were none, and in records of earlier versions. */
   readonly skewedPeriods?: readonly SkewedPeriod[] | undefined;
+  /** An unsafe recovery has abandoned this binlog. The cluster may lack its transactions after this time. */
+  readonly forkedAtMs?: number | undefined;
 }
 
 /** The values of the persisted global variables from a point in time on. */

@@ -21,6 +21,7 @@ import {
 import { PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
+  binlogBeginTs,
   binlogStartKey,
   channelRange,
   containsExtendedSchema,
@@ -182,7 +183,10 @@ async function newPlan(job: BackupJob): Promise<BackupPlan> {
 
 async function logPositionAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<BackupLogPosition | undefined> {
   const { file, position, executed } = await binlog.status(ts);
-  const start = await storage.snapshot(ts).get(binlogStartKey);
+  // The record of a forked binlog is committed some time after that binlog begins.
+  const latest = await storage.getLatest(binlogStartKey);
+  const isInLatest = latest !== undefined && binlogBeginTs(decodeBinlogStart(latest)) <= ts;
+  const start = isInLatest ? latest : await storage.snapshot(ts).get(binlogStartKey);
   if (file === '' || start === undefined) return undefined;
   return { start: decodeBinlogStart(start).after, file, position, gtids: executed.toString() };
 }

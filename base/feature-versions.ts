@@ -86,6 +86,8 @@ export const FEATURES = {
   'declared-vector-formats': 26,
   /** Global variables are stored, and gateways load them under their lease. */
   'stored-globals': 27,
+  /** After an unsafe recovery, the binlog forks and continues under a new server UUID. */
+  'history-forks': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -34,6 +34,7 @@ import {
   type LogFile,
   type LogPosition,
   type LogStatus,
+  type SecondaryBinlog,
   type ShowBinlogEventsRow,
 } from '../sql/index.ts';
 import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
@@ -55,6 +56,18 @@ export interface BinlogOptions extends PipelineOptions {
   readonly featureVersion?: number | undefined;
   /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
   readonly others?: PeerBinlogNodes | undefined;
+  /** Set in a cluster, where an unsafe recovery forks the log and replaces `serverUuid`. */
+  readonly forker?: LogForker | undefined;
+}
+
+/** See `fork/cluster-forker.ts`. */
+export interface LogForker {
+  /** The server UUID as of the last call of `prepare`. */
+  readonly serverUuid: string | undefined;
+  readonly isAskingPeers: boolean;
+  /** Forks the log if a recovery requires it. It is called while the main log is closed. */
+  prepare(options: BinlogOptions, closeSideLogs: () => Promise<void>): Promise<void>;
+  close(): void;
 }
 
 interface RunningLog {
@@ -126,6 +139,7 @@ export class BinlogNode implements BinaryLog {
     this.#binlogResetPollTask.close();
     await Promise.all([this.#metadataCleanupTask.untilIdle(), this.#binlogResetPollTask.untilIdle()]);
     this.#cancelRetryPause?.();
+    this.#options.forker?.close();
     const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();
     await this.#runLoop;
@@ -156,7 +170,7 @@ export class BinlogNode implements BinaryLog {
   /** Returns why another node should be asked for this log or file, or undefined if this one can respond. */
   whyUnavailable(name: string): string | undefined {
     if (this.#isClosed) return 'it is stopping';
-    if (this.#isCopyingFromPeer && !this.#hasLostHistory)
+    if ((this.#isCopyingFromPeer && !this.#hasLostHistory) || this.#options.forker?.isAskingPeers === true)
       return 'it has yet to copy missing files from another binlog node';
     return this.#sideLogs.hasLostHistoryOf(name) ? `${name} is not being written` : undefined;
   }
@@ -172,6 +186,7 @@ export class BinlogNode implements BinaryLog {
   }
 
   async #open(): Promise<RunningLog> {
+    await this.#options.forker?.prepare(this.#options, () => this.#sideLogs.close());
     if (this.#historyLostError === undefined) {
       try {
         return await this.#openOnce();
@@ -234,14 +249,18 @@ export class BinlogNode implements BinaryLog {
   }
 
   async #openOnce(): Promise<RunningLog> {
-    const { storage, settings, serverUuid } = this.#options;
+    const { storage, settings } = this.#options;
     const { start } = await readBinlogStart(storage);
     const set = start.settings === undefined ? await storage.getLatest(binlogSettingsKey) : undefined;
     const first = start.settings ?? (set === undefined ? settings : decodeBinlogSettings(set));
-    const used = (set: BinlogSettings): void => this.#sideLogs.applySettings(set);
+    // A forked log replays the settings that were committed before its start record, and their side logs are abandoned.
+    const isAbandoned = (side: SecondaryBinlog): boolean =>
+      start.forks !== undefined && BigInt(side.start.after) < BigInt(start.after);
+    const used = (set: BinlogSettings): void =>
+      this.#sideLogs.applySettings(set.sides?.some(isAbandoned) ? first : set);
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
-    const served = servePipeline(pipeline, this.#options, serverUuid);
+    const served = servePipeline(pipeline, this.#options, this.serverUuid);
     this.#currentLog = { pipeline, served, start };
     this.#isCopyingFromPeer = false;
     return this.#currentLog;
@@ -321,7 +340,7 @@ export class BinlogNode implements BinaryLog {
   // ----------------------------------------------------------------------------------------
 
   get serverUuid(): string {
-    return this.#options.serverUuid;
+    return this.#options.forker?.serverUuid ?? this.#options.serverUuid;
   }
 
   get written(): LogStatus {
@@ -376,7 +395,9 @@ export class BinlogNode implements BinaryLog {
   }
 }
 
-async function readBinlogStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
+export async function readBinlogStart(
+  storage: Storage,
+): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
   const record = await storage.getLatest(binlogStartKey);
   assert(record !== undefined, 'the binlog start record must exist');
   const start = decodeBinlogStart(record);

@@ -106,7 +106,7 @@ export class TransactionEmitter {
     for (const entry of entries) appended = chain(appended, () => files.append(entry));
     if (later !== undefined) appended = chain(appended, () => this.#appendAll(later));
     if (settings !== undefined) files.applySettings(settings);
-    if (start !== undefined && start.after !== this.#dependencies.start.after) this.#end(undefined);
+    if (start !== undefined && BigInt(start.after) > BigInt(this.#dependencies.start.after)) this.#end(undefined);
     return rotates ? chain(appended, () => files.rotate(transaction.commitTs)) : appended;
   }
 }

@@ -3,6 +3,7 @@
 export { BinlogNode, endLog, gcLimitOf } from './binlog-node.ts';
 export { useNewestFormat } from './event-format.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
+export { logName, logNumber } from './files/log-names.ts';
 export { EventBuffer } from './format/event-buffer.ts';
 export { DamagedLog, type ParsedEvent, readEvents } from './format/event-reader.ts';
 export {
@@ -27,6 +28,7 @@ export { LogCopy } from './log-copy.ts';
 export type { CommittedTransaction, KeyChange, TransactionItem } from './merge/committed-transaction.ts';
 export { TransactionMerge } from './merge/transaction-merge.ts';
 export { hasLog, openBinlogNode } from './open-node.ts';
+export { HistoryForkedError } from './pipeline.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
 export { SourceDecoder } from './replay/stream-decoder.ts';
 export { xaPrepareInfo } from './serve/event-lines.ts';

@@ -27,7 +27,7 @@ function serverIdOf(uuid: string): number {
 }
 
 export interface BinlogNodeHost
-  extends Pick<BinlogOptions, 'logger' | 'storage' | 'feed' | 'others' | 'featureVersion'> {
+  extends Pick<BinlogOptions, 'logger' | 'storage' | 'feed' | 'others' | 'forker' | 'featureVersion'> {
   readonly env: Env;
   /** The process's data directory, in which the binlog has a subdirectory. */
   readonly directory: string;

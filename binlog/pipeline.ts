@@ -4,7 +4,16 @@
  * until a stage fails.
  */
 
-import { type Env, type Key, MIN_KEY, memoryShares, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
+import {
+  type Env,
+  ExpectedError,
+  type Key,
+  MIN_KEY,
+  memoryShares,
+  Task,
+  type TemporaryFiles,
+  type Ts,
+} from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,
@@ -56,6 +65,36 @@ export class HistoryLostError extends Error {
   }
 }
 
+/** Ends a subscription to the change feed, because an unsafe recovery may have lost changes that it has delivered. */
+export class HistoryForkedError extends ExpectedError {
+  override readonly name = 'HistoryForkedError';
+
+  constructor() {
+    super('an unsafe recovery has started a new history');
+  }
+}
+
+/** Opens the files of a pipeline. `settings` apply only to a new binlog. */
+export async function openLogFiles(
+  options: PipelineOptions,
+  start: BinlogStart,
+  settings: BinlogSettings,
+): Promise<LogFiles> {
+  const { env, storage } = options;
+  return LogFiles.open({
+    ...options,
+    ...env,
+    clusterClock: await openClusterClock(env.clock, storage),
+    recentBytes: memoryShares(env.host).bufferBytes / 2,
+    start,
+    startTs: BigInt(start.after) as Ts,
+    settings,
+    reaches: (ts) => hasHistorySince(storage, ts),
+    // Only the main binlog has replication slots.
+    slots: options.name === undefined ? () => readSlots(storage) : undefined,
+  });
+}
+
 export class Pipeline {
   readonly files: LogFiles;
   /**
@@ -80,7 +119,7 @@ export class Pipeline {
     let end: (error: unknown) => void = () => undefined;
     this.ended = new Promise((resolve, reject) => {
       end = (error) => {
-        if (error === undefined) resolve();
+        if (error === undefined || error instanceof HistoryForkedError) resolve();
         else reject(error instanceof ChangesCollectedError ? new HistoryLostError(files, start, error.message) : error);
       };
     });
@@ -101,18 +140,7 @@ export class Pipeline {
   /** Opens the pipeline. `settings` apply only to a new binlog. Throws HistoryLostError. */
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
     const { env, storage } = options;
-    const files = await LogFiles.open({
-      ...options,
-      ...env,
-      clusterClock: await openClusterClock(env.clock, storage),
-      recentBytes: memoryShares(env.host).bufferBytes / 2,
-      start,
-      startTs: BigInt(start.after) as Ts,
-      settings,
-      reaches: (ts) => hasHistorySince(storage, ts),
-      // Only the main binlog has replication slots.
-      slots: options.name === undefined ? () => readSlots(storage) : undefined,
-    });
+    const files = await openLogFiles(options, start, settings);
     try {
       if (start.hasEnded === true) throw new HistoryLostError(files, start, 'it was switched off');
       const databases = await databasesAt(storage, env.timers, files.resumeAfter);

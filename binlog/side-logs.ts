@@ -7,7 +7,7 @@
 
 import { pause, type Ts, withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
-import { type BinlogSettings, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
+import { type BinlogSettings, binlogBeginTs, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
@@ -34,7 +34,7 @@ class SecondaryLogWriter {
   }
 
   get neededAfter(): Ts {
-    return this.#pipeline?.files.neededAfter ?? (BigInt(this.side.start.after) as Ts);
+    return this.#pipeline?.files.neededAfter ?? binlogBeginTs(this.side.start);
   }
 
   async waitForServedLog(): Promise<ServedLog> {
@@ -149,13 +149,15 @@ export class SecondaryBinlogs {
     return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.waitForServedLog();
   }
 
+  /** Closes the side logs and keeps their files. `applySettings` opens them again. */
   async close(): Promise<void> {
     await this.#pendingReconfiguration;
     await Promise.all([...this.#writersByName.values()].map((node) => node.close()));
+    this.#writersByName.clear();
   }
 
   #directoryOf(name: string): string {
-    return `${this.#options.directory}-${name}`;
+    return sideLogDirectory(this.#options, name);
   }
 
   #drop(name: string, node: SecondaryLogWriter): void {
@@ -174,4 +176,8 @@ export class SecondaryBinlogs {
 /** Returns whether the name could be that of a side log or one of its files. */
 export function mayBeSecondaryLog(name: string): boolean {
   return name.startsWith(MARIADB_LOG) || name.startsWith('stream');
+}
+
+export function sideLogDirectory(main: Pick<PipelineOptions, 'directory'>, name: string): string {
+  return `${main.directory}-${name}`;
 }

@@ -49,9 +49,11 @@ export {
   schemaKeyRanges,
 } from './schema/catalog/backed-up-schema.ts';
 export {
+  type BinlogFork,
   type BinlogMetadataRecord,
   type BinlogSettings,
   type BinlogStart,
+  binlogBeginTs,
   binlogMetadataKey,
   binlogMetadataRange,
   binlogMetadataRangeOf,
@@ -114,6 +116,7 @@ export {
   whyClusterNotEmpty,
 } from './schema/catalog/restored-schema.ts';
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
+export { sideLogUuid } from './schema/catalog/side-logs.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
 export { currentContents } from './schema/current-contents.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
@@ -141,13 +144,14 @@ export {
   selectsObject,
   selectsPrivileges,
 } from './session/replication/selection/selection.ts';
-export { serverUuid } from './session/replication/server-uuid.ts';
+export { renewServerUuid, serverUuid } from './session/replication/server-uuid.ts';
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterTransactions } from './session/state/cluster-transactions.ts';
 export type { ServerContext } from './session/state/server-context.ts';
 export { serverVersion, versionIdOf } from './session/variables/announced-version.ts';
 export { localeNumber } from './session/variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './session/variables/sql-mode.ts';
+export { requireVariable } from './session/variables/variable-definition.ts';
 export type {
   BackupOptions,
   BackupRecord,

@@ -2,6 +2,7 @@
 
 import { type Disk, type Logger, type Timers, withResource } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
+import { type BinlogStart } from '../../sql/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
 import { listsTaggedGtid } from '../format/events.ts';
@@ -53,7 +54,7 @@ export interface FileDamage {
  * missing, shortened or without a header. An older file that `binlog.index` does not name may have been purged.
  */
 export async function listFiles(
-  log: LogDirectory,
+  log: LogDirectory & { readonly start: BinlogStart },
   checkpoint: Checkpoint,
 ): Promise<{ readonly files: ListedFile[]; readonly damage: FileDamage | undefined }> {
   const { disk, directory, logger } = log;
@@ -61,12 +62,14 @@ export async function listFiles(
   const indexed = await readIndex(disk, directory);
   const files: ListedFile[] = [];
   let damage: FileDamage | undefined;
-  for (let number = checkpoint.file; ; number--) {
+  const fileBefore = (next: number): number =>
+    log.start.forks?.find(({ nextFile }) => nextFile === next)?.file ?? next - 1;
+  for (let number = checkpoint.file, next = 0; ; next = number, number = fileBefore(next)) {
     const isRequired = number === checkpoint.file || indexed.has(number);
     if (!isRequired && !present.has(number)) break;
     try {
       if (!present.has(number)) throw new DamagedLog(`${directory}/${logName(number)} is missing`);
-      files.push(await verifyFileComplete(log, number, checkpoint));
+      files.push(await verifyFileComplete(log, number, next, checkpoint));
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
       if (!isRequired) {
@@ -80,7 +83,12 @@ export async function listFiles(
 }
 
 /** Throws DamagedLog unless the file reaches the checkpoint or, if it is an older one, ends with its last event. */
-async function verifyFileComplete(log: LogDirectory, number: number, last: Checkpoint): Promise<ListedFile> {
+async function verifyFileComplete(
+  log: LogDirectory,
+  number: number,
+  next: number,
+  last: Checkpoint,
+): Promise<ListedFile> {
   const listed = await readHead(log, number);
   const path = `${log.directory}/${logName(number)}`;
   if (number === last.file) {
@@ -93,7 +101,7 @@ async function verifyFileComplete(log: LogDirectory, number: number, last: Check
     file.read(Math.max(0, listed.end - ROTATE_TAIL_BYTES), ROTATE_TAIL_BYTES),
   );
   const nextName = Buffer.from(tail.subarray(0, -CHECKSUM_BYTES)).toString('latin1');
-  if (!nextName.endsWith(logName(number + 1, ''))) throw new DamagedLog(`${path} has lost its end`);
+  if (!nextName.endsWith(logName(next, ''))) throw new DamagedLog(`${path} has lost its end`);
   return listed;
 }
 

@@ -14,13 +14,21 @@ import {
   defined,
   isPromise,
   type Logger,
+  partitionPoint,
   pause,
   physicalMsOf,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogSettings, DEFAULT_EXPIRY_SECONDS, MARIADB_LOG, versionIdOf } from '../../sql/index.ts';
+import {
+  type BinlogFork,
+  type BinlogSettings,
+  binlogBeginTs,
+  DEFAULT_EXPIRY_SECONDS,
+  MARIADB_LOG,
+  versionIdOf,
+} from '../../sql/index.ts';
 import type { ClusterClock } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -32,6 +40,7 @@ import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { findCorruption } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';
+import { cutFilesAtFork } from './fork-files.ts';
 import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
@@ -119,20 +128,26 @@ export class LogFiles {
   static async open(options: LogFilesOptions): Promise<LogFiles> {
     const { disk, directory } = options;
     await disk.makeDirectory(directory);
+    const shared = await cutFilesAtFork(options);
     const kept = await recoverLog(options);
-    const log = new LogFiles(options, kept?.files ?? [], kept?.checkpoint ?? emptyCheckpoint(options));
+    const log = new LogFiles(
+      options,
+      kept?.files ?? shared,
+      kept?.checkpoint ?? firstCheckpoint(options, shared.at(-1)),
+    );
     if (kept === undefined) await log.#initializeNewLog(options);
     log.#checkpoints.start();
     log.#damageScan = log.#scanForCorruption();
     return log;
   }
 
-  async #initializeNewLog({ disk, directory, start, startTs }: LogFilesOptions): Promise<void> {
-    await disk.remove(directory);
+  async #initializeNewLog({ disk, directory, start }: LogFilesOptions): Promise<void> {
+    if (this.#files.length === 0) await disk.remove(directory);
     await disk.makeDirectory(directory);
     // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
     this.#tail.failsWhenDiskFull = true;
-    this.#beginFile(start.firstFile, secondsOf(startTs));
+    if (this.#files.length === 0) this.#beginFile(start.firstFile, secondsOf(this.#reachedCommitTs));
+    else this.#beginNextFile({ number: start.firstFile });
     try {
       await this.#checkpoints.save();
     } catch (error) {
@@ -345,14 +360,13 @@ export class LogFiles {
     assignEventPositions(this.#tail.put(events), position);
   }
 
-  #beginNextFile({ forTags = false } = {}): void {
-    const { number } = this.#lastFile();
+  #beginNextFile({ forTags = false, number = this.#lastFile().number + 1 } = {}): void {
     const seconds = secondsOf(this.#reachedCommitTs);
     this.#eventBuffer.clear();
-    rotate(this.#eventBuffer, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
+    rotate(this.#eventBuffer, { seconds, serverId: this.#settings.serverId }, logName(number, this.name));
     this.#appendEvents(this.#eventBuffer.view);
     this.#lastFile().end = this.#tail.position;
-    this.#beginFile(number + 1, seconds, forTags);
+    this.#beginFile(number, seconds, forTags);
   }
 
   /** A binlog keeps the file header of MySQL 8.0 until it has a tagged GTID. */
@@ -364,7 +378,8 @@ export class LogFiles {
     this.#tail.beginFile(number);
     this.#tail.put(MAGIC);
     out.clear();
-    formatDescription(out, { seconds, serverId }, serverVersion, { allowsTags, isFirst: this.#files.length === 0 });
+    const isFirst = this.#files.length === 0 && this.forks.length === 0;
+    formatDescription(out, { seconds, serverId }, serverVersion, { allowsTags, isFirst });
     previousGtids(out, { seconds, serverId }, previous);
     this.#appendEvents(out.view);
     this.#sequenceNumber = 0;
@@ -474,6 +489,15 @@ export class LogFiles {
     return this.#files;
   }
 
+  get forks(): readonly BinlogFork[] {
+    return this.#options.start.forks ?? [];
+  }
+
+  /** Returns the number of the file that follows, which is not the next number after a fork. */
+  fileAfter(number: number): number {
+    return this.forks.find(({ file }) => file === number)?.nextFile ?? number + 1;
+  }
+
   get executedGtids(): GtidSet {
     return this.#gtids.all;
   }
@@ -493,6 +517,8 @@ export class LogFiles {
     for (const file of this.#files.toReversed()) {
       const place = await this.#coordinatesInFile(file, ts);
       if (place !== undefined) return place;
+      if (this.forks.some((fork) => fork.nextFile === file.number && BigInt(fork.ts) <= ts))
+        return { file: file.number, position: file.head, executed: file.previous };
     }
     const { number, previous } = this.#firstFile();
     return { file: number, position: MAGIC.length, executed: previous };
@@ -547,13 +573,19 @@ export class LogFiles {
     const contents: LogContents = {
       disk,
       directory,
-      endOf: (number) => this.#files[number - (this.#files[0]?.number ?? 0)]?.end,
+      endOf: (number) => this.#fileNumbered(number)?.end,
       recent: (number, from, end) => this.#tail.read(number, from, end),
       left: (done) => this.#readers.delete(done),
     };
     const reader = new LogReader(contents, file, position);
     this.#readers.add(reader);
     return reader;
+  }
+
+  #fileNumbered(number: number): ListedFile | undefined {
+    const files = this.#files;
+    const file = files[partitionPoint(0, files.length, (at) => (files[at] as ListedFile).number < number)];
+    return file?.number === number ? file : undefined;
   }
 
   #firstFile(): ListedFile {
@@ -569,13 +601,13 @@ function adoptedGtidsOf({ adopted = '' }: Pick<BinlogSettings, 'adopted'>): Gtid
   return GtidSet.parse(adopted) ?? GtidSet.empty;
 }
 
-/** Returns the checkpoint of a binlog that has no file yet. */
-function emptyCheckpoint({ start, startTs, settings }: LogFilesOptions): Checkpoint {
+/** Returns the checkpoint of a binlog that has no file of its own yet. `shared` is the last file before its fork. */
+function firstCheckpoint({ start, startTs, settings }: LogFilesOptions, shared: ListedFile | undefined): Checkpoint {
   return {
     startTs,
-    ts: startTs,
-    file: start.firstFile,
-    position: 0,
+    ts: binlogBeginTs(start),
+    file: shared?.number ?? start.firstFile,
+    position: shared?.end ?? 0,
     nextNumber: BigInt(start.purged) + 1n,
     foreign: adoptedGtidsOf(settings).union(adoptedGtidsOf(start)),
     sequence: 0,

@@ -3,7 +3,7 @@
 import type { Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { readEvents } from '../format/event-reader.ts';
-import { EVENT, isGtidEvent } from '../format/event-types.ts';
+import { EVENT, EVENT_LENGTH_OFFSET, isGtidEvent } from '../format/event-types.ts';
 import { gtidSource, readGtid, readQuery } from '../format/statement-reader.ts';
 import type { LogReader } from './log-reader.ts';
 
@@ -13,6 +13,8 @@ export interface LoggedTransaction {
   readonly commitTs: Ts;
   /** The position after the transaction. */
   readonly end: number;
+  /** The size of the events after the GTID event. */
+  readonly bodyBytes: number;
 }
 
 /** Visits the transactions from the reader's position to the end of its file, until `visit` returns false. Closes the reader. */
@@ -20,6 +22,11 @@ export async function visitTransactions(
   reader: LogReader,
   visit: (transaction: LoggedTransaction) => boolean,
 ): Promise<void> {
+  for await (const transaction of readTransactions(reader)) if (!visit(transaction)) return;
+}
+
+/** Yields the transactions from the reader's position to the end of its file. Closes the reader. */
+export async function* readTransactions(reader: LogReader): AsyncGenerator<LoggedTransaction, undefined> {
   let begun: Omit<LoggedTransaction, 'commitTs'> | undefined;
   try {
     for (let from = reader.position, events = await reader.next(); events !== undefined; events = await reader.next()) {
@@ -30,11 +37,12 @@ export async function visitTransactions(
             source: gtidSource(gtid),
             number: BigInt(gtid.number),
             end: from + event.at + gtid.transactionBytes,
+            bodyBytes: gtid.transactionBytes - events.readUInt32LE(event.at + EVENT_LENGTH_OFFSET),
           };
         }
         const commitTs = commitTsOfEvent(event.type, event.body, event.flags);
         if (commitTs === undefined || begun === undefined) continue;
-        if (!visit({ ...begun, commitTs })) return;
+        yield { ...begun, commitTs };
       }
       from = reader.position;
     }

@@ -8,7 +8,7 @@
 
 import type { Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
+import { type BinlogSettings, type BinlogStart, binlogBeginTs } from '../../sql/index.ts';
 import { ignoreDamage } from '../format/event-reader.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { fileNumbers, type ListedFile, type LogDirectory, readHead } from './listed-files.ts';
@@ -30,7 +30,7 @@ export async function findCheckpoint(
 ): Promise<Checkpoint | undefined> {
   let found: Checkpoint | undefined;
   for (const number of (await fileNumbers(log)).toReversed()) {
-    if (number > lastFile) continue;
+    if (number > lastFile || number < log.start.firstFile) continue;
     const file = await readHead(log, number).catch(ignoreDamage);
     const last = file === undefined ? undefined : await findLastPosition(log, file);
     if (last === undefined) continue;
@@ -39,7 +39,7 @@ export async function findCheckpoint(
     found = last.checkpoint;
     if (found.sequence > 0) break;
   }
-  return found === undefined || found.ts < log.startTs ? undefined : found;
+  return found === undefined || found.ts < binlogBeginTs(log.start) ? undefined : found;
 }
 
 interface LastPosition {

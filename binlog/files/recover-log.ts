@@ -7,6 +7,7 @@
  */
 
 import { ExpectedError, type Ts } from '../../base/index.ts';
+import { binlogBeginTs } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import { findCorruption } from './corruption-scan.ts';
@@ -81,7 +82,7 @@ async function regenerateDamagedLog(
   { error, file }: FileDamage,
 ): Promise<RecoveredLog | undefined> {
   const checkpoint = await findCheckpoint(options, file);
-  if ((await options.reaches?.(checkpoint?.ts ?? options.startTs)) === false)
+  if ((await options.reaches?.(checkpoint?.ts ?? binlogBeginTs(options.start))) === false)
     throw new IncompleteLog(error.message, options.directory);
   options.logger.error({ err: error }, 'the binlog is damaged; regenerating it from the last intact position');
   return checkpoint && resumeAt(options, checkpoint);

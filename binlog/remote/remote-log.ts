@@ -79,7 +79,8 @@ const LOGGING_IMPOSSIBLE = 1598;
 const SERVER_SHUTDOWN = 1053;
 
 export class RemoteLog implements BinaryLog {
-  readonly serverUuid: string;
+  /** It changes after an unsafe recovery. */
+  serverUuid: string;
   readonly #options: RemoteLogOptions;
   readonly #statusPollTask: PeriodicTask;
   readonly #metadataCleanupTask: PeriodicTask;

@@ -3,7 +3,7 @@
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { DumpRequest } from '../../sql/index.ts';
 import type { LogFiles } from '../files/log-files.ts';
-import { logNumber } from '../files/log-names.ts';
+import { logName, logNumber } from '../files/log-names.ts';
 import { MAGIC } from '../format/event-types.ts';
 
 export interface DumpStart {
@@ -15,6 +15,7 @@ export interface DumpStart {
 export function resolveDumpStart(files: LogFiles, serverUuid: string, request: DumpRequest): DumpStart {
   const { gtids, position } = request;
   const name = request.file.replaceAll('\0', '').replace(/^\.\//, '');
+  refuseAbandonedHistory(files, logNumber(name, files.name) ?? 0, request);
   if (gtids !== undefined) requireGtidsAvailable(files, serverUuid, gtids);
   const named = name === '' ? undefined : files.files.find((file) => file.number === logNumber(name, files.name));
   if (name !== '' && named === undefined) {
@@ -32,6 +33,24 @@ export function resolveDumpStart(files: LogFiles, serverUuid: string, request: D
     );
   }
   return { file: file.number, position };
+}
+
+/** Refuses a client that has read beyond the point where an unsafe recovery forked the log. */
+function refuseAbandonedHistory(files: LogFiles, file: number, { gtids, position }: DumpRequest): void {
+  for (const fork of files.forks) {
+    const hasAbandonedGtids = gtids?.minus(files.executedGtids).toString().includes(fork.uuid) === true;
+    // Only the rotate event follows the fork in its file.
+    const end = files.files.find(({ number }) => number === fork.file)?.end;
+    const isBeyond =
+      file === fork.file
+        ? file > 0 && position > fork.position && position !== end
+        : file > fork.file && file < fork.nextFile;
+    if (!hasAbandonedGtids && !isBeyond) continue;
+    const place = fork.file === 0 ? '' : ` at ${logName(fork.file, files.name)}:${fork.position}`;
+    throw sqlErrors.sourceFatalErrorReadingBinlog(
+      `The source was recovered from the loss of a majority, and its history has forked${place}. This replica is beyond the fork, and has transactions that the source may have lost. Provision it from a new snapshot`,
+    );
+  }
 }
 
 function requireGtidsAvailable(

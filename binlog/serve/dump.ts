@@ -73,7 +73,7 @@ export class Dump {
     const forget = files.onEventsAppended(wake);
     client.onDisconnect(wake);
     try {
-      for (let { file, position } = start; !client.isGone; file++, position = MAGIC.length) {
+      for (let { file, position } = start; !client.isGone; file = files.fileAfter(file), position = MAGIC.length) {
         await this.#beginFile(file, position);
         if (!(await this.#sendFile())) return;
       }

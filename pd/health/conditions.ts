@@ -8,6 +8,11 @@ export type Severity = 'unavailable' | 'degraded';
 
 /** Causes come before their symptoms, because problems are shown in this order. */
 export const CONDITIONS = {
+  'majority-down': {
+    severity: 'unavailable',
+    remedy:
+      'Start enough of them for a majority, or repair the network, which loses no data. If they are permanently lost, stop a surviving node and run `shoal recover` on it.',
+  },
   'pd-unavailable': {
     severity: 'unavailable',
     remedy:
@@ -22,6 +27,11 @@ export const CONDITIONS = {
     severity: 'unavailable',
     remedy:
       'Bring the missing stores back, which loses no data. If they are permanently lost, run `shoal ctl recover`.',
+  },
+  'node-down': {
+    severity: 'degraded',
+    remedy:
+      'Restart the node, or repair its network. If it does not start, its log says why. If its disk is lost, start it with `--join` and an empty directory.',
   },
   'store-failed': {
     severity: 'degraded',
@@ -87,6 +97,21 @@ export const CONDITIONS = {
     severity: 'degraded',
     remedy: 'SHOW REPLICA STATUS shows the reason. Remove it, and run START REPLICA.',
   },
+  'backup-failing': {
+    severity: 'degraded',
+    remedy:
+      'SHOW BACKUPS and SHOW BACKUP LOGS STATUS show the reason. Check that the servers can write to the target, and take a new backup.',
+  },
+  'clock-skew': {
+    severity: 'degraded',
+    remedy:
+      'Synchronize the clocks of all machines. If they are correct, the timestamps of PD are ahead after a clock jump or a recovery, and return by themselves.',
+  },
+  'certificate-expiring': {
+    severity: 'degraded',
+    remedy:
+      'Replace the file. `shoal cert` with `--renew` extends the certificates of a cluster and their CA, which processes reload without a restart.',
+  },
   'server-unavailable': {
     severity: 'unavailable',
     remedy:
@@ -116,6 +141,8 @@ export interface Problem extends ProblemSubject {
   /** A sentence that names what is affected, and the cause. */
   readonly message: string;
   readonly remedy: string;
+  /** The problems of single roles that this problem of whole nodes explains. */
+  readonly symptoms?: readonly Problem[];
 }
 
 export interface Health {

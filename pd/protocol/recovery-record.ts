@@ -44,6 +44,16 @@ export interface RecoveryRecord {
   readonly regionCount: number;
   /** The first MAX_RECORDED_REGIONS affected regions. */
   readonly regions: readonly LostRegion[];
+  /** The latest fork, which is an earlier recovery's if this one has changed no region. Earlier versions record none. */
+  readonly fork?: HistoryFork | undefined;
+}
+
+/** A recovery has forced regions to continue without their quorum, so committed transactions may be lost. */
+export interface HistoryFork {
+  /** The `startedAtMs` of that recovery. */
+  readonly id: number;
+  /** Some key ranges had no surviving replica, and are now empty. */
+  readonly hasLostRegions: boolean;
 }
 
 /** These limits keep the record small, regardless of how much was lost. */

@@ -75,6 +75,27 @@ const NO_PROGRESS_TIMEOUT_MS = 300_000;
 const LOSS_ASSESSMENT_TTL_MS = 120_000;
 const FULL_KEY_RANGE: KeyRange = { start: '' as Key };
 
+/** Abandons the stores, and records a recovery that the PD leader carries out. */
+export function withRecoveryBegun(
+  state: DurableState,
+  lostStores: readonly StoreId[],
+  startedAtMs: number,
+  assessed?: Pick<RecoveryRecord, 'lastVersion' | 'regionCount' | 'regions'>,
+): DurableState {
+  const recovery: RecoveryRecord = {
+    lostStores,
+    startedAtMs,
+    endedAtMs: null,
+    problem: null,
+    steps: [{ atMs: startedAtMs, text: `abandoned ${storesText(lostStores)}` }],
+    ...(assessed ?? { lastVersion: 0, regionCount: 0, regions: [] }),
+    fork: state.recovery?.fork,
+  };
+  const known = lostStores.filter((storeId) => state.stores.has(storeId));
+  const stores = known.reduce((left, storeId) => withStoreState(left, storeId, 'tombstone'), state.stores);
+  return { ...state, recovery, stores };
+}
+
 export class Recovery {
   readonly #host: RecoveryDependencies;
   #lastRoundId = 0;
@@ -169,20 +190,10 @@ export class Recovery {
     }
     const startedAtMs = this.#host.nowMs();
     const { regionCount, regions } = answer;
-    const record: RecoveryRecord = {
-      lostStores: lost,
-      startedAtMs,
-      lastVersion: this.#highestEpochVersion(),
-      endedAtMs: null,
-      problem: null,
-      steps: [{ atMs: startedAtMs, text: `abandoned ${storesText(lost)}` }],
-      regionCount,
-      regions,
-    };
+    const assessed = { lastVersion: this.#highestEpochVersion(this.#lossAssessment?.round), regionCount, regions };
     await this.#host.change((state) => {
       if (state.recovery?.endedAtMs === null) rejectPdRequest('a recovery is in progress');
-      const stores = lost.reduce((left, storeId) => withStoreState(left, storeId, 'tombstone'), state.stores);
-      return { ...state, recovery: record, stores };
+      return withRecoveryBegun(state, lost, startedAtMs, assessed);
     });
     this.#host.logger?.warn(
       { lostStores: lost, regionCount },
@@ -256,6 +267,7 @@ export class Recovery {
     }
     const { lead, shrink, remove } = plan;
     const isLast = lead.length + shrink.length + remove.length === 0;
+    await this.#recordFork(plan, round, isLast);
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
     await this.#recordStep(describeRecoveryPlan(plan, create));
     if (this.#host.nowMs() - this.#lastProgressAtMs > NO_PROGRESS_TIMEOUT_MS) {
@@ -277,6 +289,19 @@ export class Recovery {
     }));
   }
 
+  /** The fork is durable before any order that can lose data. A recovery that began unassessed learns its regions here. */
+  async #recordFork(plan: RecoveryPlan, round: RecoveryRound, createsRegions: boolean): Promise<void> {
+    const { startedAtMs: id = 0, fork } = this.record ?? {};
+    if (fork?.id === id && (fork.hasLostRegions || !createsRegions)) return;
+    const regions = this.#lostRegions(plan);
+    await this.#changeRecord((record) => ({
+      ...record,
+      ...(record.regionCount === 0 && { regionCount: regions.length, regions: regions.slice(0, MAX_RECORDED_REGIONS) }),
+      lastVersion: Math.max(record.lastVersion, this.#highestEpochVersion(round)),
+      fork: { id, hasLostRegions: createsRegions },
+    }));
+  }
+
   async #emptyRegions(gaps: readonly KeyRangeGap[], inventories: Inventories): Promise<readonly Region[]> {
     const free = gaps.filter(({ range }) => !isRangeOccupied(range, inventories));
     if (free.length === 0) return [];
@@ -288,10 +313,10 @@ export class Recovery {
     });
   }
 
-  #highestEpochVersion(): number {
+  #highestEpochVersion(round: RecoveryRound | undefined): number {
     let last = 0;
     for (const { region } of this.#host.view().regions.values()) last = Math.max(last, region.epoch.version);
-    for (const { replicas } of this.#lossAssessment?.round.inventories.values() ?? [])
+    for (const { replicas } of round?.inventories.values() ?? [])
       for (const { region } of replicas) last = Math.max(last, region.epoch.version);
     return last;
   }

@@ -122,6 +122,8 @@ export class Replica {
   #isReadyLoopRunning = false;
   #readyLoopDone: Promise<void> = Promise.resolve();
   #isClosed = false;
+  /** Why this member has stopped taking part in its group. */
+  failure: Error | undefined;
 
   private constructor(options: ReplicaOptions) {
     const { clock, random, rounds } = options;
@@ -258,6 +260,7 @@ export class Replica {
       const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
       if (isVote) this.#runOverdueTicks();
       if (message.to === this.memberId) this.#checkNoEntriesLost(message);
+      if (this.failure !== undefined) return;
       if (message.to === this.memberId && (mayVote || !isVote)) this.#node.step(message);
       if (isFromLeader(message) && message.from === this.#node.lead) this.#onLeaderContact(nowMs);
     }
@@ -270,14 +273,17 @@ export class Replica {
     if (report.clocks !== undefined) this.time.record(message.from, report.clocks, { isLeader });
   }
 
-  /** A heartbeat's commit index is at most what this member has acknowledged. Throws if the log is shorter. */
+  /** A heartbeat's commit index is at most what this member has acknowledged. If the log is shorter, it fails. */
   #checkNoEntriesLost(message: Message): void {
     const { term, lastIndex } = this.#node;
     if (message.type !== 'MsgHeartbeat' || message.term < term || message.commit <= lastIndex) return;
-    throw new Error(
+    this.failure = new Error(
       `the PD journal ends at entry ${lastIndex}, but this member has acknowledged entry ${message.commit}: its data ` +
-        'directory is an old copy. Remove the member, and let it join again with --join and an empty directory',
+        `directory is an old copy. ${this.#options.isOnNode === true ? 'Stop the node' : 'Remove the member'}, and let it join again with --join and an empty directory`,
     );
+    this.#options.logger?.error(`this PD member has failed: ${this.failure.message}`);
+    this.#isClosed = true;
+    this.#timer?.cancel();
   }
 
   /** Counts a request that depends on the lease. A busy leader renews its lease more often, so that it outlasts longer stalls. */

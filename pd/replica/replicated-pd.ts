@@ -27,6 +27,7 @@ import { LeaderTimestampOracle, replicatedState } from './leading.ts';
 import { LEADER_TRANSFER_RETRY_MS, MAX_MEMBERS, MIN_LEADER_TENURE_MS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
 import type { MemberHealthReport } from './member-health.ts';
+import { type MemberMove, movedMembers, readMemberMoves } from './member-moves.ts';
 import { type MemberInit, openMember, recordFeatureVersion } from './open-member.ts';
 import { type MemberTransport, notLeaderError, Replica } from './replica.ts';
 import {
@@ -71,6 +72,7 @@ export class ReplicatedPd {
   readonly self: Member;
   readonly #options: ReplicatedPdOptions;
   readonly replica: Replica;
+  readonly #moves: readonly MemberMove[];
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #observedAddresses: Map<number, string>;
   /** The feature versions that the other members announced with their latest messages. */
@@ -95,7 +97,14 @@ export class ReplicatedPd {
   #leaderTransferTarget: number | undefined;
   #isClosed = false;
 
-  private constructor(options: ReplicatedPdOptions, self: Member, replica: Replica, heardAt: Map<number, string>) {
+  private constructor(
+    options: ReplicatedPdOptions,
+    self: Member,
+    replica: Replica,
+    heardAt: Map<number, string>,
+    moves: readonly MemberMove[],
+  ) {
+    this.#moves = moves;
     this.#options = options;
     this.self = self;
     this.#address = self.address;
@@ -115,17 +124,18 @@ export class ReplicatedPd {
     const { env, directory, name, beginning, connect, isOnNode, logger } = options;
     const { clock, timers, random, disk } = env;
     await disk.makeDirectory(directory);
+    const moves = await readMemberMoves(disk, directory);
     const { self, journal, rounds } = await openMember(disk, directory, name, beginning);
     let replica: Replica | undefined;
     const heardAt = new Map<number, string>();
     const transport = connect(
       (id) =>
-        membersInMap(replica?.replicatedState ?? new Map()).find((one) => one.memberId === id)?.address ??
-        heardAt.get(id),
+        movedMembers(membersInMap(replica?.replicatedState ?? new Map()), moves).find((one) => one.memberId === id)
+          ?.address ?? heardAt.get(id),
     );
     const { memberId } = self;
     replica = await Replica.start({ clock, timers, random, memberId, journal, rounds, transport, isOnNode, logger });
-    return new ReplicatedPd(options, self, replica, heardAt);
+    return new ReplicatedPd(options, self, replica, heardAt, moves);
   }
 
   /** Undefined until the group's first leader has created the cluster and this member has applied that entry. */
@@ -170,7 +180,7 @@ export class ReplicatedPd {
 
   get members(): readonly MemberState[] {
     const { replicatedState: map, members } = this.replica;
-    return membersInMap(map).map((member) => {
+    return movedMembers(membersInMap(map), this.#moves).map((member) => {
       const { memberId } = member;
       const isKnown = memberId === this.self.memberId || hasStarted(map, memberId);
       return { ...member, isLearner: !members.voters.includes(memberId), hasStarted: isKnown };
@@ -370,7 +380,7 @@ export class ReplicatedPd {
 
   /**
    * The periodic task. Every member records a new feature version. The leader also promotes one learner that has caught
-   * up, marks active members as started, and replicates a change of its own address.
+   * up, marks active members as started, and replicates changes of addresses.
    */
   async #runMaintenance(): Promise<void> {
     this.#onLeadershipChange();
@@ -385,9 +395,10 @@ export class ReplicatedPd {
         !hasStarted(this.replica.replicatedState, memberId) && members.some((one) => one.memberId === memberId);
       if (isNew) await this.replica.write(memberStartedChange(memberId)).catch(reportIfBug);
     }
-    const self = members.find(({ memberId }) => memberId === this.self.memberId);
-    if (self === undefined || self.address === this.#address) return;
-    const { memberId, name } = self;
-    await this.replica.write(memberAddition({ memberId, name, address: this.#address })).catch(reportIfBug);
+    const stored = membersInMap(this.replica.replicatedState);
+    const changed = movedMembers(stored, this.#moves)
+      .map((member) => (member.memberId === this.self.memberId ? { ...member, address: this.#address } : member))
+      .find(({ address }, at) => address !== stored[at]?.address);
+    if (changed !== undefined) await this.replica.write(memberAddition(changed)).catch(reportIfBug);
   }
 }

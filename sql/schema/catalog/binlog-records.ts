@@ -45,6 +45,24 @@ export interface BinlogStart {
   readonly adopted?: string | undefined;
   /** The settings in effect at the start. Absent in logs written by earlier versions. */
   readonly settings?: BinlogSettings | undefined;
+  /** The forks that led to this log, oldest first. The log begins at the last one instead of at `after`. */
+  readonly forks?: readonly BinlogFork[] | undefined;
+}
+
+/** The point at which an unsafe recovery left a log, because the cluster may lack its later transactions. */
+export interface BinlogFork extends Pick<BinlogStart, 'uuid' | 'after'> {
+  /** Both logs share the transactions committed up to this timestamp, in decimal. */
+  readonly ts: string;
+  /** The end of these transactions. Both numbers are 0 if the logs share nothing. */
+  readonly file: number;
+  readonly position: number;
+  /** The first file of the new log. The numbers before it are skipped, because lost nodes may have used them. */
+  readonly nextFile: number;
+}
+
+/** Returns the timestamp after which transactions get the GTIDs of this log. */
+export function binlogBeginTs({ after, forks }: BinlogStart): Ts {
+  return BigInt(forks?.at(-1)?.ts ?? after) as Ts;
 }
 
 export const DEFAULT_EXPIRY_SECONDS = 2_592_000;

@@ -16,7 +16,7 @@ export interface SecondaryBinlogOrigin {
 }
 
 /** Derives a deterministic GTID source UUID for a side log. */
-function sideLogUuid({ uuid, after }: SecondaryBinlogOrigin, name: string): string {
+export function sideLogUuid({ uuid, after }: Omit<SecondaryBinlogOrigin, 'executed'>, name: string): string {
   const hex = createHash('sha256').update(`${uuid} ${after} ${name}`).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
@@ -69,5 +69,8 @@ export function restartSecondaryBinlogs(
   sides: readonly SecondaryBinlog[] | undefined,
   after: string,
 ): readonly SecondaryBinlog[] | undefined {
-  return sides?.map((side) => ({ ...side, start: { ...side.start, after, purged: 0 } }));
+  return sides?.map(({ start: { uuid, settings }, ...side }) => ({
+    ...side,
+    start: { uuid, after, purged: 0, firstFile: 1, settings },
+  }));
 }

@@ -7,6 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
+import type { LogForker } from '../../../binlog/binlog-node.ts';
 import {
   BinlogNode,
   type ParsedEvent,
@@ -51,7 +52,12 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
     quotaBytes: 1 << 30,
   });
   /** Each writer of the same log has its own directory. */
-  const openNode = (name = 'log', others?: PeerBinlogNodes, adapt = (own: ChangeFeed) => own): Promise<BinlogNode> =>
+  const openNode = (
+    name = 'log',
+    others?: PeerBinlogNodes,
+    adapt = (own: ChangeFeed) => own,
+    forker?: LogForker,
+  ): Promise<BinlogNode> =>
     BinlogNode.open({
       env: realEnv,
       logger: createLogger({ level: 'silent' }),
@@ -63,6 +69,7 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
       serverUuid: '11111111-2222-3333-4444-555555555555',
       settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
       others,
+      forker,
     });
   const binlog = await openNode();
   const layer = await openSql({

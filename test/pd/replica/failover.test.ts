@@ -70,5 +70,6 @@ test('an idle PD group keeps its leader lease with about ten messages a second a
 test('a PD member that lacks entries which it has acknowledged names the remedy', async () => {
   const { replicas } = await start(1);
   const heartbeat = { type: 'MsgHeartbeat', from: 2, to: 1, term: 100, commit: 1000 } as Message;
-  assert.throws(() => replicas[0]?.receive([heartbeat]), /is an old copy.*--join and an empty directory/);
+  replicas[0]?.receive([heartbeat]);
+  assert.match(replicas[0]?.failure?.message ?? '', /is an old copy.*--join and an empty directory/);
 });

@@ -1,0 +1,28 @@
+/** Judges the continuous binlog backup by its records in the store, so that any process can report on it. */
+
+import { physicalMsOf } from '../base/index.ts';
+import { type Problem, problem } from '../pd/index.ts';
+import type { Storage } from '../tikv-lite/index.ts';
+import { NEEDS_NEW_BACKUP } from './forked-logs.ts';
+import { readLogBackupTask, readShipperRecord } from './log-record.ts';
+
+/** The same limit as that of the alert `ShoalBackupLogBehind`. */
+const MAX_LAG_MS = 300_000;
+/** Another server takes over an expired lease well within this time, if it can reach the target. */
+const TAKEOVER_MS = 10_000;
+
+/** The messages do not name the target, which only backup administrators may see. Throws TransactionError. */
+export async function logBackupProblems(storage: Storage): Promise<readonly Problem[]> {
+  const task = await readLogBackupTask(storage);
+  if (task === undefined) return [];
+  const { status, untilMs = 0 } = (await readShipperRecord(storage)) ?? {};
+  const nowMs = physicalMsOf(await storage.currentTs());
+  const { state, message, reachedMs = 0 } = status?.target === task.target ? status : {};
+  const lagMs = nowMs - Math.max(reachedMs, task.sinceMs);
+  const failing = (text: string): readonly Problem[] => [problem('backup-failing', `The binlog backup ${text}`)];
+  if (nowMs > Math.max(untilMs, task.sinceMs) + TAKEOVER_MS)
+    return failing('has stopped: no server reaches its target');
+  if (state === 'failing') return failing('is failing');
+  if (message === NEEDS_NEW_BACKUP) return failing(`is incomplete: ${message}`);
+  return lagMs > MAX_LAG_MS ? failing(`is ${Math.round(lagMs / 60_000)} minutes behind`) : [];
+}
