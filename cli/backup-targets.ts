@@ -47,8 +47,12 @@ export async function printVerified(path: string, keyFile: string | undefined): 
     }
     for (const { first, to } of logs) {
       const time = formatBackupTime({ timeMs: to.reachedMs });
+      const fork =
+        to.forkedAtMs === undefined
+          ? ''
+          : `; an unsafe recovery abandoned its history after ${formatBackupTime({ timeMs: to.forkedAtMs })}`;
       process.stdout.write(
-        `${time}: binlog verified up to this time, from ${first} to ${to.file} position ${to.position}\n`,
+        `${time}: binlog verified up to this time, from ${first} to ${to.file} position ${to.position}${fork}\n`,
       );
     }
     for (const ts of unfinished) process.stdout.write(`backup ${ts} is incomplete\n`);

@@ -9,6 +9,7 @@ import { type Config, type ConfigurableCommand, configSchema, type ServerCommand
 import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import { addMigrateCommand } from './migrate/command.ts';
+import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
 import type { ChildFlags } from './playground/part.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
@@ -81,6 +82,21 @@ addServerCommand('start', 'run a complete database server, alone or as a node of
     });
   },
 );
+
+withConfigFlags(program.command('recover'), 'start')
+  .summary('recover a stopped node from the loss of a majority, or give it new addresses')
+  .description(
+    'Recover a stopped node from the permanent loss of a majority. It takes the flags of `shoal start`, and --addr may be new.',
+  )
+  .option('--yes', 'accept the possible data loss without asking')
+  .option('--move <old=new,…>', 'only change the addresses of nodes, which loses nothing; run it on every node')
+  .action((flags: CommonFlags & RecoverFlags) =>
+    withErrorReport(async () => {
+      await (await import('./node/recover-node.ts')).recoverNode(configOf('start', flags), flags);
+      // Requests to the lost nodes would keep the process alive.
+      process.stdout.write('', () => process.exit());
+    }),
+  );
 
 const ROLES = [
   ['pd', 'run a member of the placement driver (PD) of a cluster', () => import('./roles/pd.ts')],

@@ -28,6 +28,7 @@ import {
   MySqlServer,
   openSql,
   type ProxyProtocolOptions,
+  requireVariable,
   type SqlLayer,
   type SqlOptions,
 } from '../sql/index.ts';
@@ -42,10 +43,11 @@ import { runInitScript } from './init-script.ts';
 import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
 import type { ProcessContext, RunningRole } from './run-role.ts';
 import { resolveSecureFilePriv } from './secure-folder.ts';
+import type { EarlyStatus } from './status/early-status.ts';
 import { MetricHistory } from './status/metric-history.ts';
-import { registerProcessMetrics } from './status/process-metrics.ts';
+import { type Certificates, registerProcessMetrics } from './status/process-metrics.ts';
 import { registerSqlMetrics } from './status/sql-metrics.ts';
-import { startStatusServer } from './status/status-server.ts';
+import { type StatusSource, startStatusServer } from './status/status-server.ts';
 import { loadPasswordKey, loadServerCertificate } from './tls-files.ts';
 
 /** The health check reads this key, which is at the start of the schema metadata. */
@@ -72,10 +74,16 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   readonly members?: ((own: () => LocalClusterMember) => ClusterMembers) | undefined;
   /** The report topics of the layers below SQL that run in this process. */
   readonly topics?: ReportProviders | undefined;
+  /** Registers a listener for the server UUID that an unsafe recovery gives to a cluster. */
+  readonly onNewServerUuid?: (listener: (uuid: string) => void) => void;
   /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
-  /** Returns this process's current certificate for mutual TLS within the cluster, in PEM. */
-  readonly clusterCertificate?: (() => Uint8Array) | undefined;
+  /** The certificates for mutual TLS within the cluster. */
+  readonly clusterCertificates?: Certificates | undefined;
+  /** The status port, if it was opened while the process waited for its cluster. */
+  readonly earlyStatus?: EarlyStatus | undefined;
+  /** Receives the description of this gateway, which a node also serves on its gRPC port. */
+  readonly reportTo?: (own: () => LocalClusterMember) => void;
   /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
   /** Registers the metrics of the layers below SQL. */
@@ -137,6 +145,7 @@ async function openConfiguredSqlLayer(
     tables: isShared ? [...GATEWAY_SECTIONS, ...moreTables] : SERVER_CONFIG_SECTIONS,
     topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
+  options.reportTo?.(own);
   const shares = memoryShares(env.host);
   const directory = join(config.server['data-dir'], 'tmp');
   const temporaryFiles = await TemporaryFiles.open(env.disk, {
@@ -192,6 +201,7 @@ async function openConfiguredSqlLayer(
   });
   const { offload } = layer;
   if (offload !== undefined) memoryBudget.trackProcessUsage('helpers', () => offload.helpers.processIds);
+  options.onNewServerUuid?.((uuid) => layer.context.globals.set(requireVariable('server_uuid'), uuid));
   backups.attachSqlLayer(layer);
   sqlTopics = gatewayReportProviders(layer);
   const close = async (): Promise<void> => {
@@ -231,11 +241,13 @@ export async function openSqlFrontEnd(
   opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();
-  metrics.collectProcessMetrics();
+  const { earlyStatus } = options;
+  if (earlyStatus === undefined) metrics.collectProcessMetrics();
+  else metrics.include(earlyStatus.processMetrics);
   registerSqlMetrics(metrics, sql, server);
   registerProcessMetrics(metrics, parts, settings['data-dir'], {
     clients: async () => (await certificate()).certificate,
-    cluster: options.clusterCertificate,
+    ...options.clusterCertificates,
   });
   const { clockHistory } = sql.context;
   const { skew } = clockHistory;
@@ -243,33 +255,33 @@ export async function openSqlFrontEnd(
   opened.add(watch);
   options.registerMetrics(metrics, skew);
   history.start(metrics);
-  const status = await startStatusServer(
-    { host: settings.host, port: settings['status-port'] },
-    {
-      role: 'SQL server',
-      metrics,
-      health: async () => {
-        if (isStopping) throw new Error('the server is stopping');
-        options.checkHealth();
-        await options.storage.currentTs();
-        await options.storage.getLatest(CATALOG_KEY);
-      },
-      isPreferred: options.isPreferred ?? (() => options.isShared !== true),
-      outageCause: () => options.storage.outageCause?.(),
-      dashboard: async () => {
-        const { Dashboard } = await import('../dashboard/server/index.ts');
-        return Dashboard.open({ env, sql, server, address: sqlAddress });
-      },
-      status: () => ({
-        version: sql.context.version,
-        connections: server.connectionCount,
-        featureVersion: sql.catalog.features.version,
-        upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
-        ...options.status(),
-      }),
+  const source: StatusSource = {
+    role: 'SQL server',
+    metrics,
+    health: async () => {
+      if (isStopping) throw new Error('the server is stopping');
+      options.checkHealth();
+      await options.storage.currentTs();
+      await options.storage.getLatest(CATALOG_KEY);
     },
+    isPreferred: options.isPreferred ?? (() => options.isShared !== true),
+    outageCause: () => options.storage.outageCause?.(),
+    dashboard: async () => {
+      const { Dashboard } = await import('../dashboard/server/index.ts');
+      return Dashboard.open({ env, sql, server, address: sqlAddress });
+    },
+    status: () => ({
+      version: sql.context.version,
+      connections: server.connectionCount,
+      featureVersion: sql.catalog.features.version,
+      upgradeWaitsFor: sql.upgrade?.upgradeBlockers,
+      ...options.status(),
+    }),
+  };
+  earlyStatus?.server.setSource(source);
+  const status = opened.add(
+    earlyStatus?.server ?? (await startStatusServer({ host: settings.host, port: settings['status-port'] }, source)),
   );
-  opened.add(status);
   const flight = await openFlight(parts, { sql, server, certificate }, opened);
   return {
     listeners: [

@@ -4,6 +4,7 @@ export { gatewayReportProviders, type ReportProviders } from './reports/gateway-
 export { HeatHistory } from './reports/heat-history.ts';
 export { LastKnownValue, type RefreshResult } from './reports/last-known.ts';
 export { memberProblems } from './reports/member-problems.ts';
+export { groupByNode, NO_PD_LEADER, nodeAddressOf, nodesDownProblem } from './reports/nodes.ts';
 export { PdObserver } from './reports/pd-health.ts';
 export {
   type GaugeName,

@@ -123,3 +123,10 @@ export function tlsFlags(directory: string, name: string): readonly string[] {
   const { certificate, key } = pathsOf(directory, name);
   return ['--ca', pathsOf(directory, AUTHORITY).certificate, '--cert', certificate, '--key', key];
 }
+
+/** Returns a warning if the certificate outlives its CA, which then ends its use early. */
+export function authorityExpiryWarning(directory: string, name: string): string | undefined {
+  const endOf = (one: string): string => new X509Certificate(readFileSync(pathsOf(directory, one).certificate)).validTo;
+  if (Date.parse(endOf(name)) <= Date.parse(endOf(AUTHORITY))) return undefined;
+  return `this certificate outlives its CA, which expires on ${endOf(AUTHORITY)}; run \`shoal cert ca --renew\` before then`;
+}

@@ -15,8 +15,10 @@ const MAX_DAYS = 36_500;
 const parseDays = integerParser(/^[1-9]\d*$/, `a number from 1 to ${MAX_DAYS}`, MAX_DAYS);
 
 async function issue(subject: IssueOptions, { dir, days, renew }: CertFlags): Promise<void> {
-  const { issueCertificate, tlsFlags } = await import('./certificate-directory.ts');
+  const { authorityExpiryWarning, issueCertificate, tlsFlags } = await import('./certificate-directory.ts');
   const { certificate, key } = await issueCertificate(dir, { ...subject, days, renew });
+  const warning = authorityExpiryWarning(dir, subject.name);
+  if (warning !== undefined) process.stderr.write(`shoal: warning: ${warning}\n`);
   const advice =
     subject.kind === 'ca'
       ? `Keep ${key} secret. Only \`shoal cert\` needs it.`

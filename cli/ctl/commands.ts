@@ -12,6 +12,7 @@ export type CtlRequest =
   /** An empty `storeIds` selects the unreachable stores that block a region. */
   | { readonly kind: 'guided-recovery'; readonly storeIds: readonly number[]; readonly isAgreed: boolean }
   | { readonly kind: 'remove-node'; readonly address: string }
+  | { readonly kind: 'remove-member'; readonly member: string }
   | { readonly kind: 'check'; readonly regionId: number | undefined };
 
 type SendRequest = (question: CtlRequest) => Promise<void>;
@@ -62,6 +63,12 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     kind: 'health',
   });
   define(ctl, 'members', 'list the PD members and their leader', { kind: 'members' });
+  ctl
+    .command('member')
+    .description('remove a PD member')
+    .command('remove <member>')
+    .description('remove the PD member with this name, address or id; then stop its process')
+    .action((member: string) => ask({ kind: 'remove-member', member }));
   ctl
     .command('node')
     .description('remove a node from the cluster')

@@ -1,12 +1,18 @@
-/** `shoal ctl health`: the problems that PD sees, and those of all processes except the gateways. */
+/** `shoal ctl health`: the problems that PD sees, and those of all processes except separate gateways. */
 
+import { logBackupProblems } from '../../backup/index.ts';
 import { recoverWith } from '../../base/index.ts';
-import { memberProblems, PdObserver } from '../../dashboard/index.ts';
-import { type Health, healthOf, problem } from '../../pd/index.ts';
+import { groupByNode, LastKnownValue, memberProblems, PdObserver } from '../../dashboard/index.ts';
+import { type Health, healthOf, type Problem, problem } from '../../pd/index.ts';
 import { TikvPdApi } from '../../pd/rpc/index.ts';
 import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
-import { type MemberClients, MemberReportCollector } from '../members/member-service.ts';
+import {
+  type MemberClients,
+  MemberReportCollector,
+  nodeGatewayReports,
+  pdMemberReports,
+} from '../members/member-service.ts';
 
 /** How long to wait for a list of processes. That of the binlog nodes is in the KV store. */
 const MEMBER_LIST_TIMEOUT_MS = 5000;
@@ -22,17 +28,23 @@ export async function clusterHealth(access: Omit<MemberClients, 'storage'>): Pro
   const api = new TikvPdApi({ address: () => pd.leaderAddress, security, timers });
   const observer = new PdObserver(isTikv ? tikvClusterViewOf(pd, api) : clusterViewOf(pd), timers);
   const view = await observer.fetchHealth();
-  if (view.stores.length === 0) return healthOf(view.problems);
   const storage = openClusterStorage({ ...access, stores: new GrpcStoreClient(access), isTikv });
   const links = { ...access, storage };
   const request = { topic: 'metrics', sinceMs: clock.nowMs() };
-  const { value: reports, error } = await new MemberReportCollector(links, MEMBER_LIST_TIMEOUT_MS).reports(request);
-  const found = [...view.problems, ...memberProblems(reports, view, 'this machine')];
+  if (view.stores.length === 0) return healthOf(groupByNode(view.problems, await pdMemberReports(links, request)));
+  const [{ value: listed, error }, backup] = await Promise.all([
+    new MemberReportCollector(links, MEMBER_LIST_TIMEOUT_MS).reports(request),
+    new LastKnownValue<readonly Problem[]>(timers, MEMBER_LIST_TIMEOUT_MS, []).refresh(() =>
+      logBackupProblems(storage),
+    ),
+  ]);
+  const reports = [...listed, ...(await nodeGatewayReports(links, listed, request))];
+  const found = [...view.problems, ...backup.value, ...memberProblems(reports, view, 'this machine')];
   if (error !== undefined)
     found.push(
       problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),
     );
-  return healthOf(await observer.addTikvProblems(found));
+  return healthOf(groupByNode(await observer.addTikvProblems(found), reports));
 }
 
 export function healthText({ state, problems }: Health): string {

@@ -14,7 +14,7 @@ import { tableText } from '../shell/table-text.ts';
 import { checkReplicas } from './check-replicas.ts';
 import type { CtlRequest } from './commands.ts';
 import { clusterHealth, healthText } from './health.ts';
-import { removeNode } from './nodes.ts';
+import { removeNode, removePdMember } from './nodes.ts';
 import { recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
 
@@ -58,6 +58,7 @@ function executeCtlRequest(
       if (regions.some(({ result }) => result !== 'consistent')) process.exitCode = 1;
       return regions;
     }
+    if (question.kind === 'remove-member') return removePdMember(access, question.member);
     if (question.kind === 'remove-node') {
       if (areTikv(await pd.getAllStores())) throw new ConfigError('a TiKV cluster has no nodes; use pd-ctl');
       return withStorage(access, false, (storage) => removeNode({ ...access, storage }, question.address));

@@ -80,7 +80,7 @@ async function assessDataLoss(
   }
 }
 
-async function requireConfirmation(json: string): Promise<void> {
+export async function requireConfirmation(json: string): Promise<void> {
   process.stdout.write(json);
   if (!process.stdin.isTTY) throw new ConfigError('nothing was changed; use --yes to accept the possible data loss');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
@@ -89,7 +89,7 @@ async function requireConfirmation(json: string): Promise<void> {
   if (answer.trim().toLowerCase() !== 'yes') throw new ConfigError('nothing was changed');
 }
 
-async function waitForRecovery(pd: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
+export async function waitForRecovery(pd: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
   let printedMs = 0;
   for (;;) {
     // Errors are ignored, because PD may be electing a new leader.
@@ -125,7 +125,7 @@ The lost stores may have acknowledged other writes. If one of them can be repair
 `;
 }
 
-function outcomeOf({ problem, regionCount, regions }: RecoveryRecord): string {
+export function outcomeOf({ problem, regionCount, regions }: RecoveryRecord): string {
   if (problem !== null) return `The recovery is incomplete: ${problem}. Run the same command again.\n`;
   if (regionCount === 0) return 'Done. The replicas of the lost stores will be rebuilt on the other stores.\n';
   const ids = regions.flatMap(({ regionId }) => (regionId === null ? [] : [regionId]));
@@ -134,5 +134,7 @@ function outcomeOf({ problem, regionCount, regions }: RecoveryRecord): string {
   return `All regions are available again. Lost writes may have left indexes inconsistent. Run CHECK TABLE on the tables from
   SELECT DISTINCT db_name, table_name FROM information_schema.tikv_region_status${where}
 and compare them with the binary log or a backup.
+The cluster starts a new history with a new server UUID. Take a new backup. Replicas and CDC tools that have
+transactions from beyond the fork get error 1236, and need a new snapshot.
 `;
 }

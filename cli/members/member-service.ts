@@ -6,7 +6,7 @@
 import { recoverWith, reportIfBug } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, RpcError } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import { LastKnownValue, type RefreshResult } from '../../dashboard/index.ts';
+import { LastKnownValue, nodeAddressOf, type RefreshResult } from '../../dashboard/index.ts';
 import { membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, type DetailRequest, type MemberReport, withColumnarNodeList } from '../../sql/index.ts';
 import type { StorageAccess } from '../cluster-clients.ts';
@@ -65,6 +65,22 @@ export function clusterMembers(links: MemberClients, own: () => LocalClusterMemb
       return await Promise.all(places.flat().map((place) => reportOf(links, place, request)));
     },
   };
+}
+
+/** Each PD member can list the others without a leader. */
+export async function pdMemberReports(links: MemberClients, request: DetailRequest): Promise<readonly MemberReport[]> {
+  return Promise.all((await pdMembers(links)).map((member) => reportOf(links, member, request)));
+}
+
+/** Asks the nodes that have sent `reports` about their gateways. Nodes that are starting, or of earlier versions, are left out. */
+export async function nodeGatewayReports(
+  links: MemberClients,
+  reports: readonly MemberReport[],
+  request: DetailRequest,
+): Promise<readonly MemberReport[]> {
+  const nodes = [...new Set(reports.flatMap((report) => nodeAddressOf(report) ?? []))];
+  const gateways = await Promise.all(nodes.map((instance) => reportOf(links, { type: 'tidb', instance }, request)));
+  return gateways.filter(({ isDown }) => isDown !== true);
 }
 
 async function pdMembers(links: MemberClients): Promise<readonly ListedMember[]> {

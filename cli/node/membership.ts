@@ -4,7 +4,7 @@
  */
 
 import { type Metrics, PeriodicTask, ResourceStack, type StoreId, withResolvers } from '../../base/index.ts';
-import { binlogpb, etcdserverpb, nodepb, pdmemberpb, pdpb, RpcError } from '../../base/rpc/index.ts';
+import { binlogpb, etcdserverpb, type GrpcServer, nodepb, pdmemberpb, pdpb, RpcError } from '../../base/rpc/index.ts';
 import {
   addMember,
   addressOfMember,
@@ -19,6 +19,7 @@ import { awaitSingleMemberElection, openPdComponent, type PdComponent, type PdRo
 import type { RoleServer } from '../roles/role-server.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { writeRecord } from './node-directory.ts';
+import { memberNameAt } from './settings.ts';
 
 const INTERVAL_MS = 5000;
 const SERVICES = [
@@ -29,6 +30,11 @@ const SERVICES = [
   nodepb.AdmissionDefinition,
   binlogpb.BinaryLogDefinition,
 ] as const;
+
+/** Makes the services of PD and the binlog unavailable until their roles open. */
+export function registerRolePlaceholders(grpc: GrpcServer): void {
+  for (const service of [...SERVICES, pdpb.PDDefinition]) grpc.addPlaceholderService(service);
+}
 
 export interface MembershipOptions extends BinlogRoleOptions {
   readonly storeId: StoreId;
@@ -58,7 +64,7 @@ export class Membership {
     this.#server = server;
     this.#directory = `${server.process.config.server['data-dir']}/pd`;
     this.#self = {
-      name: server.advertisedAddress.replaceAll(/[^A-Za-z0-9.]+/g, '-'),
+      name: memberNameAt(server.advertisedAddress),
       address: server.advertisedAddress,
     };
     this.#registerPlaceholderServices();
@@ -123,7 +129,7 @@ export class Membership {
   /** A node without a member still names the members, so that its address works in `--join` and `--pd`. */
   #registerPlaceholderServices(): void {
     const { grpc } = this.#server;
-    for (const service of SERVICES) grpc.addPlaceholderService(service);
+    registerRolePlaceholders(grpc);
     grpc.addPlaceholderService(pdpb.PDDefinition, {
       getMembers: () => {
         // Clients take the sender of a list with one member for that member.
@@ -146,11 +152,13 @@ export class Membership {
     if (this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
     await this.#openBinlog(place);
     if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
-    for (const stale of this.#staleAddresses) await removeBinlogNode(pd, storage, stale);
+    const peers = members.map(addressOfMember);
+    // Another node may have moved to this node's former address.
+    for (const stale of this.#staleAddresses)
+      if (stale === address || !peers.includes(stale)) await removeBinlogNode(pd, storage, stale);
     this.#staleAddresses.clear();
     if (state === 'tombstone' && this.#pd === undefined)
       this.#removal.resolve('its replicas have moved to other nodes');
-    const peers = members.map(addressOfMember);
     await writeRecord(this.#server.process.env.disk, directory, { address, clusterId: String(pd.clusterId), peers });
   }
 

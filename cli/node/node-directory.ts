@@ -18,6 +18,8 @@ const recordSchema = z.object({
   clusterId: z.string().regex(/^\d+$/).optional(),
   /** The last known addresses of the PD members, or the list in `--join` until the node is admitted. */
   peers: z.array(z.string()).readonly(),
+  /** The new addresses from `shoal recover --move`, by old address, until the node has started with them. */
+  moves: z.record(z.string(), z.string()).optional(),
 });
 
 export type NodeRecord = Omit<z.infer<typeof recordSchema>, 'format'>;
@@ -38,8 +40,8 @@ export interface StartPlan {
 
 export async function writeRecord(disk: Disk, directory: string, record: NodeRecord): Promise<void> {
   const path = `${directory}/${NODE_FILE}`;
-  const { address, clusterId, peers } = record;
-  const bytes = Buffer.from(`${JSON.stringify({ format: FORMAT, address, clusterId, peers })}\n`);
+  const { address, clusterId, peers, moves } = record;
+  const bytes = Buffer.from(`${JSON.stringify({ format: FORMAT, address, clusterId, peers, moves })}\n`);
   const before = await disk.readFile(path);
   if (before === undefined || !bytes.equals(before)) await disk.replaceFile(path, bytes);
 }
@@ -69,10 +71,11 @@ export function planStart(config: Config, { record, storeClusterId, pd }: Direct
   const clusterId = storeClusterId ?? (record?.clusterId === undefined ? undefined : BigInt(record.clusterId));
   const known = record?.peers ?? [];
   if (pd === 'member' || record?.clusterId !== undefined) {
-    const peers = known.filter((peer) => peer !== record?.address);
-    if (record !== undefined && record.address !== address && pd === 'member' && peers.length > 0)
+    const moved = (old: string): string => record?.moves?.[old] ?? old;
+    const peers = known.filter((peer) => peer !== record?.address).map(moved);
+    if (record !== undefined && moved(record.address) !== address && pd === 'member' && peers.length > 0)
       throw new ConfigError(
-        `${directory} belongs to the node at ${record.address}, and a PD member cannot change its address. To move it, add an empty node and remove this one`,
+        `${directory} belongs to the node at ${moved(record.address)}, and a PD member cannot change its address by itself. Stop all nodes, and run \`shoal recover --move ${record.address}=${address}\` on each, listing every address that changes`,
       );
     return { kind: 'resume', clusterId, peers };
   }

@@ -28,6 +28,7 @@ import { openStoreComponent, type StoreComponent, type StoreRoleOptions } from '
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { readStoreCount } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
+import { openEarlyStatus } from '../status/early-status.ts';
 import { Discovery } from './discovery.ts';
 import { Membership } from './membership.ts';
 import {
@@ -39,6 +40,7 @@ import {
   writeRecord,
 } from './node-directory.ts';
 import { gatewayHost, nodeAddress } from './settings.ts';
+import { nodeFailure, startingNode } from './starting-node.ts';
 
 /** These services start after the port, because a new store needs PD to open. */
 const STORE_SERVICES = [
@@ -84,7 +86,7 @@ function nodeConfig(config: Config, log: Logger): Config {
 }
 
 /** Locks and verifies the directory, before PD's files in it are changed. */
-async function lockAndVerifyDirectory(
+export async function lockAndVerifyDirectory(
   env: Env,
   directory: string,
   opened: ResourceStack,
@@ -119,7 +121,7 @@ async function enterCluster(
   const others = config.node.join.filter((address) => address !== server.advertisedAddress);
   if (intent.clusterId !== undefined) {
     await discovery.refuseOtherClusters(others, intent.clusterId, intent.kind === 'grow' ? [] : undefined);
-    if (state.record !== undefined && intent.peers.length > 0)
+    if (state.record !== undefined && state.record.moves === undefined && intent.peers.length > 0)
       await discovery.refuseIfRunningAt(state.record.address, intent.clusterId);
   } else if (intent.kind === 'join') await record(intent);
   const plan = await discovery.resolveStartPlan(intent);
@@ -133,12 +135,14 @@ async function enterCluster(
 }
 
 function gatewayOptions(
-  config: Config,
-  { node, source }: StoreComponent,
+  server: RoleServer,
+  { source }: StoreComponent,
   membership: Membership,
 ): Partial<SqlFrontEndOptions> {
+  const { config } = server.process;
   return {
     advertisedHost: gatewayHost(config),
+    reportTo: (gateway) => Object.assign(server, { gateway }),
     moreTables: ['node'],
     copiesDirectory: join(config.server['data-dir'], 'columnar'),
     registerMetrics: (metrics) => {
@@ -147,7 +151,8 @@ function gatewayOptions(
     },
     isPreferred: () => membership.pdMember?.placementDriver !== undefined,
     checkHealth: () => {
-      if (node.store.failure !== undefined) throw node.store.failure;
+      const failure = nodeFailure(server, membership);
+      if (failure !== undefined) throw failure;
     },
     status: () => ({ address: nodeAddress(config), store: source.status(), ...membership.status() }),
   };
@@ -170,6 +175,8 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
     // The store closes after the port.
     const ofStore = opened.add(new ResourceStack());
     const address = await server.listen(opened);
+    const known = state.record?.clusterId === undefined ? [] : state.record.peers;
+    const earlyStatus = await openEarlyStatus(config, startingNode(server, membership, known), opened);
     const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
     const own = membership.pdMember === undefined ? [] : [reachedAt];
     // The only PD member needs no other address, and one that did not respond to the checks may lead to another PD.
@@ -181,6 +188,8 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
       ofStore,
     );
     const { pd, node: ownStore } = store;
+    earlyStatus.metrics.include(store.source.metrics);
+    membership.exportMetricsTo(earlyStatus.metrics);
     await ownStore.registered;
     opened.add(membership, (it) => it.pdMember?.transferLeadership());
     opened.add(ownStore, (it) => it.handOver());
@@ -188,11 +197,12 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
       await retryUntilPdResponds(server.links, () => setBinlogGcBarrier(pd, reachedAt));
     const access = { ...server.links, pd };
     const clients = await openGatewayClients(server.process, { ...access, endpoints, tlsStatus, ownStore }, ofClients);
-    const { storage, feed } = clients;
+    const { storage, feed, history } = clients;
     ofClients.add(membership, (it) => it.stop());
     const formerAddress = state.record?.address;
-    await membership.start({ ...access, directory, storage, feed, storeId: ownStore.storeId, formerAddress });
-    const gateway = await openGateway(server.process, clients, gatewayOptions(config, store, membership), ofClients);
+    await membership.start({ ...access, directory, storage, feed, history, storeId: ownStore.storeId, formerAddress });
+    const options = { ...gatewayOptions(server, store, membership), earlyStatus };
+    const gateway = await openGateway(server.process, clients, options, ofClients);
     return {
       ...gateway,
       listeners: [...gateway.listeners, { role: 'node', address }],

@@ -8,7 +8,7 @@ import type { Config } from '../config.ts';
 const NODE_FLAGS = { ca: '--ca', labels: '--labels', pdMembers: '--pd-members', certAllowedCn: '--cert-allowed-cn' };
 const MAX_PORT = 65_535;
 
-function isWildcard(host: string): boolean {
+export function isWildcard(host: string): boolean {
   return /^[0.:]+$/.test(host);
 }
 
@@ -52,4 +52,9 @@ export function checkNodeSettings(config: Config, flags: object): void {
     throw new ConfigError('--stores and --gateways cannot be combined with --addr: start more nodes instead');
   if (pd['tikv-only'] === 'on' || store['tikv-only'] === 'on')
     throw new ConfigError('tikv-only cannot be combined with --addr: use separate roles');
+}
+
+/** Returns the name of the PD member of the node at `address`. */
+export function memberNameAt(address: string): string {
+  return address.replaceAll(/[^A-Za-z0-9.]+/g, '-');
 }

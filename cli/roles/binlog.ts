@@ -5,9 +5,15 @@
 
 import { ConfigError, hasFeature, Metrics, type ResourceStack } from '../../base/index.ts';
 import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
-import { addBinlogService, announceNode, RemoteLog, startStatusPublisher } from '../../binlog/remote/index.ts';
+import {
+  addBinlogService,
+  announceNode,
+  ClusterForker,
+  RemoteLog,
+  startStatusPublisher,
+} from '../../binlog/remote/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { openClusterClock, type Storage, waitUntilStorageReady } from '../../tikv-lite/index.ts';
+import { openClusterClock, type Storage } from '../../tikv-lite/index.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
@@ -31,7 +37,7 @@ export async function openBinlogComponent(
   opened: ResourceStack,
 ): Promise<BinlogNode> {
   const { env, log } = server.process;
-  const { directory, pd, storage, feed } = place;
+  const { directory, pd, storage, history } = place;
   await checkVersions(storage);
   const serverUuid = await readServerUuid(storage, env.random);
   const except = (): string => server.advertisedAddress;
@@ -39,7 +45,9 @@ export async function openBinlogComponent(
     log: opened.add(new RemoteLog({ ...place, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
     areExpected: async () => (await expectedBinlogNodes(place)).some((address) => address !== server.advertisedAddress),
   };
-  const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others }, opened);
+  const forker = new ClusterForker(env, history);
+  const feed = forker.guard(place.feed);
+  const node = await openBinlogNode({ env, logger: log, directory, storage, feed, others, forker }, opened);
   addBinlogService(server.grpc, node);
   return node;
 }
@@ -74,7 +82,6 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
   const server = await RoleServer.open(parts, settings, opened);
   const place = { directory: settings['data-dir'], ...(await connectCluster(server, opened)) };
-  await waitUntilStorageReady(place);
   const node = await openBinlogComponent(server, place, opened);
   const address = await server.listen(opened);
   const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;

@@ -26,13 +26,14 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const directory = settings['data-dir'];
   opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
   const server = await RoleServer.open(parts, settings, opened);
-  const { pd, storage, feed } = await connectCluster(server, opened);
+  const { pd, storage, feed, history } = await connectCluster(server, opened);
+  await history.discardAbandonedReplicas(disk, join(directory, 'columnar'));
   const temporary = join(directory, 'tmp');
   const temporaryFiles = await TemporaryFiles.open(disk, {
     directory: temporary,
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
-  const columnar = columnarSettings(parts, temporary, { feed });
+  const columnar = columnarSettings(parts, temporary, { feed: history.untilFork(feed) });
   if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
   const links = opened.add(new GrpcColumnarTransport({ ...server.links, pd }));
   let node: ColumnarNode | undefined;

@@ -1,6 +1,7 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
 import { ConfigError, type Env, Metrics, MIN_KEY, pause, type ResourceStack } from '../../base/index.ts';
+import { NO_PD_LEADER } from '../../dashboard/index.ts';
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
@@ -43,7 +44,7 @@ function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> 
   const { placementDriver: driver, leader } = member;
   const group = {
     clusterId: String(member.clusterId ?? 0),
-    name: member.self.name,
+    name: (member.members.find(({ memberId }) => memberId === member.self.memberId) ?? member.self).name,
     isLeader: driver !== undefined,
     leader: leader?.name ?? null,
     members: member.members,
@@ -175,7 +176,8 @@ export async function openPdComponent(
   opened.add(addReplicatedService(server.grpc, member, links));
   addAdmissionService(server.grpc, member, links);
   const health = async (): Promise<void> => {
-    if (member.leader === undefined) throw new Error('PD has no leader');
+    if (member.replica.failure !== undefined) throw member.replica.failure;
+    if (member.leader === undefined) throw new Error(NO_PD_LEADER);
     await member.placementDriver?.getTs();
   };
   const status: StatusSource['status'] = () => clusterStatus(member);

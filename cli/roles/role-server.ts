@@ -19,7 +19,7 @@ import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';
-import { registerProcessMetrics } from '../status/process-metrics.ts';
+import { clusterCertificates, registerProcessMetrics } from '../status/process-metrics.ts';
 import { type StatusSource, startStatusServer } from '../status/status-server.ts';
 
 /** A report does not wait longer for the health check, so that the process still counts as responding. */
@@ -51,6 +51,8 @@ export class RoleServer {
   /** Calls for another cluster or another store are refused once these are set. */
   cluster: { readonly clusterId: bigint | undefined } | undefined;
   store: StoreNode | undefined;
+  /** Describes the gateway of a node, once it has opened. */
+  gateway: (() => LocalClusterMember) | undefined;
   readonly #settings: RoleServerSettings;
   readonly #guard: IdentityGuard;
   readonly #members = new Set<LocalClusterMember>();
@@ -80,7 +82,7 @@ export class RoleServer {
       electionTimeoutMs,
       stallGraceMs: (peer) => (probe?.isStalled(peer) === true ? graceMs : 0),
     };
-    addMemberService(this.grpc, () => [...this.#members]);
+    addMemberService(this.grpc, () => [...this.#members, ...(this.gateway === undefined ? [] : [this.gateway()])]);
   }
 
   static async open(process: ProcessContext, settings: RoleServerSettings, opened: ResourceStack): Promise<RoleServer> {
@@ -109,8 +111,7 @@ export class RoleServer {
     const { advertisedAddress: instance, statusAddress } = this;
     const { security } = this.links;
     const { type, metrics } = role;
-    const cluster = security && (() => security.certificates.cert);
-    registerProcessMetrics(metrics, this.process, this.#settings['data-dir'], { cluster });
+    registerProcessMetrics(metrics, this.process, this.#settings['data-dir'], clusterCertificates(security));
     exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
     const sharesProcess = this.#settings.gatewayHost !== undefined;
     const history = opened.add(new MetricHistory(env, { sharesProcess }));

@@ -24,8 +24,11 @@ import { buildAndNodeVersion, GrpcColumnarTransport } from '../columnar/grpc-lin
 import { clusterMembers } from '../members/member-service.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
+import { openEarlyStatus, WAITING_FOR_CLUSTER } from '../status/early-status.ts';
 import { exportMetric, exportMetrics } from '../status/metric-definitions.ts';
+import { clusterCertificates } from '../status/process-metrics.ts';
 import { binlogNodeVersions } from './binlog-members.ts';
+import { ClusterHistory } from './cluster-history.ts';
 import { detectTikv } from './detect-tikv.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
@@ -45,6 +48,7 @@ export interface GatewayClients
   readonly stores: GrpcStoreClient;
   readonly storage: ClusterStorage;
   readonly feed: ChangeFeed;
+  readonly history: ClusterHistory;
   readonly tlsStatus: TlsStatus;
 }
 
@@ -70,12 +74,14 @@ export async function openGatewayClients(
     }),
   );
   await waitUntilStorageReady({ storage, timers, logger: log });
+  const history = opened.add(await ClusterHistory.open({ ...links, storage }));
   const binlog =
     config.binlog.mode === 'off'
       ? undefined
       : opened.add(
           new RemoteLog({ ...links, clusterId: pd.clusterId, storage, serverUuid: await serverUuid(storage, random) }),
         );
+  if (binlog !== undefined) history.onFork((next) => Object.assign(binlog, { serverUuid: next.serverUuid }));
   const feed = openGrpcFeed({ ...links, storage, ownStore });
   const garbage = pdGcBarrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
@@ -85,6 +91,7 @@ export async function openGatewayClients(
       ? tikvClusterViewOf(pd, new TikvPdApi({ address: () => pd.leaderAddress, security, timers }))
       : { ...clusterViewOf(pd), compact: remoteCompaction({ pd, clock, security }) },
     feed,
+    history,
     garbage,
     binlog,
     binlogVersions: () => binlogNodeVersions({ ...links, storage }),
@@ -94,7 +101,7 @@ export async function openGatewayClients(
       links: new GrpcColumnarTransport(links),
       build: buildAndNodeVersion(),
     },
-    clusterCertificate: security && (() => security.certificates.cert),
+    clusterCertificates: clusterCertificates(security),
     tlsStatus,
   };
 }
@@ -121,15 +128,18 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
 /** Opens the SQL layer and its ports. A node adds its other roles with `more`. Closing the result closes `opened`. */
 export async function openGateway(
   parts: ProcessContext,
-  { stores, tlsStatus, ...below }: GatewayClients,
+  { stores, tlsStatus, history, ...below }: GatewayClients,
   more: Partial<SqlFrontEndOptions>,
   opened: ResourceStack,
 ): Promise<RunningRole> {
-  const { config } = parts;
+  const { env, config } = parts;
+  if (more.copiesDirectory !== undefined) await history.discardAbandonedReplicas(env.disk, more.copiesDirectory);
   const frontEnd = await openSqlFrontEnd(parts, opened, {
     ...below,
     ...more,
     isShared: true,
+    feed: history.untilFork(below.feed),
+    onNewServerUuid: (listener) => history.onFork((next) => listener(next.serverUuid)),
     registerMetrics: (metrics, timestamps) => {
       registerStoreMetrics(metrics, stores, below.storage);
       more.registerMetrics?.(metrics, timestamps);
@@ -155,7 +165,9 @@ export async function openRole(parts: ProcessContext, opened: ResourceStack): Pr
   const hosts = endpoints.map((address) => parseAddress(address).host);
   const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
   const links = { clock: env.clock, timers: env.timers, random: env.random, security, logger: log };
+  const starting = { role: 'SQL server', obstacle: async () => WAITING_FOR_CLUSTER, status: () => ({ ...tlsStatus }) };
+  const earlyStatus = await openEarlyStatus(config, starting, opened);
   const pd = opened.add(await GrpcPdClient.connect({ ...links, endpoints }));
   const clients = await openGatewayClients(parts, { ...links, pd, endpoints, tlsStatus }, opened);
-  return await openGateway(parts, clients, {}, opened);
+  return await openGateway(parts, clients, { earlyStatus }, opened);
 }

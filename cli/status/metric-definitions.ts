@@ -241,7 +241,7 @@ export const METRICS = {
   shoal_certificate_expires_seconds: gaugeBy(
     'use',
     SERVER_COMMANDS,
-    'The expiry time of each TLS certificate, as a Unix timestamp.',
+    'The expiry time of each TLS certificate (`clients`, `cluster` and `ca`), as a Unix timestamp.',
   ),
 } satisfies Record<`shoal_${string}`, MetricDefinition>;
 

@@ -98,7 +98,9 @@ export class MetricHistory {
       counters.monotonicMs - this.#latest.monotonicMs < SAMPLE_INTERVAL_MS / 2 ? this.#previous : this.#latest;
     const current = await this.#sample(from, counters);
     const links = [...labelledValues(await this.#read('shoal_store_reconnecting'))];
+    const expiries = [...labelledValues(await this.#read('shoal_certificate_expires_seconds'))];
     return {
+      certificateSeconds: Object.fromEntries(expiries.map(([use, at]) => [use, Math.round(at - current.atMs / 1000)])),
       samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
       current,
       failure: await this.#readHealthFailure?.(),

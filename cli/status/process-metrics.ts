@@ -1,21 +1,42 @@
 /** Prometheus metrics that every process exports: memory, free disk space and certificate expiry. */
 
 import { X509Certificate } from 'node:crypto';
-import { type Metrics, recoverWith } from '../../base/index.ts';
+import { type Metrics, recoverWith, tryOr } from '../../base/index.ts';
+import type { RpcCertificates, RpcSecurity } from '../../base/rpc/index.ts';
 import type { ProcessContext } from '../run-role.ts';
 import { exportMetric, exportMetrics } from './metric-definitions.ts';
 
 type Pem = string | Uint8Array;
+export type Certificates = Readonly<Record<string, () => Pem | Promise<Pem>>>;
+
+/** Returns the certificates for mutual TLS, or none if it is off. */
+export function clusterCertificates(security: Pick<RpcSecurity, 'certificates'> | undefined): Certificates {
+  if (security === undefined) return {};
+  return { cluster: () => security.certificates.cert, ca: () => authorityOf(security.certificates) };
+}
+
+/** The CA file may hold several certificates. Of those that have signed the process's chain, the last to expire counts. */
+function authorityOf({ ca, cert }: RpcCertificates): Pem {
+  const parseAll = (pem: Uint8Array): X509Certificate[] =>
+    (
+      Buffer.from(pem)
+        .toString()
+        .match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+    ).flatMap((text) => tryOr(undefined, () => new X509Certificate(text)) ?? []);
+  const chain = parseAll(cert);
+  const issuers = parseAll(ca).filter((authority) => chain.some((one) => one.checkIssued(authority)));
+  return issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo))[0]?.toString() ?? ca;
+}
 
 /**
- * `certificates` maps each purpose to its certificate, if there is one. A replaced file shows only after the process has read
+ * `certificates` maps each purpose to its certificate. A replaced file shows only after the process has read
  * it.
  */
 export function registerProcessMetrics(
   metrics: Metrics,
   { env: { disk }, memory }: ProcessContext,
   directory: string,
-  certificates: Readonly<Record<string, (() => Pem | Promise<Pem>) | undefined>>,
+  certificates: Certificates,
 ): void {
   // If even these calls fail, other alerts will report the disk.
   const unknown = recoverWith(() => Number.NaN);
@@ -29,7 +50,6 @@ export function registerProcessMetrics(
   exportMetric(metrics, 'shoal_certificate_expires_seconds', async () => {
     const ends = new Map<string, number>();
     for (const [use, given] of Object.entries(certificates)) {
-      if (given === undefined) continue;
       const { validTo } = new X509Certificate(await given());
       ends.set(use, Date.parse(validTo) / 1000);
     }

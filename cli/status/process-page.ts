@@ -3,10 +3,19 @@
 import type { Context } from 'hono';
 import { html } from 'hono/html';
 import { version } from '../../base/index.ts';
+import type { StatusSource } from './status-server.ts';
 
-export function processPage(context: Context, role: string, problem: string | undefined): Response | Promise<Response> {
+const REFRESH_SECONDS = 5;
+
+export function processPage(
+  context: Context,
+  { role, isStarting = false }: StatusSource,
+  problem: string | undefined,
+): Response | Promise<Response> {
   context.header('Content-Security-Policy', "default-src 'none'; img-src data:; frame-ancestors 'none'");
   context.header('Cache-Control', 'no-store');
+  if (isStarting) context.header('Refresh', String(REFRESH_SECONDS));
+  const failure = isStarting ? `This process is starting. ${problem}` : `This process is failing: ${problem}.`;
   return context.html(html`<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -15,12 +24,12 @@ export function processPage(context: Context, role: string, problem: string | un
 <link rel="icon" href="data:,">
 <title>${role} · Shoal</title>
 <h1>${role}</h1>
-<p>Shoal ${version}. ${problem === undefined ? 'This process is healthy.' : `This process is failing: ${problem}.`}</p>
+<p>Shoal ${version}. ${problem === undefined ? 'This process is healthy.' : failure}</p>
 <ul>
 <li><a href="status">/status</a>: its state as JSON
 <li><a href="metrics">/metrics</a>: its Prometheus metrics
 <li><a href="health">/health</a> and <a href="live">/live</a>: readiness and liveness probes
 </ul>
-<p>The cluster's dashboard is on the status port of each SQL gateway.</p>
+<p>${isStarting ? 'The dashboard appears here once the cluster can check logins.' : "The cluster's dashboard is on the status port of each SQL gateway."}</p>
 </html>`);
 }

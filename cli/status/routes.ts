@@ -42,7 +42,10 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
     );
   const dashboard = await source.dashboard?.();
   if (dashboard !== undefined) dashboard.mount(app, () => problemOf(source));
-  else app.get('/', async (context) => processPage(context, source.role, await problemOf(source)));
+  else app.get('/', async (context) => processPage(context, source, await problemOf(source)));
+  // A dashboard that was open before a restart shows this text.
+  if (source.isStarting === true)
+    app.all('/api/*', async (context) => context.text((await problemOf(source)) ?? '', 503));
   return {
     handle: getRequestListener(app.fetch, { hostname: FALLBACK_HOST_HEADER }),
     close: async () => dashboard?.close(),

@@ -14,6 +14,8 @@ export interface StatusSource {
   /** The kind of process, such as `Store`. */
   readonly role: string;
   readonly metrics: Metrics;
+  /** The dashboard will replace the page at `/` once the process has started. */
+  readonly isStarting?: boolean;
   /** Returns the contents of `/status`. */
   status(): Readonly<Record<string, unknown>>;
   /** Checks the process's dependencies and rejects if one fails. A check that times out also counts as failed. */
@@ -39,14 +41,18 @@ export interface StatusServer {
    * runs.
    */
   settle(): Promise<void>;
+  /** Replaces a source that has no dashboard. */
+  setSource(source: StatusSource): void;
   close(): Promise<void>;
 }
 
 /** Rejects if the port is in use. */
-export async function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
+export async function startStatusServer({ host, port }: Address, first: StatusSource): Promise<StatusServer> {
+  let source = first;
   let loaded: Promise<Routes> | undefined;
   const load = (): Promise<Routes> => {
-    loaded ??= import('./routes.ts').then(({ openRoutes }) => openRoutes(source));
+    const current = source;
+    loaded ??= import('./routes.ts').then(({ openRoutes }) => openRoutes(current));
     return loaded;
   };
   const server = createServer((request, response) => {
@@ -64,5 +70,9 @@ export async function startStatusServer({ host, port }: Address, source: StatusS
   };
   await once(server.listen({ host, port }), 'listening');
   const address = { host, port: (server.address() as AddressInfo).port };
-  return { address, settle: async () => void (await load()), close };
+  const setSource = (next: StatusSource): void => {
+    [source, loaded] = [next, undefined];
+  };
+  let closed: Promise<void> | undefined;
+  return { address, settle: async () => void (await load()), setSource, close: () => (closed ??= close()) };
 }

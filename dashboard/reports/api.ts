@@ -63,6 +63,8 @@ export interface Status {
   readonly host: string;
   readonly port: number;
   readonly members: readonly Member[];
+  /** The equal nodes, whose roles are among the members. */
+  readonly nodes: readonly { readonly address: string; readonly isDown: boolean }[];
   /** TiKV's stores and PD members do not report their load to Shoal. */
   readonly isTikv: boolean;
   readonly load: Load;

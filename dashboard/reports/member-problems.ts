@@ -1,7 +1,8 @@
 /** Finds the problems that PD does not see: processes that do not respond, and what the processes report themselves. */
 
 import { type Problem, problem } from '../../pd/index.ts';
-import type { MemberReport } from '../../sql/index.ts';
+import { MAX_SKEW_MS, type MemberReport } from '../../sql/index.ts';
+import { nodeAddressOf } from './nodes.ts';
 import type { PdHealth, StoreSummary } from './pd-health.ts';
 import type { MetricReport } from './samples.ts';
 
@@ -12,6 +13,14 @@ const MEMBER_TYPE_LABELS: Readonly<Record<MemberReport['type'], string>> = {
   binlog: 'Binlog node',
   tiflash: 'Columnar node',
 };
+
+const DAY_SECONDS = 86_400;
+const CERTIFICATE_WARNING_DAYS = 14;
+const CERTIFICATE_LABELS = {
+  ca: "The certificate of the cluster's CA",
+  cluster: 'The cluster certificate',
+  clients: 'The certificate for MySQL clients',
+} as const;
 
 /** `reports` are those of the topic `metrics`. `observer` names the process that has collected them. */
 export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, observer: string): readonly Problem[] {
@@ -28,6 +37,8 @@ export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, o
       return found.length > 0 ? found : storeConnectivityProblems(store, reports);
     }),
     ...reports.flatMap((report) => processProblems(report, pd)),
+    ...clockProblems(reports),
+    ...certificateProblems(reports),
   ];
 }
 
@@ -87,6 +98,47 @@ function processProblems(report: MemberReport, pd: PdHealth): readonly Problem[]
   }
   if (binlogHistoryLost > 0)
     add('binlog-history-lost', 'The binlog has stopped because history that it needs was garbage collected');
+  if (current?.hasBackupFailed === 1)
+    add('backup-failing', `The last backup on ${processAddressOf(report)} has failed`);
   if (replicationErrno > 0) add('replication-error', `A replication channel has error ${replicationErrno}`);
   return found;
+}
+
+function processAddressOf(report: MemberReport): string {
+  return nodeAddressOf(report) ?? report.instance;
+}
+
+/** Returns a figure once for each process that reports it, although a node reports for each of its roles. */
+function figureByProcess(
+  reports: readonly MemberReport[],
+  figureOf: (metrics: Partial<MetricReport>) => number | undefined,
+): readonly (readonly [address: string, figure: number])[] {
+  const figures = new Map<string, number>();
+  for (const report of reports) {
+    const figure = figureOf(metricsOf(report) ?? {});
+    if (figure !== undefined) figures.set(processAddressOf(report), figure);
+  }
+  return [...figures].sort();
+}
+
+function clockProblems(reports: readonly MemberReport[]): readonly Problem[] {
+  const skews = figureByProcess(reports, ({ current }) => current?.clockSkewSeconds)
+    .filter(([, seconds]) => Math.abs(seconds) * 1000 > MAX_SKEW_MS)
+    .map(
+      ([address, seconds]) =>
+        `${address} is ${Math.round(Math.abs(seconds))} seconds ${seconds > 0 ? 'behind' : 'ahead'}`,
+    );
+  return skews.length === 0 ? [] : [problem('clock-skew', `Clocks differ from the time of PD: ${skews.join(', ')}`)];
+}
+
+function certificateProblems(reports: readonly MemberReport[]): readonly Problem[] {
+  return Object.entries(CERTIFICATE_LABELS).flatMap(([use, label]) => {
+    const ending = figureByProcess(reports, ({ certificateSeconds }) => certificateSeconds?.[use]).filter(
+      ([, seconds]) => seconds < CERTIFICATE_WARNING_DAYS * DAY_SECONDS,
+    );
+    if (ending.length === 0) return [];
+    const days = Math.ceil(Math.min(...ending.map(([, seconds]) => seconds)) / DAY_SECONDS);
+    const state = days <= 0 ? 'has expired' : `expires within ${days === 1 ? 'a day' : `${days} days`}`;
+    return [problem('certificate-expiring', `${label} ${state} on ${ending.map(([address]) => address).join(', ')}`)];
+  });
 }

@@ -17,6 +17,8 @@ export const SAMPLED_GAUGES = {
   sourceLagSeconds: 'shoal_replication_lag_seconds',
   replicationErrno: 'shoal_replication_error',
   columnarLagSeconds: 'shoal_columnar_delay_seconds',
+  clockSkewSeconds: 'shoal_clock_skew_seconds',
+  hasBackupFailed: 'shoal_backup_failed',
   isPdLeader: 'shoal_pd_leader',
   isPdDiskFull: 'shoal_pd_disk_full',
   isPdDiskSlow: 'shoal_pd_disk_slow',
@@ -55,4 +57,6 @@ export interface MetricReport {
   readonly failure?: string | undefined;
   /** The stores that this gateway needs and cannot connect to. */
   readonly unreachableStores?: readonly number[] | undefined;
+  /** The seconds until each TLS certificate of the process expires, by its use. */
+  readonly certificateSeconds?: Readonly<Record<string, number>> | undefined;
 }

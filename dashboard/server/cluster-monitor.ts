@@ -1,5 +1,6 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
+import { logBackupProblems } from '../../backup/index.ts';
 import { defined, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
 import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
@@ -7,6 +8,7 @@ import type { HeatMap, History, Member, Status } from '../reports/api.ts';
 import type { HeatSnapshot } from '../reports/heat-history.ts';
 import { LastKnownValue, type RefreshResult } from '../reports/last-known.ts';
 import { memberProblems, metricsOf } from '../reports/member-problems.ts';
+import { groupByNode, nodesIn } from '../reports/nodes.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
@@ -19,10 +21,11 @@ const REPORTS_TTL_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
 const GATEWAY_REPORTS_TIMEOUT_MS = 4000;
 
-type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load' | 'isTikv'>;
+type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'nodes' | 'load' | 'isTikv'>;
 
 interface ClusterSnapshot extends Pick<Status, 'members' | 'load'> {
   readonly found: readonly Problem[];
+  readonly reports: readonly MemberReport[];
 }
 
 export class ClusterMonitor {
@@ -33,6 +36,7 @@ export class ClusterMonitor {
   readonly #heatMapHistories = new MemberHistories<HeatSnapshot>();
   readonly #pd: PdObserver;
   readonly #gateways: LastKnownValue<readonly MemberReport[]>;
+  readonly #backupProblems: LastKnownValue<readonly Problem[]>;
   readonly #status: TtlCachedResult<ClusterSnapshot>;
   readonly #heatMapRefresh: TtlCachedResult<unknown>;
   /** Shown while the cluster does not respond. */
@@ -44,25 +48,35 @@ export class ClusterMonitor {
     this.#isCluster = sql.context.gateways !== undefined;
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
     this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
+    this.#backupProblems = new LastKnownValue<readonly Problem[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
     this.#status = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectStatus());
     this.#heatMapRefresh = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectHeatMapSamples());
   }
 
   /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */
   async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
-    const { found, members, load } = await this.#status.get().catch(
+    const { found, reports, members, load } = await this.#status.get().catch(
       (error: unknown): ClusterSnapshot => ({
         found: [problem('server-unavailable', `The members are shown as last seen: ${messageOf(error)}`)],
         members: this.#lastMembers.map(withUnknownState),
+        reports: [],
         load: loadOf([]),
       }),
     );
     const failure = await ownFailure;
     const own =
       failure === undefined ? [] : [problem('server-unavailable', `This server cannot run queries: ${failure}`)];
-    const { state, problems } = healthOf([...own, ...found]);
+    const { state, problems } = healthOf(groupByNode([...own, ...found], reports));
     const isTikv = this.#sql.context.cluster?.isTikv === true;
-    return { state, problems: problems.map(({ message }) => message), problemDetails: problems, members, load, isTikv };
+    return {
+      state,
+      problems: problems.map(({ message }) => message),
+      problemDetails: problems,
+      members,
+      nodes: nodesIn(reports),
+      load,
+      isTikv,
+    };
   }
 
   /** While the cluster does not respond, the graphs end at the last samples that were collected. */
@@ -97,11 +111,13 @@ export class ClusterMonitor {
       listError = gateways.error;
       return [...gateways.value, ...others];
     };
-    const [reports, pd] = await Promise.all([
+    const [reports, pd, backup] = await Promise.all([
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
       this.#pd.fetchHealth(),
+      this.#backupProblems.refresh(() => logBackupProblems(context.storage)),
     ]);
     const found = [
+      ...backup.value,
       ...(await this.#pd.addTikvProblems([...pd.problems, ...memberProblems(reports, pd, 'this gateway')])),
     ];
     const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
@@ -113,7 +129,7 @@ export class ClusterMonitor {
       members.push(...unheard.map(withUnknownState));
     }
     this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
-    return { found, members, load: loadOf(reports.flatMap((report) => metricsOf(report)?.current ?? [])) };
+    return { found, reports, members, load: loadOf(reports.flatMap((report) => metricsOf(report)?.current ?? [])) };
   }
 
   /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */

@@ -7,10 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createLogger, ResourceStack, realEnv } from '../../base/index.ts';
-import { type IssueOptions, issueCertificate } from '../../cli/certificates/certificate-directory.ts';
+import {
+  authorityExpiryWarning,
+  type IssueOptions,
+  issueCertificate,
+} from '../../cli/certificates/certificate-directory.ts';
 import { openSecurity, readSecurity } from '../../cli/certificates/cluster-security.ts';
 import { checkExposure } from '../../cli/certificates/exposure.ts';
 import { type Config, configSchema } from '../../cli/config.ts';
+import { clusterCertificates } from '../../cli/status/process-metrics.ts';
 import { HandTimers } from '../support/hand-timers.ts';
 import { isPosix } from '../support/platform.ts';
 
@@ -103,4 +108,15 @@ test('the warning about missing TLS is logged only for non-loopback hosts', () =
   );
   assert.match(warningsOf(false, '0.0.0.0'), /listens on 0\.0\.0\.0 without TLS/);
   assert.equal(lines.length, 1);
+});
+
+test('a certificate that outlives its CA causes a warning, and that CA is the one that is monitored', async (context) => {
+  const [directory, other] = [await directoryWithNode(context), await directoryWithNode(context)];
+  assert.equal(authorityExpiryWarning(directory, 'a'), undefined);
+  const { certificate } = await issueCertificate(directory, { ...CA, days: 1, renew: true });
+  assert.match(authorityExpiryWarning(directory, 'a') ?? '', /outlives its CA/);
+  const own = readFileSync(certificate, 'utf8');
+  writeFileSync(certificate, readFileSync(join(other, 'ca.pem'), 'utf8') + own);
+  const monitored = await clusterCertificates(await readSecurity(realEnv, configOf(directory)))['ca']?.();
+  assert.equal(new X509Certificate(monitored ?? '').fingerprint, new X509Certificate(own).fingerprint);
 });

@@ -4,6 +4,7 @@ import { createLogger, pause, type RegionId } from '../../base/index.ts';
 import { LeaderChanges } from '../../cli/status/leader-changes.ts';
 import { LastKnownValue } from '../../dashboard/reports/last-known.ts';
 import { memberProblems } from '../../dashboard/reports/member-problems.ts';
+import { groupByNode } from '../../dashboard/reports/nodes.ts';
 import { type PdHealth, PdObserver, type StoreSummary } from '../../dashboard/reports/pd-health.ts';
 import { PdError, type PdErrorKind, problem } from '../../pd/index.ts';
 import type { MemberReport } from '../../sql/index.ts';
@@ -100,4 +101,36 @@ test('all Raft elections within one second are summarized in one log line at the
     logged.map(({ count, regionIds }) => [count, regionIds[0], regionIds.length]),
     [[100, 2, 20]],
   );
+});
+
+test('a node that is down is one problem, which hides neither other problems nor separate roles', () => {
+  const rolesAt = (address: string, fields: Partial<MemberReport>): MemberReport[] =>
+    (['pd', 'tikv', 'binlog'] as const).map((type) => report(type, address, fields));
+  const reports = [
+    ...rolesAt('s:1', { isDown: true }),
+    ...rolesAt('b:1', { details: {} }),
+    ...rolesAt('c:1', { details: {} }),
+    ...['s:4000', 'other:4000'].map((address) => report('tidb', address, { isDown: true })),
+  ];
+  const found = [
+    ...memberProblems(reports, ASSESSED, 'this gateway'),
+    problem('disk-full', 'Full', { address: 'b:1' }),
+  ];
+  const grouped = groupByNode(found, reports);
+  assert.deepEqual(
+    grouped.map(({ message }) => message),
+    ['One of three nodes is down: s:1.', 'Gateway at other:4000 is down.', 'Full.'],
+  );
+  assert.equal(grouped[0]?.symptoms?.length, 4);
+  assert.deepEqual(groupByNode(found, [report('tikv', 's:1', { isDown: true })]), found);
+});
+
+test('wrong clocks, expiring certificates and failed backups are reported once for each node', () => {
+  const details = { current: { clockSkewSeconds: -7200 }, certificateSeconds: { ca: 40, cluster: 3e7 } };
+  const gateway = { config: { 'node.addr': 'n:1' }, details: { ...details, current: { hasBackupFailed: 1 } } };
+  assert.deepEqual(messages(ASSESSED, report('binlog', 'n:1', { details }), report('tidb', 'n:4000', gateway)), [
+    'backup-failing: The last backup on n:1 has failed.',
+    'clock-skew: Clocks differ from the time of PD: n:1 is 7200 seconds ahead.',
+    "certificate-expiring: The certificate of the cluster's CA expires within a day on n:1.",
+  ]);
 });

@@ -25,7 +25,7 @@ const CLUSTER_GRAPHS: readonly GraphName[] = ['replicas', 'elections'];
 /** The graphs of what only Shoal's stores and PD members report. */
 const STORE_GRAPHS: readonly GraphName[] = [...CLUSTER_GRAPHS, 'sync'];
 
-function Tiles({ status: { load, members } }: { readonly status: Status }) {
+function Tiles({ status: { load, members, nodes } }: { readonly status: Status }) {
   const up = members.filter((member) => member.state === 'Up').length;
   const isKnown = up > 0;
   const tiles = [
@@ -34,7 +34,9 @@ function Tiles({ status: { load, members } }: { readonly status: Status }) {
     ['p99 latency', duration(load.p99Ms)],
     ['Errors per second', decimal(load.errorsPerSecond)],
     ['Connections', count(load.connections)],
-    ['Processes up', `${up} of ${members.length}`],
+    nodes.length > 0
+      ? ['Nodes up', `${nodes.filter(({ isDown }) => !isDown).length} of ${nodes.length}`]
+      : ['Processes up', `${up} of ${members.length}`],
   ] as const;
   return <LabeledValueList kind="tiles" facts={tiles.map(([name, value]) => [name, isKnown ? value : '–'])} />;
 }

@@ -100,7 +100,7 @@ spec:
             - { name: mysql, containerPort: 4000 }
             - { name: grpc, containerPort: 20160 }
             - { name: status, containerPort: 10080 }
-          # The status port opens once the node has replayed its log and the cluster has a quorum.
+          # The status port opens once the node has verified its directory.
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /live, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           # This fails once the node is asked to stop, and while it cannot reach PD or the stores.

@@ -3,15 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from '../../upgrade/followers.ts';
-import { openSites, type Site, untilReplicated } from './node-sites.ts';
-
-async function startThree(sites: readonly [Site, Site, Site]): Promise<void> {
-  const list = sites.map(({ address }) => address).join();
-  await Promise.all(sites.map((site) => site.node('--join', list).ready()));
-  await sites[0].column('CREATE DATABASE d');
-  await sites[0].column('CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 AS id');
-  await untilReplicated(sites);
-}
+import { openSites, type Site, startThree, untilReplicated } from './node-sites.ts';
 
 function instances(site: Site, type: string): Promise<readonly unknown[]> {
   return site.column(`SELECT instance FROM information_schema.cluster_info WHERE type = '${type}' ORDER BY 1`);
@@ -45,6 +37,7 @@ test('a wiped node rejoins at its old address, and a fourth node takes over the 
 test('after quorum loss, the surviving node is recovered by running its roles separately, and then restarts normally', async (context) => {
   const [a, b, c, pd] = await openSites(context);
   await startThree([a, b, c]);
+  const uuid = await c.column('SELECT @@server_uuid');
   await Promise.all([a.wipe(), b.wipe(), c.end()]);
   await Promise.all([
     c.role('store', ['--addr', c.address, '--pd', pd.address]).ready(),
@@ -60,6 +53,7 @@ test('after quorum loss, the surviving node is recovered by running its roles se
   await c.end('SIGTERM');
   await pd.end('SIGTERM');
   await c.node().ready();
+  assert.notDeepEqual(await c.column('SELECT @@server_uuid'), uuid);
   await c.ctl('node', 'remove', a.address).succeeds();
   await b.node('--join', c.address).ready();
   await b.column('INSERT INTO d.t VALUES (2)');

@@ -159,3 +159,11 @@ export function untilReplicated(sites: readonly Site[]): Promise<void> {
       );
   });
 }
+
+export async function startThree(sites: readonly [Site, Site, Site]): Promise<void> {
+  const list = sites.map(({ address }) => address).join();
+  await Promise.all(sites.map((site) => site.node('--join', list).ready()));
+  await sites[0].column('CREATE DATABASE d');
+  await sites[0].column('CREATE TABLE d.t (id INT PRIMARY KEY) SELECT 1 AS id');
+  await untilReplicated(sites);
+}

@@ -1,0 +1,166 @@
+/**
+ * Follows the history of a cluster across unsafe recoveries. PD records that a recovery may have lost transactions. The
+ * first process that sees this gives the cluster a new server UUID, and every process drops what it derived from the
+ * change feed.
+ */
+
+import { type Disk, hasFeature, keyOf, PeriodicTask, pause, type Ts } from '../../base/index.ts';
+import { binlogpb, callOnce, rpcErrorOf } from '../../base/rpc/index.ts';
+import { HistoryForkedError } from '../../binlog/index.ts';
+import { type History, type HistorySource, nodeVersions } from '../../binlog/remote/index.ts';
+import { PdError, type RecoveryRecord } from '../../pd/index.ts';
+import { inTransaction, renewServerUuid, serverUuid } from '../../sql/index.ts';
+import { type ChangeFeed, TransactionError } from '../../tikv-lite/index.ts';
+import type { StorageAccess } from '../cluster-clients.ts';
+import { removeBinlogNode } from './binlog-members.ts';
+
+const POLL_MS = 2000;
+const RETRY_MS = 200;
+const PROBE_TIMEOUT_MS = 1000;
+
+export class ClusterHistory implements HistorySource {
+  readonly #cluster: StorageAccess;
+  readonly #listeners = new Set<(history: History) => void>();
+  readonly #pollTask: PeriodicTask;
+  #history: History | undefined;
+  /** The fork that `#history` reflects. */
+  #forkId: number | undefined;
+  #hasLoggedOldNode = false;
+
+  private constructor(cluster: StorageAccess) {
+    this.#cluster = cluster;
+    const round = async (): Promise<void> => void (await this.current());
+    this.#pollTask = new PeriodicTask({ timers: cluster.timers, intervalMs: POLL_MS, round });
+  }
+
+  /** Waits for as long as the cluster is unreachable or is being recovered. */
+  static async open(cluster: StorageAccess): Promise<ClusterHistory> {
+    const history = new ClusterHistory(cluster);
+    while ((await history.current()) === undefined) await pause(cluster.timers, RETRY_MS);
+    if (cluster.storage.isTikv !== true) history.#pollTask.start();
+    return history;
+  }
+
+  close(): void {
+    this.#pollTask.close();
+  }
+
+  /** Returns a function that removes the listener. */
+  onFork(listener: (history: History) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async gcSafePoint(): Promise<Ts> {
+    return (await this.#cluster.pd.getGcState()).txnSafePoint;
+  }
+
+  async current(): Promise<History | undefined> {
+    try {
+      const recovery = await this.#lastRecovery();
+      if (recovery?.endedAtMs === null) return undefined;
+      if (this.#history === undefined || recovery?.fork?.id !== this.#forkId) await this.#load(recovery);
+      return this.#history;
+    } catch (error) {
+      if (error instanceof PdError || error instanceof TransactionError) return undefined;
+      throw error;
+    }
+  }
+
+  async #lastRecovery(): Promise<RecoveryRecord | null> {
+    const { pd, storage } = this.#cluster;
+    if (storage.isTikv === true) return null;
+    return pd.ask({ kind: 'recovery' }).catch((error: unknown) => {
+      // Early versions of PD do not know the request.
+      if (error instanceof PdError && (error.kind === 'unsupported' || error.kind === 'invalid-value')) return null;
+      throw error;
+    });
+  }
+
+  async #load(recovery: RecoveryRecord | null): Promise<void> {
+    const { storage, random } = this.#cluster;
+    const fork = recovery?.fork !== undefined && (await this.#beginHistory(recovery)) ? recovery.fork : undefined;
+    const history = { serverUuid: await serverUuid(storage, random), hasLostRegions: fork?.hasLostRegions === true };
+    const hasForked = history.serverUuid !== this.#history?.serverUuid;
+    [this.#history, this.#forkId] = [history, fork?.id];
+    if (hasForked) for (const listener of [...this.#listeners]) listener(history);
+  }
+
+  /** Renews the server UUID, once for each fork. Returns false if that has to wait for an upgrade. */
+  async #beginHistory({ fork, lostStores }: RecoveryRecord): Promise<boolean> {
+    const { pd, storage, random } = this.#cluster;
+    const key = keyOf(`mshoal:history:${fork?.id}`);
+    if ((await storage.getLatest(key)) !== undefined) return true;
+    // A lost node had its binlog node at the address of its store.
+    const stores = await pd.getAllStores({ includeTombstones: true });
+    const inUse = new Set(stores.flatMap(({ state, address }) => (state === 'tombstone' ? [] : [address])));
+    for (const { storeId, address } of stores)
+      if (lostStores.includes(storeId) && !inUse.has(address)) await removeBinlogNode(pd, storage, address);
+    if (await this.#runsOldBinlogNode()) return false;
+    await inTransaction(storage, async (transaction) => {
+      if ((await transaction.get(key)) !== undefined) return;
+      transaction.put(key, Buffer.from(String(transaction.startTs)));
+      renewServerUuid(transaction, random);
+    });
+    return true;
+  }
+
+  /**
+   * Such a node would write other files than the rest. The active feature version cannot decide this, because the nodes
+   * that were lost before an upgrade hold it back.
+   */
+  async #runsOldBinlogNode(): Promise<boolean> {
+    const { storage, logger } = this.#cluster;
+    for (const [address, version] of await nodeVersions(storage)) {
+      if (hasFeature(version, 'history-forks')) continue;
+      const isRunning = await callOnce({ ...this.#cluster, address }, binlogpb.BinaryLogDefinition, (log) =>
+        log.files({ log: '' }, { timeoutMs: PROBE_TIMEOUT_MS }),
+      ).then(
+        () => true,
+        (error: unknown) => rpcErrorOf(error).code !== 'unavailable',
+      );
+      if (!isRunning) continue;
+      if (!this.#hasLoggedOldNode)
+        logger.error(
+          { address },
+          'the recovered cluster cannot start a new history until this binlog node is upgraded',
+        );
+      this.#hasLoggedOldNode = true;
+      return true;
+    }
+    return false;
+  }
+
+  /** Returns a feed whose subscriptions fail at a fork, so that columnar replicas are rebuilt. */
+  untilFork(feed: ChangeFeed): ChangeFeed {
+    return {
+      subscribe: (request) => {
+        const subscription = feed.subscribe(request);
+        const forget = this.onFork(() => request.failed(new HistoryForkedError()));
+        return {
+          get resolvedTs() {
+            return subscription.resolvedTs;
+          },
+          get holdUp() {
+            return subscription.holdUp;
+          },
+          waitForResolvedTs: (ts) => subscription.waitForResolvedTs(ts),
+          close: () => {
+            forget();
+            subscription.close();
+          },
+        };
+      },
+    };
+  }
+
+  /** Removes the saved columnar replicas in `directory` if they are from before the last fork. */
+  async discardAbandonedReplicas(disk: Disk, directory: string): Promise<void> {
+    if (this.#forkId === undefined) return;
+    const [path, current] = [`${directory}.history`, Buffer.from(`${this.#forkId}\n`)];
+    const saved = await disk.readFile(path);
+    if (saved !== undefined && current.equals(saved)) return;
+    await disk.remove(directory);
+    await disk.replaceFile(path, current);
+  }
+}
