@@ -8,6 +8,7 @@
  */
 
 import { pause, type Random, type Timers } from '../../base/index.ts';
+import type { LockInfo } from '../mvcc/lock.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { TransactionError } from './storage.ts';
 
@@ -68,13 +69,21 @@ export class BackOff {
   /** The total wait that busy stores have requested. */
   #serverRequestedWaitMs = 0;
   #resolvedLocks = 0;
+  #lastResolved: LockInfo | undefined;
 
   constructor(options: BackOffOptions) {
     this.#options = options;
   }
 
-  /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
-  afterResolvedLocks(): Promise<void> | undefined {
+  /**
+   * Called after a blocking lock was resolved. The retry is immediate unless new locks keep appearing. Another lock of the
+   * same transaction does not count, because a transaction that has ended takes no more.
+   */
+  afterResolvedLock(lock: LockInfo): Promise<void> | undefined {
+    this.#options.checkInterrupted?.();
+    const last = this.#lastResolved;
+    this.#lastResolved = lock;
+    if (last?.startTs === lock.startTs && last.key !== lock.key) return undefined;
     return ++this.#resolvedLocks > MAX_IMMEDIATE_RETRIES ? this.wait('lock', 'locks that keep reappearing') : undefined;
   }
 

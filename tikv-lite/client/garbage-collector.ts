@@ -165,7 +165,7 @@ export class GarbageCollector implements GarbageCollection {
    */
   #resolveAllLocks(safePoint: Ts): Promise<boolean> {
     // Only Shoal's stores allow the locks of prepared transactions to remain below the safe point.
-    const choice = { passesPrepared: !this.#context.isTikv };
+    const choice = { passesPrepared: !this.#context.isTikv, withPessimistic: true };
     return this.#forEachRegion((region) => scanAndResolveLocks(region, this.#context.resolver, safePoint, choice));
   }
 

@@ -7,25 +7,45 @@
  * if all its locks exist.
  */
 
-import { type Key, LruCache, MAX_TS, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  groupBy,
+  type Key,
+  LruCache,
+  MAX_TS,
+  NO_TS,
+  reportIfBug,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { TxnStatus } from '../mvcc/commands/check-txn-status.ts';
+import { isReadableOnceCommitted } from '../mvcc/committed-locks.ts';
 import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff, type BackOffOptions } from './back-off.ts';
 import { hasCommitPriority } from './commit-priority.ts';
 import { isRetryable, keyFailure, regionFailure, throwIfFailed } from './failures.ts';
-import { dropLocks } from './locks/release-locks.ts';
+import { type AwaitedCleanup, LockCleanup, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-cleanup.ts';
 import { groupByRegion, inParallel, withRegionOf } from './region-groups.ts';
 import type { RegionRouter } from './region-router.ts';
 
 export type Resolution =
-  /** The lock is gone. */
+  /** The lock is gone, unless the caller has chosen not to wait for that. */
   | 'resolved'
-  /** The holder is alive and will commit above the read timestamp, so its locks can be ignored. */
+  /** The holder does not commit at or below the read timestamp, so its locks can be ignored. */
   | 'bypass'
   /** The holder is alive and the lock blocks the caller, which must back off. */
   | 'wait';
+
+export type ReadResolution =
+  | Resolution
+  /** The holder has committed at or below the read timestamp, so its locks can be read. */
+  | 'committed'
+  /** Like 'wait', for a live holder with commit priority. */
+  | 'yield';
+
+/** A timestamp is the commit_ts of a transaction whose lock is still there, or NO_TS if it was rolled back. */
+type Outcome = Resolution | 'yield' | Ts;
 
 /** The number of transaction outcomes that are cached. */
 const MAX_CACHED_TRANSACTIONS = 2048;
@@ -36,9 +56,6 @@ const MAX_CACHED_PREPARED_LOCKS = 4096;
  */
 const MAX_UNBATCHED_MIN_COMMIT_TS_PUSHES = 3;
 const MIN_COMMIT_TS_PUSH_BATCH_SIZE = 128;
-/** For transactions of at least this size the following locks are cleared too, because a scan would meet them next. */
-export const RESOLVE_LOCK_LITE_THRESHOLD = 16;
-export const RESOLVE_BATCH_KEYS = 256;
 /** The total backoff for the primary's region, after which the caller checks its lock again. */
 const MAX_BACK_OFF_MS = 2000;
 
@@ -49,6 +66,7 @@ interface ResolverContext extends Pick<BackOffOptions, 'timers' | 'random'> {
 
 export class LockResolver {
   readonly #context: ResolverContext;
+  readonly #cleanup: LockCleanup;
   /** The commit_ts by start_ts. It is NO_TS for a transaction that was rolled back. */
   readonly #decisionCache = new LruCache<Ts, Ts>(MAX_CACHED_TRANSACTIONS);
   /** The primary locks of the prepared transactions that were met, as they were last seen. */
@@ -58,16 +76,45 @@ export class LockResolver {
 
   constructor(context: ResolverContext) {
     this.#context = context;
+    this.#cleanup = new LockCleanup(context.router);
   }
 
   /** `callerTs` is the timestamp of the read; MAX_TS for the latest, 0 for a writer. */
-  async resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
+  async resolve(lock: LockInfo, callerTs: Ts, awaited: AwaitedCleanup = [lock.key]): Promise<Resolution> {
     try {
-      return await this.#resolve(lock, callerTs);
+      const outcome = await this.#outcomeOf(lock, callerTs);
+      if (typeof outcome === 'string') return outcome === 'yield' ? 'wait' : outcome;
+      await this.#cleanup.resolve(lock, outcome, awaited);
+      return 'resolved';
     } catch (error) {
-      if (isRetryable(error)) return 'wait';
-      throw regionFailure(error);
+      return waitIfRetryable(error);
     }
+  }
+
+  /** Like `resolve`, for a read that can pass the locks of a decided transaction instead of waiting for their removal. */
+  async resolveForRead(lock: LockInfo, readTs: Ts): Promise<ReadResolution> {
+    const outcome = await this.#outcomeOf(lock, readTs).catch(waitIfRetryable);
+    if (typeof outcome === 'string') return outcome;
+    const isVisible = outcome !== NO_TS && outcome <= readTs;
+    if (isVisible && !isReadableOnceCommitted(lock)) return this.resolve(lock, readTs, 'region');
+    try {
+      await this.#cleanup.resolve(lock, outcome, 'none');
+      if (lock.txnSize < RESOLVE_LOCK_LITE_THRESHOLD) return 'resolved';
+    } catch (error) {
+      // The read does not depend on the cleanup, which fails on a full disk, for example.
+      reportIfBug(error);
+    }
+    return isVisible ? 'committed' : 'bypass';
+  }
+
+  /** Resolves the locks that one write request has met, with one request per holder. Returns whether all are gone. */
+  async resolveForWrite(locks: readonly LockInfo[]): Promise<boolean> {
+    let areGone = true;
+    for (const held of groupBy(locks, ({ startTs, kind }) => `${startTs} ${kind === 'pessimistic'}`).values()) {
+      const keys = held.map(({ key }) => key);
+      if ((await this.resolve(held[0]!, NO_TS, keys)) !== 'resolved') areGone = false;
+    }
+    return areGone;
   }
 
   /** Returns whether a recent call of `resolve` found that the transaction is prepared, so that it may last for days. */
@@ -75,12 +122,9 @@ export class LockResolver {
     return this.#preparedTransactionLocks.get(startTs) !== undefined;
   }
 
-  async #resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
+  async #outcomeOf(lock: LockInfo, callerTs: Ts): Promise<Outcome> {
     const known = this.#decisionCache.get(lock.startTs);
-    if (known !== undefined && lock.kind !== 'pessimistic') {
-      await this.#commitOrRollBackLock(lock, known);
-      return 'resolved';
-    }
+    if (known !== undefined && lock.kind !== 'pessimistic') return known;
     const isRead = callerTs !== NO_TS && callerTs !== MAX_TS;
     if (isRead && this.isPrepared(lock.startTs) && (await this.#commitsAfter(lock.startTs, callerTs))) return 'bypass';
     return this.#checkTxnStatus(lock, callerTs, false);
@@ -104,7 +148,7 @@ export class LockResolver {
     return isKnown();
   }
 
-  async #checkTxnStatus(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
+  async #checkTxnStatus(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Outcome> {
     const currentTs = await this.#context.oracle.getTs();
     const check = (callerStartTs: Ts) =>
       this.#withRegionOf(lock.primary, (region) =>
@@ -119,6 +163,7 @@ export class LockResolver {
           verifyIsPrimary: true,
         }),
       );
+    // The first request only looks, because a holder with commit priority must not be pushed.
     let reply = await check(this.isPrepared(lock.startTs) ? callerTs : NO_TS);
     if (reply.kind === 'ok' && reply.status.kind === 'alive' && mayPush(reply.status.lock, callerTs))
       reply = await check(callerTs);
@@ -130,17 +175,16 @@ export class LockResolver {
     return this.#applyTxnStatus(lock, reply.status, currentTs, callerTs);
   }
 
-  async #applyTxnStatus(lock: LockInfo, status: TxnStatus, currentTs: Ts, callerTs: Ts): Promise<Resolution> {
+  async #applyTxnStatus(lock: LockInfo, status: TxnStatus, currentTs: Ts, callerTs: Ts): Promise<Outcome> {
     switch (status.kind) {
       case 'committed':
       case 'rolled-back': {
         const commitTs = status.kind === 'committed' ? status.commitTs : NO_TS;
         this.#cacheDecision(lock.startTs, commitTs);
-        await this.#commitOrRollBackLock(lock, commitTs);
-        return 'resolved';
+        return commitTs;
       }
       case 'nothing':
-        await this.#rollBackPessimisticLock(lock);
+        await this.#cleanup.removePessimistic(lock);
         return 'resolved';
       case 'alive': {
         if (status.lock.ttlMs >= NEVER_EXPIRES) this.#preparedTransactionLocks.set(lock.startTs, status.lock);
@@ -149,17 +193,20 @@ export class LockResolver {
           return this.#decideAsyncCommit(lock, status.lock, callerTs);
         }
         const isPushed = status.action === 'min-commit-ts-pushed' || status.lock.minCommitTs > callerTs;
-        return isPushed && callerTs !== NO_TS && callerTs !== MAX_TS ? 'bypass' : 'wait';
+        if (isPushed && callerTs !== NO_TS && callerTs !== MAX_TS) return 'bypass';
+        return hasCommitPriority(status.lock) ? 'yield' : 'wait';
       }
     }
   }
 
   /** An async-commit transaction is committed if all its locks exist. If one is missing, it can never commit. */
-  async #decideAsyncCommit(lock: LockInfo, primary: LockInfo, callerTs: Ts): Promise<Resolution> {
+  async #decideAsyncCommit(lock: LockInfo, primary: LockInfo, callerTs: Ts): Promise<Outcome> {
     let commitTs = primary.minCommitTs;
     const secondaries = primary.secondaries ?? [];
     for (const [region, keys] of await groupByRegion(this.#context.router, secondaries)) {
-      const status = await this.#call(region, () => region.checkSecondaryLocks({ keys, startTs: lock.startTs }));
+      const status = await this.#cleanup.call(region, () =>
+        region.checkSecondaryLocks({ keys, startTs: lock.startTs }),
+      );
       if (status.kind === 'committed' || status.kind === 'rolled-back') {
         commitTs = status.kind === 'committed' ? status.commitTs : NO_TS;
         break;
@@ -171,49 +218,25 @@ export class LockResolver {
     }
     this.#cacheDecision(lock.startTs, commitTs);
     for (const [region, keys] of await groupByRegion(this.#context.router, [primary.key, ...secondaries])) {
-      throwIfFailed(await this.#call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs })));
+      throwIfFailed(
+        await this.#cleanup.call(region, () => region.resolveLock({ keys, startTs: lock.startTs, commitTs })),
+      );
     }
     return 'resolved';
   }
 
   /** Handles a lock whose primary is not a primary lock: its transaction died before it wrote anything. */
-  async #resolveOrphanLock(lock: LockInfo, currentTs: Ts): Promise<Resolution> {
+  async #resolveOrphanLock(lock: LockInfo, currentTs: Ts): Promise<Outcome> {
     if (!isExpired(lock, currentTs)) return 'wait';
-    await this.#commitOrRollBackLock(lock, NO_TS);
+    // The outcome of the transaction is unknown, so its other prewritten locks stay.
+    await this.#cleanup.resolve({ ...lock, txnSize: 1 }, NO_TS, [lock.key]);
     return 'resolved';
-  }
-
-  async #commitOrRollBackLock(lock: LockInfo, commitTs: Ts): Promise<void> {
-    if (lock.kind === 'pessimistic') return this.#rollBackPessimisticLock(lock);
-    const { startTs } = lock;
-    const region = await this.#context.router.locate(lock.key);
-    const keys = new Set([lock.key]);
-    if (lock.txnSize >= RESOLVE_LOCK_LITE_THRESHOLD) {
-      const range = { start: lock.key, end: region.range.end };
-      const next = await this.#call(region, () => region.scanLocks(range, RESOLVE_BATCH_KEYS, startTs, startTs, true));
-      for (const other of next) if (other.startTs === startTs && other.kind !== 'pessimistic') keys.add(other.key);
-    }
-    throwIfFailed(await this.#call(region, () => region.resolveLock({ keys: [...keys], startTs, commitTs })));
-  }
-
-  async #rollBackPessimisticLock(lock: LockInfo): Promise<void> {
-    await this.#withRegionOf(lock.key, (region) => dropLocks(region, lock.startTs, [lock.key]));
   }
 
   /** Calls the region of a key, retrying for a limited time. */
   #withRegionOf<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
     const { router, timers, random } = this.#context;
     return withRegionOf(router, key, new BackOff({ timers, random, limitMs: MAX_BACK_OFF_MS }), step);
-  }
-
-  /** Updates the region cache after a failure and leaves the retry to the caller. */
-  async #call<T>(region: RegionService, step: () => ValueOrPromise<T>): Promise<T> {
-    try {
-      return await step();
-    } catch (error) {
-      this.#context.router.onRequestFailed(region, error);
-      throw error;
-    }
   }
 
   #cacheDecision(startTs: Ts, commitTs: Ts): void {
@@ -225,4 +248,9 @@ export class LockResolver {
 function mayPush(primary: LockInfo, callerTs: Ts): boolean {
   if (callerTs === MAX_TS || callerTs === NO_TS || primary.minCommitTs > callerTs) return false;
   return primary.secondaries === undefined && (primary.kind === 'pessimistic' || !hasCommitPriority(primary));
+}
+
+function waitIfRetryable(error: unknown): 'wait' {
+  if (isRetryable(error)) return 'wait';
+  throw regionFailure(error);
 }

@@ -4,10 +4,10 @@
  * changes, so the cache needs no invalidation. The oldest entries are evicted when it is full.
  */
 
-import { type Key, type KeyRange, LruCache, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, LruCache, type ValueOrPromise } from '../../base/index.ts';
 import type { EntryLayout } from '../../engine/index.ts';
 import { isSingleKey, rangeContains } from '../kv/key-tree.ts';
-import type { ReadTs, ScanPage } from '../mvcc/read.ts';
+import type { BypassedLocks, ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { RangesScan, ScanRangesRequest } from '../txn/scan-ranges.ts';
 import type { ClientContext } from './client-context.ts';
@@ -23,7 +23,7 @@ const BYTE_WEIGHTED_CACHE_OPTIONS = { weigh: ({ bytes }: { readonly bytes: numbe
 export interface PrefetchSource {
   readonly context: ClientContext;
   readonly at: ReadTs;
-  bypass(): ReadonlySet<Ts> | undefined;
+  bypass(): BypassedLocks;
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>>;
   /** Waits for `work`, but ends early if the read is interrupted. */
   until<T>(work: ValueOrPromise<T>): ValueOrPromise<T>;

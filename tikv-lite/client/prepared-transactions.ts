@@ -23,7 +23,7 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { lockingKeys, type Mutations } from './commit/mutations.ts';
 import { backOffOrThrow, keyFailure, throwIfFailed } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
-import { RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
+import { RESOLVE_BATCH_KEYS } from './lock-cleanup.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
 /** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */
@@ -68,7 +68,8 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     const known = await this.#outcome(locks);
     if (known !== undefined) return known;
     if (lastWrite !== undefined) await this.#prewrite(locks, lastWrite);
-    for (;;) {
+    const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
+    for (; ; await backOff.wait('lock', 'readers that keep postponing the commit')) {
       const done = await this.#withRegionOf(primary, async (region) => {
         // Skip one timestamp, which a store may have chosen for another writer of a key that was not locked.
         await oracle.getTs();

@@ -10,7 +10,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../pd/index.ts';
-import type { ReadTs } from '../mvcc/read.ts';
+import type { BypassedLocks, ReadTs } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '../txn/kv-service.ts';
 import type { GcCursor, RegionFastPaths, RegionService } from '../txn/region-service.ts';
 
@@ -93,11 +93,11 @@ export class RemoteRegion implements RegionService {
     return reply;
   }
 
-  get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined) {
+  get(key: Key, at: ReadTs, bypass: BypassedLocks) {
     return this.#call('get', [key, at, bypass]);
   }
 
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined) {
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks) {
     return this.#call('batchGet', [keys, at, bypass]);
   }
 
@@ -105,7 +105,7 @@ export class RemoteRegion implements RegionService {
     return this.#call('getLatest', [key]);
   }
 
-  scan(range: KeyRange, at: ReadTs, limit: number, reverse: boolean, bypass: ReadonlySet<Ts> | undefined) {
+  scan(range: KeyRange, at: ReadTs, limit: number, reverse: boolean, bypass: BypassedLocks) {
     return this.#call('scan', [range, at, limit, reverse, bypass]);
   }
 
@@ -158,7 +158,7 @@ export class RemoteRegion implements RegionService {
   }
 
   resolveLock(...args: RegionArguments<'resolveLock'>) {
-    return this.#call('resolveLock', args);
+    return this.#call('resolveLock', args, args[0].keys.length === 0 ? LONG_TIMEOUT_MS : TIMEOUT_MS);
   }
 
   pessimisticLock(...args: RegionArguments<'pessimisticLock'>) {

@@ -3,14 +3,15 @@
  * would keep the GC safe point and the resolved ts of change feeds from advancing.
  */
 
-import { earlierTs, type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
-import { clipRange } from '../kv/key-tree.ts';
-import { LARGE_TRANSACTION_LOCKS } from '../mvcc/lock.ts';
+import { earlierTs, type Key, type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
+import { clipRange, rangeAfterPage } from '../kv/key-tree.ts';
+import { LARGE_TRANSACTION_LOCKS, type LockInfo } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { ClientContext } from './client-context.ts';
 import { isRetryable } from './failures.ts';
-import { type LockResolver, RESOLVE_BATCH_KEYS, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-resolver.ts';
+import { RESOLVE_BATCH_KEYS, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-cleanup.ts';
+import type { LockResolver } from './lock-resolver.ts';
 
 const LOCKS_PER_PAGE = RESOLVE_BATCH_KEYS;
 /** Transactions of at least this age are pushed together with a prepared one. */
@@ -32,6 +33,10 @@ interface LockSelection {
   readonly only?: Ts;
   /** Prepared transactions do not block the scan. They are made to commit above `upTo`. */
   readonly passesPrepared?: boolean;
+  /** The pessimistic locks of dead transactions are removed too. Those of live ones do not block the scan. */
+  readonly withPessimistic?: boolean;
+  /** The scan ends at a large transaction, whose locks are removed in the background if it has ended. */
+  readonly stopsAtLarge?: boolean;
   readonly isWanted?: ShouldContinue | undefined;
 }
 
@@ -46,40 +51,52 @@ export async function scanAndResolveLocks(
   region: RegionService,
   resolver: LockResolver,
   upTo: Ts,
-  { within = region.range, push, only, passesPrepared = false, isWanted }: LockSelection = {},
+  selection: LockSelection = {},
 ): Promise<boolean> {
-  let range = within;
-  for (;;) {
-    const locks = await region.scanLocks(range, LOCKS_PER_PAGE, upTo, only, true);
-    /** Transactions whose other locks in this page were resolved with the first one, or need no action. */
-    const cleared = new Set<Ts>();
+  const { push, only, passesPrepared = false, withPessimistic = false, stopsAtLarge = false, isWanted } = selection;
+  /** The transactions whose other locks need no action, and those whose pessimistic locks need none. */
+  const [passed, checked] = [new Set<Ts>(), new Set<Ts>()];
+  /** The transactions whose locks were resolved in the whole region. */
+  const cleared = new Set<Ts>();
+  for (let range: KeyRange | undefined = selection.within ?? region.range; range !== undefined; ) {
+    const { end }: KeyRange = range;
+    const locks: readonly LockInfo[] = await region.scanLocks(range, LOCKS_PER_PAGE, upTo, only, !withPessimistic);
+    range = rangeAfterPage(range, locks, LOCKS_PER_PAGE);
     for (const lock of locks) {
-      if (lock.kind === 'pessimistic' || cleared.has(lock.startTs)) continue;
-      if (only !== undefined && lock.startTs !== only) continue;
-      const resolution = await resolver.resolve(lock, push?.above ?? NO_TS);
-      const isPrepared = resolution !== 'resolved' && resolver.isPrepared(lock.startTs);
-      if (passesPrepared && isPrepared && (await resolver.resolve(lock, upTo)) === 'bypass') {
-        cleared.add(lock.startTs);
+      const { startTs, txnSize } = lock;
+      if (passed.has(startTs) || (only !== undefined && startTs !== only)) continue;
+      if (lock.kind === 'pessimistic') {
+        if (withPessimistic && !checked.has(startTs)) await resolver.resolve(lock, NO_TS);
+        checked.add(startTs);
         continue;
       }
-      if (resolution === 'wait') return false;
-      if (resolution === 'bypass' && push !== undefined) {
-        push.transactions.push({ startTs: lock.startTs, minCommitTs: (push.above + 1n) as Ts });
-        cleared.add(lock.startTs);
-        if (lock.txnSize >= (isPrepared ? LARGE_TRANSACTION_LOCKS : RESOLVE_LOCK_LITE_THRESHOLD)) return false;
-      } else if (lock.txnSize >= RESOLVE_LOCK_LITE_THRESHOLD) cleared.add(lock.startTs);
+      if (cleared.has(startTs)) return false;
+      const stops = stopsAtLarge && txnSize > LARGE_TRANSACTION_LOCKS;
+      const resolution = await resolver.resolve(lock, push?.above ?? NO_TS, stops ? 'none' : 'region');
+      if (resolution === 'resolved') {
+        if (stops) return false;
+        if (txnSize < RESOLVE_LOCK_LITE_THRESHOLD) continue;
+        // The rest of the page is read again, which also notices a split during the cleanup.
+        cleared.add(startTs);
+        range = { start: lock.key, end };
+        break;
+      }
+      passed.add(startTs);
+      const isPrepared = resolver.isPrepared(startTs);
+      if (passesPrepared && isPrepared && (await resolver.resolve(lock, upTo)) === 'bypass') continue;
+      if (resolution === 'wait' || push === undefined) return false;
+      push.transactions.push({ startTs, minCommitTs: (push.above + 1n) as Ts });
+      if (txnSize >= (isPrepared ? LARGE_TRANSACTION_LOCKS : RESOLVE_LOCK_LITE_THRESHOLD)) return false;
     }
-    const last = locks[LOCKS_PER_PAGE - 1];
-    if (last === undefined || isWanted?.() === false) return true;
-    range = { start: nextKey(last.key), end: range.end };
+    if (isWanted?.() === false) break;
   }
+  return true;
 }
 
 /**
  * Runs `scanAndResolveLocks` on all regions of a range that are reachable now, and returns the transactions that were pushed.
  *
- * Nothing is pushed on TiKV, whose change feed ignores that. Each push also makes a commit under way start again, so a slow
- * one would never finish.
+ * Nothing is pushed on TiKV, whose change feed ignores that. A push would also make a commit under way start again.
  */
 export async function scanAndResolveLocksIn(
   { router, resolver, oracle, isTikv }: ResolveContext,
@@ -93,13 +110,13 @@ export async function scanAndResolveLocksIn(
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
     const part = clipRange({ start, end: range.end }, region.range);
+    const selection = { within: part, push, stopsAtLarge: true };
     try {
       // The locks of the transaction at `upTo` may come after those of a large transaction.
-      const isDone = await scanAndResolveLocks(region, resolver, upTo, { within: part, push, isWanted });
-      if (!isDone) await scanAndResolveLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
+      const isDone = await scanAndResolveLocks(region, resolver, upTo, { ...selection, isWanted });
+      if (!isDone) await scanAndResolveLocks(region, resolver, upTo, { ...selection, only: upTo, isWanted });
       // Prepared transactions can pile up, and pushing one in each call would delay a change feed for each of them.
-      if (resolver.isPrepared(upTo) && lasting > upTo)
-        await scanAndResolveLocks(region, resolver, lasting, { within: part, push });
+      if (resolver.isPrepared(upTo) && lasting > upTo) await scanAndResolveLocks(region, resolver, lasting, selection);
     } catch (error) {
       if (!isRetryable(error)) throw error;
       router.onRequestFailed(region, error);

@@ -31,6 +31,7 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtRegion } from './dag-stream.ts';
 import { backOffAfterError, backOffOrThrow, isRetryable, type RetryableError, regionFailure } from './failures.ts';
 import { LocalDagStream } from './local-dag-stream.ts';
+import { PassedLocks } from './passed-locks.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
@@ -47,11 +48,8 @@ import {
 /** Up to this many cached rows of a local region cost less to evaluate here than to request, encode and decode. */
 const MAX_CACHED_DAG_PAIRS = 256;
 
-/**
- * The number of transactions whose locks one snapshot may bypass. It waits for any further ones, so this must exceed the
- * number of prepared transactions.
- */
-const MAX_BYPASSED_TRANSACTIONS = 8192;
+/** A wait of a given length counts against the long limit of a backoff, as a commit with priority may take minutes. */
+const PRIORITY_WAIT_MS = 1;
 /** The number of concurrent batch gets per reader. */
 const PARALLEL_BATCHES = 8;
 
@@ -59,7 +57,7 @@ export class SnapshotReader implements Snapshot {
   readonly #context: ClientContext;
   readonly #at: ReadTs;
   readonly #checkInterrupted: (() => void) | undefined;
-  #bypassedTransactions: Set<Ts> | undefined;
+  #passedLocks: PassedLocks | undefined;
   #prefetched: PrefetchedReads | undefined;
 
   constructor(context: ClientContext, ts: Ts, checkInterrupted?: () => void) {
@@ -78,8 +76,8 @@ export class SnapshotReader implements Snapshot {
 
   /** Makes this reader ignore the locks of a transaction, which is the caller's own. */
   bypassLocksOf(startTs: Ts): this {
-    this.#bypassedTransactions ??= new Set();
-    this.#bypassedTransactions.add(startTs);
+    this.#passedLocks ??= new PassedLocks(this.#context.resolver, this.#at.ts);
+    this.#passedLocks.bypass.ignored.add(startTs);
     return this;
   }
 
@@ -92,7 +90,7 @@ export class SnapshotReader implements Snapshot {
     this.#prefetched ??= new PrefetchedReads({
       context: this.#context,
       at: this.#at,
-      bypass: () => this.#bypassedTransactions,
+      bypass: () => this.#passedLocks?.bypass,
       batchGet: (keys, maxBytes) => this.batchGet(keys, maxBytes),
       until: (work) => this.#interruptible(work),
     });
@@ -107,7 +105,7 @@ export class SnapshotReader implements Snapshot {
     if (isPromise(region)) return this.#getWithRetries(key, undefined);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
     try {
-      value = region.get(key, this.#at, this.#bypassedTransactions);
+      value = region.get(key, this.#at, this.#passedLocks?.bypass);
     } catch (error) {
       return this.#getWithRetries(key, { region, error });
     }
@@ -154,6 +152,7 @@ export class SnapshotReader implements Snapshot {
     const found = new Map<Key, Uint8Array>();
     const backOff = newBackOff(this.#context);
     let [readKeys, readBytes] = [0, 0];
+    let passed: Set<Ts> | undefined;
     let left: Key[] = [];
     for (const key of new Set(keys)) {
       const prefetched = this.#prefetched?.value(key);
@@ -170,7 +169,7 @@ export class SnapshotReader implements Snapshot {
         let unread: readonly Key[] = group;
         try {
           while (unread.length > 0) {
-            const reply = await this.#interruptible(region.batchGet(unread, this.#at, this.#bypassedTransactions));
+            const reply = await this.#interruptible(region.batchGet(unread, this.#at, this.#passedLocks?.bypass));
             for (const { key, value } of reply.pairs) {
               found.set(key, value);
               readBytes += value.length;
@@ -193,9 +192,8 @@ export class SnapshotReader implements Snapshot {
           again.push(...unread);
         }
       });
-      for (const lock of locks) await this.#interruptible(this.#resolveLock(new LockedRead(lock), backOff));
+      if (locks.length > 0) await this.#interruptible(this.passLocks(locks, (passed ??= new Set()), backOff));
       if (failure !== undefined) await this.#interruptible(backOffAfterError(failure, backOff));
-      else if (locks.length > 0) await this.#interruptible(backOff.afterResolvedLocks());
       left = again;
     }
     return found;
@@ -247,7 +245,7 @@ export class SnapshotReader implements Snapshot {
     const locate = (): ValueOrPromise<RegionService> => this.#context.router.locate(key);
     const attempt = (region: RegionService) => {
       this.#context.garbage.require(this.#at.ts);
-      return region.get(key, this.#at, this.#bypassedTransactions);
+      return region.get(key, this.#at, this.#passedLocks?.bypass);
     };
     return this.#readWithRetries(locate, attempt, first);
   }
@@ -266,7 +264,7 @@ export class SnapshotReader implements Snapshot {
     let page: ValueOrPromise<ScanPage | LockedRead>;
     const part = clipRange(range, located.range);
     try {
-      page = located.scan(part, this.#at, limit, reverse, this.#bypassedTransactions);
+      page = located.scan(part, this.#at, limit, reverse, this.#passedLocks?.bypass);
     } catch (error) {
       return this.#pageWithRetries(range, limit, reverse, { region: located, error });
     }
@@ -295,7 +293,7 @@ export class SnapshotReader implements Snapshot {
     if (isPromise(region)) return undefined;
     const part = clipRange(range, region.range);
     try {
-      const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#bypassedTransactions), (found) => {
+      const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#passedLocks?.bypass), (found) => {
         if (found === undefined) return undefined;
         return { rows: found.rows, rest: withRemainingRange({ pairs: [], rest: found.rest }, range, part, false).rest };
       });
@@ -316,7 +314,7 @@ export class SnapshotReader implements Snapshot {
     const attempt = (region: RegionService) => {
       this.#context.garbage.require(this.#at.ts);
       part = clipRange(range, region.range);
-      return region.scan(part, this.#at, limit, reverse, this.#bypassedTransactions);
+      return region.scan(part, this.#at, limit, reverse, this.#passedLocks?.bypass);
     };
     if (first !== undefined) part = clipRange(range, first.region.range);
     const page = await this.#readWithRetries(locate, attempt, first);
@@ -377,7 +375,7 @@ export class SnapshotReader implements Snapshot {
         dag,
         ranges: inside,
         at: this.#at,
-        bypass: this.#bypassedTransactions,
+        bypass: this.#passedLocks?.bypass,
         parameters,
         settings,
         pageRows,
@@ -408,7 +406,9 @@ export class SnapshotReader implements Snapshot {
     attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>,
     first: FirstReadAttempt<T | LockedRead> | undefined,
   ): Promise<T> {
-    const settleLock = (lock: LockedRead, backOff: BackOff): Promise<boolean> => this.#resolveLock(lock, backOff);
+    let passed: Set<Ts> | undefined;
+    const settleLock = ({ lock }: LockedRead, backOff: BackOff): Promise<void> =>
+      this.passLocks([lock], (passed ??= new Set()), backOff);
     return readWithRetries(
       this.#context,
       { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted },
@@ -425,16 +425,11 @@ export class SnapshotReader implements Snapshot {
     return this.#context.waits.waitFor(work, this.#checkInterrupted);
   }
 
-  /** Returns true if the read bypasses one more transaction from now on. */
-  async #resolveLock(locked: LockedRead, backOff: BackOff): Promise<boolean> {
-    const { lock } = locked;
-    const resolution = await this.#context.resolver.resolve(lock, this.#at.ts);
-    if (resolution === 'bypass' && (this.#bypassedTransactions?.size ?? 0) < MAX_BYPASSED_TRANSACTIONS) {
-      this.#bypassedTransactions ??= new Set();
-      return this.#bypassedTransactions.size < this.#bypassedTransactions.add(lock.startTs).size;
-    }
-    if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
-    return false;
+  /** See `PassedLocks.pass`. */
+  async passLocks(locks: readonly LockInfo[], passed: Set<Ts>, backOff: BackOff): Promise<void> {
+    this.#passedLocks ??= new PassedLocks(this.#context.resolver, this.#at.ts);
+    const blocked = await this.#passedLocks.pass(locks, passed, backOff);
+    if (blocked !== undefined) await backOff.wait('lock', 'a lock', blocked === 'yield' ? PRIORITY_WAIT_MS : 0);
   }
 }
 
@@ -452,8 +447,8 @@ interface FirstReadAttempt<T> {
 interface RetriedRead<T> {
   readonly locate: () => ValueOrPromise<RegionService>;
   readonly attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>;
-  /** Returns true if the read has made progress that cannot be lost, so that the retry needs no backoff. */
-  readonly settleLock: (locked: LockedRead, backOff: BackOff) => Promise<boolean>;
+  /** Resolves when the read may be repeated. */
+  readonly settleLock: (locked: LockedRead, backOff: BackOff) => Promise<void>;
   readonly checkInterrupted: (() => void) | undefined;
 }
 
@@ -475,7 +470,7 @@ async function readWithRetries<T>(
       if (made !== undefined && 'error' in made) throw made.error;
       const value = await until(made === undefined ? attempt(region) : made.value!);
       if (!(value instanceof LockedRead)) return value;
-      if (!(await until(settleLock(value, backOff)))) await until(backOff.afterResolvedLocks());
+      await until(settleLock(value, backOff));
     } catch (error) {
       await until(backOffOrThrow(context.router, region, error, backOff));
     }
@@ -483,7 +478,7 @@ async function readWithRetries<T>(
   }
 }
 
-/** Reads the newest committed value of a key, resolving any blocking lock first. */
+/** Reads the newest committed value of a key. */
 export function getLatestWithRetries(
   context: ClientContext,
   key: Key,
@@ -494,13 +489,10 @@ export function getLatestWithRetries(
   const read: RetriedRead<Uint8Array | undefined> = {
     locate: () => context.router.locate(key),
     attempt: (region) => (snapshot === undefined ? region.getLatest(key) : snapshot.get(key)),
-    settleLock: async (locked, backOff) => {
-      if ((await context.resolver.resolve(locked.lock, MAX_TS)) === 'resolved') return false;
-      // A prepared transaction may keep its lock for days, and only a read with a timestamp can bypass it.
-      if (context.resolver.isPrepared(locked.lock.startTs))
-        snapshot = new SnapshotReader(context, await context.oracle.getTs(), checkInterrupted);
-      else await backOff.wait('lock', 'a lock');
-      return false;
+    settleLock: async ({ lock }, backOff) => {
+      // Only a read with a timestamp can pass the lock of a live transaction.
+      snapshot = new SnapshotReader(context, await context.oracle.getTs(), checkInterrupted);
+      await snapshot.passLocks([lock], new Set(), backOff);
     },
     checkInterrupted,
   };

@@ -38,8 +38,15 @@ export class LockedRead {
 /** The result of a point read: the value, undefined if the key does not exist, or a blocking lock. */
 export type PointRead = Uint8Array | undefined | LockedRead;
 
-/** The start_ts of the transactions whose locks a read ignores. */
-export type BypassedLocks = ReadonlySet<Ts> | undefined;
+/** The transactions, by start_ts, whose locks do not stop a read: TiKV's `resolved_locks` and `committed_locks`. */
+export type BypassedLocks =
+  | {
+      /** They are rolled back, or commit above the read timestamp. */
+      readonly ignored: ReadonlySet<Ts>;
+      /** They have committed at or below the read timestamp (`committed-locks.ts`). An older store still reports their locks. */
+      readonly committed?: ReadonlySet<Ts> | undefined;
+    }
+  | undefined;
 
 /** The result of a batch get: the keys that exist, and the locks that blocked other keys. */
 export interface BatchRead {
@@ -50,13 +57,13 @@ export interface BatchRead {
 }
 
 /**
- * Returns whether the lock blocks a snapshot read of `key` at `ts`. `bypass` holds the start_ts of transactions to
- * ignore.
+ * Returns whether the lock blocks a snapshot read of `key` at `ts`. The lock of a committed transaction does,
+ * because the versions alone do not have its change.
  */
 export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: BypassedLocks): boolean {
   if (lock.kind === 'lock' || lock.kind === 'pessimistic') return false;
   if (lock.startTs > ts || lock.minCommitTs > ts) return false;
-  if (bypass?.has(lock.startTs) === true) return false;
+  if (bypass?.ignored.has(lock.startTs) === true) return false;
   return lock.isPartlyApplied === true || !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
 }
 

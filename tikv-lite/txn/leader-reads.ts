@@ -24,7 +24,9 @@ import type { CoprocessorRegion } from '../coprocessor/endpoint.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
-import { type Lock, lockInfo } from '../mvcc/lock.ts';
+import { readPageThroughLocks, readsThrough } from '../mvcc/committed-locks.ts';
+import { lockKey } from '../mvcc/keys.ts';
+import { decodeLock, type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
 import { type PackedScanPage, packCachedRecords, readPackedPage } from '../mvcc/packed-page.ts';
 import {
@@ -206,6 +208,12 @@ export class LeaderReads implements CoprocessorRegion {
       const found = other === undefined || (far && far.key < other.key !== reverse) ? far : other;
       if (found === undefined) return this.#recheckRegion(readPage(this.#getReader(), range, at, limit, reverse));
       const { key, lock } = found;
+      if (readsThrough(lock, bypass)) {
+        const ignored = new Set([...bypass!.ignored, ...bypass!.committed!]);
+        const blockedKey = this.#locks.firstBlocking(range, at.ts, { ignored }, reverse)?.key;
+        const scan = { range, at, limit, reverse, bypass, blockedKey };
+        return this.#recheckRegion(readPageThroughLocks(this.#getReader, scan));
+      }
       const clearPage = this.#recheckRegion(readBeforeLock(key, this.#getReader(), range, at, limit, reverse));
       return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
         if (page !== undefined) return page;
@@ -217,6 +225,9 @@ export class LeaderReads implements CoprocessorRegion {
 
   /** If a command on the key is in flight, waits for it first, because it may remove the lock. */
   #getLockedKey(key: Key, lock: Lock, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
+    // The lock table omits long values, and may be a step behind the engine.
+    const record = readsThrough(lock, bypass) ? this.#getReader().get(lockKey(key)) : undefined;
+    if (record !== undefined) return this.#recordRead(key, decodeLock(record).value);
     if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
     return this.#latches.whenReleased(key).then(() => this.get(key, at, bypass));
   }

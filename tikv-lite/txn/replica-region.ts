@@ -13,6 +13,7 @@
 import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { readPageThroughLocks, readsThrough } from '../mvcc/committed-locks.ts';
 import { lockKey } from '../mvcc/keys.ts';
 import { decodeLock, type Lock, lockInfo } from '../mvcc/lock.ts';
 import {
@@ -134,6 +135,8 @@ export class ReplicaRegion implements CoprocessorRegion {
       const blocks = (key: Key, lock: Lock): boolean => blocksRead(lock, key, at.ts, bypass);
       const blocking = await findLockRecord(() => reader, range, reverse, blocks, LOCK_PAGE_SIZE);
       if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
+      if (readsThrough(blocking.lock, bypass))
+        return readPageThroughLocks(() => reader, { range, at, limit, reverse, bypass });
       const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
       return page ?? new LockedRead(lockInfo(blocking.key, blocking.lock));
     };
@@ -147,7 +150,8 @@ export class ReplicaRegion implements CoprocessorRegion {
   #read(key: Key, at: ReadTs, bypass: BypassedLocks): ValueOrPromise<PointRead> {
     const record = this.#source.heedsLocks ? this.#reader.get(lockKey(key)) : undefined;
     const lock = record && decodeLock(record);
-    if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return new LockedRead(lockInfo(key, lock));
+    if (lock !== undefined && blocksRead(lock, key, at.ts, bypass))
+      return readsThrough(lock, bypass) ? lock.value : new LockedRead(lockInfo(key, lock));
     return readValue(this.#reader, key, at);
   }
 

@@ -134,7 +134,7 @@ export class StoredLocks {
     bypass: BypassedLocks,
     reverse: boolean,
   ): ValueOrPromise<LockedKey | undefined> {
-    const span = this.#possiblyLockedRange(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);
+    const span = this.#possiblyLockedRange(range, (startTs) => startTs <= ts && bypass?.ignored.has(startTs) !== true);
     const blocks = (key: Key, lock: Lock): boolean =>
       this.isLargeTransactionLock(lock) && blocksRead(lock, key, ts, bypass);
     return span && findLockRecord(read, span, reverse, blocks);

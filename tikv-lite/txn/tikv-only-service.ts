@@ -83,7 +83,10 @@ export class TikvOnlyService implements KvService {
       toFailedReply(keySizeError(request.keys)) ?? this.#kv.handle(context, 'pessimisticLockAll', [request]),
     commit: (context, request) => this.#commitOrRollBack(context, request),
     batchRollback: (context, request) => this.#commitOrRollBack(context, { ...request, commitTs: NO_TS }),
-    resolveLock: (context, request) => this.#commitOrRollBack(context, request),
+    resolveLock: (context, request) =>
+      request.keys.length === 0
+        ? this.#kv.handle(context, 'resolveLock', [request])
+        : this.#commitOrRollBack(context, request),
     scanLocks: async (context, range, limit, maxTs) => {
       const locks = await this.#kv.handle(context, 'scanLocks', [range, limit + this.#deletedLocks.size, maxTs]);
       return locks.filter(({ key, startTs }) => !this.#isLockDeleted(key, startTs)).slice(0, limit);

@@ -24,6 +24,7 @@ import {
 import { type FixedWidthPairs, recordRange } from '../../engine/index.ts';
 import { runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
+import { rangeAfterPage } from '../kv/key-tree.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommandResult, type CommitRequest, commit, type TransactionKeys } from '../mvcc/commands/commit.ts';
@@ -70,6 +71,8 @@ import type {
   ReserveCommitRequest,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
+
+const LOCKS_PER_PAGE = 256;
 
 export class TransactionRegion extends LeaderReads implements RegionService, RegionFastPaths {
   readonly lifecycle: RegionLifecycle;
@@ -151,9 +154,21 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed> {
+    if (request.keys.length === 0) return this.#resolveAllLocks(request);
     if (request.from !== undefined) this.#context.locks.stored.advanceSpanStart(request.startTs, request.from);
     this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
     return this.#context.writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
+  }
+
+  async #resolveAllLocks({ startTs, commitTs }: ResolveLockRequest): Promise<OkOrFailed> {
+    for (let rest: KeyRange | undefined = this.range; rest !== undefined; ) {
+      const locks: readonly LockInfo[] = await this.scanLocks(rest, LOCKS_PER_PAGE, startTs, startTs, true);
+      if (locks.length === 0) break;
+      const done = await this.resolveLock({ keys: locks.map(({ key }) => key), startTs, commitTs });
+      if (done.kind === 'failed') return done;
+      rest = rangeAfterPage(rest, locks, LOCKS_PER_PAGE);
+    }
+    return { kind: 'ok' };
   }
 
   cleanup(request: CleanupRequest): ValueOrPromise<OkOrFailed> {

@@ -47,6 +47,7 @@ test('a read cleans up all locks of a committed transaction, and leaves those of
   const keys = keysOf('a', 20);
   await commit(keys.slice(0, 1), await prewrite(keys));
   assert.equal(await stores.read(storage, 'a1001'), 'v');
+  await stores.world.run(100);
   assert.equal(await locks(), 20);
 });
 

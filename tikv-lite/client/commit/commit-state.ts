@@ -131,13 +131,9 @@ export class CommitState {
   }
 
   async resolveLocks(errors: readonly KeyError[]): Promise<void> {
-    let isAlive = false;
-    for (const error of errors) {
-      if (error.kind !== 'key-is-locked') continue;
-      const resolution = await this.context.resolver.resolve(error.lock, NO_TS);
-      if (resolution !== 'resolved') isAlive = true;
-    }
-    await (isAlive ? this.backOff.wait('lock', 'a lock') : this.backOff.afterResolvedLocks());
+    const locks = errors.flatMap((error) => (error.kind === 'key-is-locked' ? [error.lock] : []));
+    const areGone = await this.context.resolver.resolveForWrite(locks);
+    await (areGone ? this.backOff.afterResolvedLock(locks[0]!) : this.backOff.wait('lock', 'a lock'));
   }
 
   request(mutations: readonly Mutation[], mode: PrewriteRequestOptions): PrewriteRequest {

@@ -134,7 +134,7 @@ export class LockWaiter {
         }
         // The stores themselves remove the range locks of dead transactions.
         if (blocked.kind === 'key-is-locked' && (await resolver.resolve(blocked.lock, NO_TS)) === 'resolved') {
-          await backOff.afterResolvedLocks();
+          await backOff.afterResolvedLock(blocked.lock);
           continue;
         }
         if (skipsAt !== undefined) return undefined;

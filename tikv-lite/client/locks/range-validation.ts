@@ -106,10 +106,11 @@ export async function readUnlockedPage(
 ): Promise<ScanPage> {
   const backOff = newBackOff(context);
   for (;;) {
-    const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, new Set([startTs]));
+    const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, { ignored: new Set([startTs]) });
     if (!(page instanceof LockedRead)) return page;
-    if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw keyChangedError(page.lock.key);
-    await backOff.afterResolvedLocks();
+    if ((await context.resolver.resolve(page.lock, NO_TS, 'region')) !== 'resolved')
+      throw keyChangedError(page.lock.key);
+    await backOff.afterResolvedLock(page.lock);
   }
 }
 

@@ -151,7 +151,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
         if (isUnchanged || error.kind === 'write-conflict') return;
         if (error.kind !== 'key-is-locked') throw keyFailure(error);
         if (error.lock.kind !== 'delete') return;
-        if (await this.#isResolved(error.lock)) await backOff.afterResolvedLocks();
+        if (await this.#isResolved(error.lock)) await backOff.afterResolvedLock(error.lock);
         else if (context.clock.monotonicMs() < deadlineMs) await backOff.wait('lock', 'a lock');
         else throw parentRowRemovedError(key);
       }

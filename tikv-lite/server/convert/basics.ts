@@ -18,6 +18,7 @@ import {
   peerToProto,
   rangeFromProto,
 } from '../../../pd/rpc/index.ts';
+import type { BypassedLocks } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);
@@ -56,7 +57,7 @@ export function contextFromProto(context: kvrpcpb.Context | undefined): RequestC
 export interface CallFlags {
   readonly isRetryRequest?: boolean | undefined;
   /** Transactions whose locks are read past. */
-  readonly resolvedLocks?: ReadonlySet<Ts> | undefined;
+  readonly bypass?: BypassedLocks;
 }
 
 export function contextToProto(context: RequestContext, flags?: CallFlags): kvrpcpb.Context {
@@ -72,7 +73,7 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
     recordTimeStat: false,
     recordScanStat: false,
     replicaRead: context.replicaRead === true,
-    resolvedLocks: flags?.resolvedLocks === undefined ? (NO_IDS as bigint[]) : [...flags.resolvedLocks],
+    resolvedLocks: flags?.bypass === undefined ? (NO_IDS as bigint[]) : [...flags.bypass.ignored],
     maxExecutionDurationMs: 0n,
     appliedIndex: 0n,
     taskId: 0n,
@@ -80,7 +81,7 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
     resourceGroupTag: NO_BYTES,
     isRetryRequest: flags?.isRetryRequest === true,
     apiVersion: 0,
-    committedLocks: NO_IDS as bigint[],
+    committedLocks: flags?.bypass?.committed === undefined ? (NO_IDS as bigint[]) : [...flags.bypass.committed],
     requestSource: '',
     txnSource: 0n,
     busyThresholdMs: 0,
@@ -93,10 +94,9 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
   };
 }
 
-/** Returns the transactions whose locks the reader may ignore. */
-export function bypassedLocksOf(context: kvrpcpb.Context | undefined): ReadonlySet<Ts> | undefined {
-  const locks = context?.resolvedLocks;
-  return locks === undefined || locks.length === 0 ? undefined : new Set(locks as Ts[]);
+export function bypassedLocksOf(context: kvrpcpb.Context | undefined): BypassedLocks {
+  if (context === undefined || context.resolvedLocks.length + context.committedLocks.length === 0) return undefined;
+  return { ignored: new Set(context.resolvedLocks as Ts[]), committed: new Set(context.committedLocks as Ts[]) };
 }
 
 export function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {

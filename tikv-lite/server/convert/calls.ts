@@ -89,11 +89,11 @@ function storeBusyError(reason: string, regionId: RegionId): RegionError {
 
 /** The arguments that travel in the context of a request. */
 const CONTEXT_FLAGS: { readonly [M in RegionMethod]?: (args: RegionArguments<M>) => CallFlags } = {
-  get: ([_key, _at, bypass]) => ({ resolvedLocks: bypass }),
-  batchGet: ([_keys, _at, bypass]) => ({ resolvedLocks: bypass }),
-  scan: ([_range, _at, _limit, _reverse, bypass]) => ({ resolvedLocks: bypass }),
-  scanRanges: ([{ bypass }]) => ({ resolvedLocks: bypass }),
-  coprocessor: ([{ bypass }]) => ({ resolvedLocks: bypass }),
+  get: ([_key, _at, bypass]) => ({ bypass }),
+  batchGet: ([_keys, _at, bypass]) => ({ bypass }),
+  scan: ([_range, _at, _limit, _reverse, bypass]) => ({ bypass }),
+  scanRanges: ([{ bypass }]) => ({ bypass }),
+  coprocessor: ([{ bypass }]) => ({ bypass }),
   prewrite: ([{ isRetryRequest }]) => ({ isRetryRequest }),
 };
 
