@@ -42,6 +42,7 @@ export {
   type Reader,
   type ReadOptions,
   type ReplicaRead,
+  type ScanFilter,
   type Scanner,
   type ScanOptions,
   type Snapshot,

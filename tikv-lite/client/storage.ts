@@ -430,7 +430,15 @@ export interface TransactionForeignKeyChecks {
   requireNoChildren(range: KeyRange): void;
 }
 
+/**
+ * Returns whether a pair that a scan reads can affect its statement. For an index entry, it may instead return the key of
+ * the record that decides. It is called until the transaction ends.
+ */
+export type ScanFilter = (pair: KvPair) => boolean | Key;
+
 export interface RangeLockOptions {
+  /** On TiKV, the commit ignores a change in the ranges if neither the old nor the new pair passes this filter. */
+  readonly filter?: ScanFilter | undefined;
   readonly readTs: Ts;
   /** The timestamp of the statement's first read. The default is `readTs`. */
   readonly statementTs?: Ts | undefined;

@@ -49,7 +49,8 @@ export function compileDagParameters(
   };
 }
 
-function withExpressions(dag: DagRequest, computed: PhysicalReader['computed']): DagRequest {
+/** Returns the DAG with the expressions that its computed parameters stand for. */
+export function withExpressions(dag: DagRequest, computed: PhysicalReader['computed']): DagRequest {
   const bySlot = new Map(computed.map(({ slot, expression }) => [slot, expression]));
   const restore = (expression: Expression): Expression =>
     rewrite(expression, (node) => (node.kind === 'parameter' ? bySlot.get(node.index) : undefined));

@@ -8,6 +8,7 @@ import { compileDagParameters, type PushdownStreamOpener } from './dag-parameter
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { LookupOperator } from './lookup-operator.ts';
+import { withScanFilter } from './scan-filter.ts';
 
 /** The state that all executions of one reader share. */
 export interface CompiledReader {
@@ -26,8 +27,8 @@ export function compileReader(plan: PhysicalReader): OperatorFactory {
     start: compileDagParameters(plan.computed),
   };
   const { lookup } = plan;
-  if (lookup !== undefined) return (context) => new LookupOperator(compiled, lookup, context);
-  return (context) => new ReaderOperator(compiled, context);
+  if (lookup !== undefined) return (context) => new LookupOperator(compiled, lookup, withScanFilter(plan, context));
+  return (context) => new ReaderOperator(compiled, withScanFilter(plan, context));
 }
 
 class ReaderOperator implements Operator {

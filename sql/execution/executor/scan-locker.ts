@@ -23,6 +23,7 @@ import { inKeyOrder, keyLocks, type StatementLocks } from '../../schema/table/st
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { KEYS_PER_LOCK_REQUEST } from '../../schema/table/write-session.ts';
 import { type ExecutionContext, locksOf } from './execution-context.ts';
+import { scanFilterOf } from './scan-filter.ts';
 
 /** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
 const LOCK_AHEAD_FRACTION = 0.25;
@@ -122,7 +123,10 @@ export class ScanLocker {
     const waits = lock.wait !== 'skip-locked' && !isSemiConsistent && locks.protectsRanges;
     const mode = lock.kind === 'update' ? 'exclusive' : 'shared';
     const waitTimeoutMs = waitTimeoutOf(lock, locks);
-    this.#reader = waits ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true, lookup }) : undefined;
+    const filter = keys && scanFilterOf(plan, context);
+    this.#reader = waits
+      ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true, lookup, filter })
+      : undefined;
     this.#locksRanges = waits && locks.locksGaps;
     const getsRecords = isOfRecords ? hasWholeKeys : !plan.covering;
     const passes = hasWholeKeys || plan.conditions.length === 0;

@@ -47,6 +47,7 @@ import type { PaddedKeyOrder } from './padded-key-order.ts';
 import { PaddedOrderScanner } from './padded-order-scanner.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
+import { withScanFilter } from './scan-filter.ts';
 import { type ScanKeyLookups, ScanLocker } from './scan-locker.ts';
 import { compileSkipScan } from './skipping-operator.ts';
 import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
@@ -108,7 +109,7 @@ export function compileScan(
   return (context, bound) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
-    const rows = new MultiRangeScanOperator(compiled, context, wanted);
+    const rows = new MultiRangeScanOperator(compiled, withScanFilter(plan, context), wanted);
     const { evaluation } = context;
     return compiled.slowPredicate === undefined
       ? rows

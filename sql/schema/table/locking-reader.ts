@@ -22,6 +22,7 @@ import {
   locksOfPage,
   type RangeLock,
   type Reader,
+  type ScanFilter,
   type Scanner,
   type ScanOptions,
   TransactionError,
@@ -44,6 +45,8 @@ export interface LockingOptions {
   readonly onlyWaits?: boolean | undefined;
   /** Scans are of an index with this layout, and the caller also reads the rows of the entries. */
   readonly lookup?: EntryLayout | undefined;
+  /** The caller discards every row that does not pass it. */
+  readonly filter?: ScanFilter | undefined;
 }
 
 /** This is less than the first page of any scan that reads its whole range. */
@@ -196,7 +199,9 @@ export class LockingReader implements Reader {
     const instant = { reportsChanges: this.#retriesOnChange && this.#locks.readsMore };
     const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
       some.length === 0 ||
-      this.#checkUnchanged(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
+      this.#checkUnchanged(
+        this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined, this.#options.filter),
+      );
     if (this.#options.onlyWaits === true)
       return chain(this.#hasWaited || lock(locks, true), (isUnchanged) => {
         this.#hasWaited = !isUnchanged;

@@ -11,6 +11,7 @@ import {
   BatchTooLargeError,
   type RangeLock,
   type Reader,
+  type ScanFilter,
   type Transaction,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
@@ -92,6 +93,11 @@ export class StatementLocks {
     return this.protectsRanges && this.transaction.ranges?.areLocked === true;
   }
 
+  /** The commit reads the statement's ranges again, as on TiKV, and can ignore changes that a `ScanFilter` rejects. */
+  get usesScanFilters(): boolean {
+    return this.locksGaps && this.protectsRanges && !this.hasSharedLocks;
+  }
+
   /** Foreign key checks need not lock a parent exclusively. On TiKV, the commit then checks that it still exists. */
   get canShareLockParents(): boolean {
     return this.hasSharedLocks || (this.protectsRanges && this.transaction.references?.acceptsParents === true);
@@ -135,6 +141,7 @@ export class StatementLocks {
     readTs: Ts,
     waitTimeoutMs: number,
     instant?: { readonly reportsChanges: boolean },
+    filter?: ScanFilter,
   ): ValueOrPromise<boolean> {
     const ranges = this.protectsRanges ? this.transaction.ranges : undefined;
     const options = {
@@ -143,6 +150,7 @@ export class StatementLocks {
       waitTimeoutMs,
       isInstant: instant !== undefined,
       reportsChanges: instant?.reportsChanges,
+      filter,
     };
     return chain(ranges?.lock(locks, options), (changedTs) => {
       if (changedTs !== undefined) this.advanceReadView(changedTs);

@@ -52,11 +52,11 @@ export class LockWaiter {
   /** The last request has asked the store to keep the transaction's place. */
   #keepsQueuePosition = false;
   readonly #context: ClientContext;
-  readonly #checkInterrupted: (() => void) | undefined;
+  readonly checkInterrupted: (() => void) | undefined;
 
   constructor(context: ClientContext, checkInterrupted: (() => void) | undefined) {
     this.#context = context;
-    this.#checkInterrupted = checkInterrupted;
+    this.checkInterrupted = checkInterrupted;
   }
 
   waitLimit(waitTimeoutMs: number, skipsAt?: Ts): WaitLimit {
@@ -111,16 +111,16 @@ export class LockWaiter {
           if (requestMayHaveExecuted(error)) request.mayHold?.();
           router.onRequestFailed(region, error);
           await this.waitInterruptibly(backOffAfterError(error, backOff));
-          this.#checkInterrupted?.();
+          this.checkInterrupted?.();
           continue;
         }
         const blocked = blockedBy(reply);
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
         const { key } = this.#recordLockWait(request, blocked);
-        isLeaving = this.#keepsQueuePosition && isKilled({ checkKilled: () => this.#checkInterrupted?.() });
+        isLeaving = this.#keepsQueuePosition && isKilled({ checkKilled: () => this.checkInterrupted?.() });
         if (isLeaving) continue;
-        this.#checkInterrupted?.();
+        this.checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isUnexpiredPessimisticLock(blocked, skipsAt))) return undefined;
         if (blocked.kind === 'key-is-locked' && this.#context.isTikv && this.#waitPerAttemptMs(patience) > 0) {
           // TiKV forgets a waiter between two requests. Another could overtake it then, or close a cycle and leave it to be
@@ -159,7 +159,7 @@ export class LockWaiter {
 
   /** Waits for `work`, but ends early if the statement is killed. */
   waitInterruptibly<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#context.waits.waitFor(work, this.#checkInterrupted);
+    return this.#context.waits.waitFor(work, this.checkInterrupted);
   }
 
   #waitMs({ deadlineMs }: WaitLimit): number {
@@ -170,7 +170,7 @@ export class LockWaiter {
   #waitPerAttemptMs(patience: WaitLimit): number {
     if (this.beforeWait !== undefined) return 0;
     const leftMs = Math.max(0, this.#waitMs(patience));
-    if (this.#checkInterrupted === undefined) return leftMs;
+    if (this.checkInterrupted === undefined) return leftMs;
     return Math.min(
       leftMs,
       this.#context.isTikv && this.state !== undefined ? TIKV_WAIT_PER_ATTEMPT_MS : WAIT_PER_ATTEMPT_MS,

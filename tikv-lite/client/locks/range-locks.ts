@@ -28,9 +28,10 @@ import type { HeartBeatSender, TransactionStart } from '../heart-beats.ts';
 import { forEachRangePart, splitAtRegion } from '../range-batches.ts';
 import { inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 import { type RangeLockOptions, TransactionError } from '../storage.ts';
+import { FilteredReads } from '../tikv-locks/filtered-reads.ts';
 import { RangeWaits } from '../tikv-locks/range-waits.ts';
 import { HeldRanges } from './held-ranges.ts';
-import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
+import type { WaitLimit } from './lock-waiter.ts';
 import { type ValidationContext, validateReads } from './range-validation.ts';
 
 /** A prewrite carries at most this many ranges to check. */
@@ -45,7 +46,6 @@ const NONE: readonly never[] = [];
 
 export interface RangeLocksDependencies extends ValidationContext {
   readonly transaction: TransactionStart & HeartBeatSender;
-  readonly waiter: LockWaiter;
   readonly features: ActiveFeatures;
 }
 
@@ -63,7 +63,8 @@ export class RangeLocks {
   #unansweredScans = 0;
   /** The regions to which commit requests are on their way, and the end of those requests. */
   #pendingRegionCommits: { readonly regions: readonly KeyRange[]; readonly finished: Promise<void> } | undefined;
-  /** Only on TiKV. */
+  /** These two exist only on TiKV. */
+  readonly #filtered: FilteredReads | undefined;
   readonly #waits: RangeWaits | undefined;
   /**
    * Reads of held ranges at other timestamps. Validation on TiKV compares values, so without these it would miss a change
@@ -76,12 +77,14 @@ export class RangeLocks {
     const { context, transaction, waiter, areLocked, features } = parts;
     this.combinesRequests = areLocked && context.router.isRemote && features.has('combined-range-requests');
     this.#waits = context.isTikv ? new RangeWaits(context, transaction.startTs, waiter) : undefined;
+    this.#filtered = context.isTikv ? new FilteredReads() : undefined;
   }
 
   /** See `TransactionRangeLocks.prefetch`. */
   prefetch(range: KeyRange, readTs: Ts): void {
     if (this.#waits === undefined || range.start >= endOf(range)) return;
-    if (this.held.unchangedSinceTs({ range, mode: 'gap' }) === undefined) this.#waits.prefetch(range, readTs);
+    if (this.held.unchangedSinceTs({ range, mode: 'gap' }) === undefined && this.#filtered?.covers(range) !== true)
+      this.#waits.prefetch(range, readTs);
   }
 
   /** See `TransactionRangeLocks.lock`. */
@@ -130,15 +133,17 @@ export class RangeLocks {
   async #awaitWritersAndRecordLocks(
     waits: RangeWaits,
     wanted: readonly RangeLock[],
-    { readTs, statementTs = readTs, waitTimeoutMs, isInstant = false }: RangeLockOptions,
+    { readTs, statementTs = readTs, waitTimeoutMs, isInstant = false, filter }: RangeLockOptions,
   ): Promise<Ts | undefined> {
     const locks = wanted.filter(({ range }) => range.start < endOf(range));
     const missing = locks.filter(({ range }) => this.held.unchangedSinceTs({ range, mode: 'gap' }) === undefined);
-    const hasWaited = await waits.waitForWriters(missing, readTs, this.#dependencies.waiter.waitLimit(waitTimeoutMs));
+    // A range is waited for only once, because a busy one always has a writer.
+    const awaited = missing.filter(({ range }) => this.#filtered?.covers(range) !== true);
+    const hasWaited = await waits.waitForWriters(awaited, readTs, this.#dependencies.waiter.waitLimit(waitTimeoutMs));
     const ts = hasWaited ? await this.freshTs() : readTs;
     // The statement continues at the new timestamp only if what it has read so far is still the same.
     if (hasWaited) await this.#validateSince(statementTs, ts);
-    if (!isInstant) {
+    if (!isInstant && (filter === undefined || this.#filtered?.add(locks, ts, filter) !== true)) {
       for (const { range } of locks)
         if (this.held.overlapsOtherTs(range, ts)) this.#readsToRevalidate.push({ range, sinceTs: ts });
       for (const lock of this.held.escalated(missing)) this.held.add(lock, ts);
@@ -175,6 +180,7 @@ export class RangeLocks {
   forgetSince(ts: Ts): void {
     if (this.#dependencies.areLocked) return;
     this.held.forgetSince(ts);
+    this.#filtered?.forgetSince(ts);
     this.#readsToRevalidate = this.#readsToRevalidate.filter(({ sinceTs }) => sinceTs < ts);
   }
 
@@ -282,7 +288,7 @@ export class RangeLocks {
   /** In a single process no lock can be lost, so there is nothing to check. */
   get needsValidation(): boolean {
     const { context, areLocked } = this.#dependencies;
-    return this.held.size > 0 && (context.router.isRemote || !areLocked);
+    return (this.held.size > 0 || this.#filtered?.isEmpty === false) && (context.router.isRemote || !areLocked);
   }
 
   /** Throws TransactionError if another transaction has changed a locked range by `commitTs`. */
@@ -291,9 +297,11 @@ export class RangeLocks {
   }
 
   #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
-    const reads = [...this.held.mergedReadRanges(), ...this.#readsToRevalidate].filter(
-      ({ sinceTs }) => sinceTs >= fromTs,
-    );
+    const reads = [
+      ...this.held.mergedReadRanges(),
+      ...this.#readsToRevalidate,
+      ...(this.#filtered?.reads() ?? []),
+    ].filter(({ sinceTs }) => sinceTs >= fromTs);
     return validateReads(this.#dependencies, reads, ts);
   }
 

@@ -7,23 +7,33 @@
  * timestamps and compares the results.
  */
 
-import { groupBy, type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
+import { groupBy, type Key, type KeyRange, type KvPair, NO_TS, nextKey, type Ts } from '../../../base/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
 import type { RegionService } from '../../txn/region-service.ts';
+import type { BackOff } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { regionFailure, throwIfFailed } from '../failures.ts';
 import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
+import { PassedLocks } from '../passed-locks.ts';
 import { forEachRangeBatch, forEachRangePart } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
-import { TransactionError } from '../storage.ts';
+import { type ScanFilter, TransactionError } from '../storage.ts';
+import type { LockWaiter } from './lock-waiter.ts';
 
 const PAIRS_PER_PAGE = 1024;
 /** Each comparison holds two pages, and a page may have a row of several megabytes. */
 const PARALLEL_READS = 8;
+/** How long the check of a filtered range waits for another commit, which may itself be waiting for this one. */
+const COMMIT_WAIT_MS = 3000;
+
+export interface ValidatedRead extends RangeRead {
+  readonly filter?: ScanFilter | undefined;
+}
 
 export interface ValidationContext {
+  readonly waiter: LockWaiter;
   readonly context: ClientContext;
   readonly transaction: TransactionStart;
   /** The stores have range locks. */
@@ -36,21 +46,24 @@ export interface ValidationContext {
  */
 export async function validateReads(
   validation: ValidationContext,
-  reads: readonly RangeRead[],
+  reads: readonly ValidatedRead[],
   commitTs: Ts,
 ): Promise<void> {
-  const { context, transaction, areLocked } = validation;
+  const { context, transaction, areLocked, waiter } = validation;
   const { startTs } = transaction;
   // Below the safe point, a deletion may have been garbage-collected.
   for (const { sinceTs } of reads) context.garbage.require(sinceTs);
+  const backOff = (): BackOff => newBackOff(context, undefined, waiter.checkInterrupted);
   if (areLocked)
-    return forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) =>
+    return forEachRangeBatch(context, reads, backOff(), async (region, batch) =>
       throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
     );
-  await inParallel(reads, PARALLEL_READS, ({ range, sinceTs }) =>
-    forEachRangePart(context, range, newBackOff(context), async (region, part) => {
-      for (let { start } = part; start < endOf(part); )
-        start = await comparePages(validation, region, { range: { start, end: part.end }, sinceTs }, commitTs);
+  await inParallel(reads, PARALLEL_READS, (read) =>
+    forEachRangePart(context, read.range, backOff(), async (region, part) => {
+      for (let { start } = part; start < endOf(part); ) {
+        waiter.checkInterrupted?.();
+        start = await comparePages(validation, region, { ...read, range: { start, end: part.end } }, commitTs);
+      }
     }),
   );
 }
@@ -80,20 +93,81 @@ export async function validateLocks(
 
 /** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */
 async function comparePages(
-  { context, transaction: { startTs } }: ValidationContext,
+  validation: ValidationContext,
   region: RegionService,
-  { range, sinceTs }: RangeRead,
+  { range, sinceTs, filter }: ValidatedRead,
   commitTs: Ts,
 ): Promise<Key> {
-  const read = (ts: Ts): Promise<ScanPage> => readUnlockedPage(context, startTs, region, range, ts);
+  const { context, transaction } = validation;
+  const read = (ts: Ts): Promise<ScanPage> =>
+    filter === undefined
+      ? readUnlockedPage(context, transaction.startTs, region, range, ts)
+      : readPastWriters(validation, region, range, ts);
   const [before, now] = await Promise.all([read(sinceTs), read(commitTs)]);
   // The pages may end at different keys. What lies beyond the shorter one is read again.
   const [beforeEnd, nowEnd] = [before.rest?.start ?? endOf(range), now.rest?.start ?? endOf(range)];
   const end = beforeEnd < nowEnd ? beforeEnd : nowEnd;
   const [old, current] = [before.pairs.filter(({ key }) => key < end), now.pairs.filter(({ key }) => key < end)];
-  if (old.length !== current.length || !old.every((pair, i) => isSamePair(pair, current[i])))
-    throw keyChangedError(range.start);
+  for (const [pairs, others, ts] of [
+    [old, current, sinceTs],
+    [current, old, commitTs],
+  ] as const) {
+    await inParallel(pairsMissingFrom(others, pairs), PARALLEL_READS, async (pair) => {
+      if (filter === undefined || (await passesFilter(validation, filter, pair, ts))) throw keyChangedError(pair.key);
+    });
+  }
   return end;
+}
+
+/** Both lists are in key order. */
+function pairsMissingFrom(others: readonly KvPair[], pairs: readonly KvPair[]): KvPair[] {
+  let at = 0;
+  return pairs.filter((pair) => {
+    while (at < others.length && others[at]!.key < pair.key) at++;
+    return !isSamePair(pair, others[at]);
+  });
+}
+
+/** `pair` was read at `ts`. */
+async function passesFilter(validation: ValidationContext, filter: ScanFilter, pair: KvPair, ts: Ts): Promise<boolean> {
+  const result = filter(pair);
+  if (typeof result === 'boolean') return result;
+  const { context } = validation;
+  let record: KvPair | undefined;
+  await forEachRangePart(
+    context,
+    { start: result, end: nextKey(result) },
+    newBackOff(context),
+    async (region, part) => {
+      [record] = (await readPastWriters(validation, region, part, ts)).pairs;
+    },
+  );
+  return record === undefined || filter(record) !== false;
+}
+
+/**
+ * Like `readUnlockedPage`, for a range in which other transactions may write rows that do not matter. They are made to
+ * commit above `ts`, or are waited for briefly. Of two commits with priority, the younger one gives up at once.
+ */
+async function readPastWriters(
+  { context, transaction: { startTs }, waiter }: ValidationContext,
+  region: RegionService,
+  range: KeyRange,
+  ts: Ts,
+): Promise<ScanPage> {
+  const backOff = newBackOff(context, undefined, waiter.checkInterrupted);
+  const [locks, passed] = [new PassedLocks(context.resolver, ts), new Set<Ts>()];
+  locks.bypass.ignored.add(startTs);
+  for (let deadlineMs: number | undefined; ; ) {
+    const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, locks.bypass);
+    if (!(page instanceof LockedRead)) return page;
+    const blocked = await locks.pass([page.lock], passed, backOff);
+    if (blocked === undefined) continue;
+    deadlineMs ??= context.clock.monotonicMs() + COMMIT_WAIT_MS;
+    const givesWay = blocked === 'yield' && page.lock.startTs < startTs && context.heartBeats.prioritized.has(startTs);
+    if (givesWay || context.clock.monotonicMs() > deadlineMs) throw keyChangedError(page.lock.key);
+    await backOff.wait('lock', 'a lock');
+  }
 }
 
 /** Reads past the transaction's own locks. Waiting for a live transaction could deadlock unnoticed, so that fails. */
