@@ -1,6 +1,6 @@
 /** `Storage` over the stores of a cluster: regions are located through PD and called over the network. */
 
-import { PeriodicTask, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type KeyRange, PeriodicTask, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import type { OwnStore } from '../txn/kv-service.ts';
 import { ChangeNotices } from './change-notices.ts';
@@ -15,6 +15,7 @@ import { OutageCauses } from './outage-causes.ts';
 import { ReaderGcBarrier } from './reader-barrier.ts';
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
+import { hasPrewrittenLocks } from './settle-locks.ts';
 import { TransactionError } from './storage.ts';
 import { TikvStores } from './tikv-stores.ts';
 
@@ -26,8 +27,7 @@ export interface ClusterStorageOptions extends Omit<RegionCacheOptions, 'causes'
   /** Transactions commit the order of their changes, which a binlog needs on TiKV (`order-records.ts`). */
   readonly recordsOrder?: boolean | undefined;
   /**
-   * If set, this process runs garbage collection, possibly alongside others, and protects its readers from their
-   * rounds.
+   * If set, this process runs garbage collection unless another one does, and protects its readers from it.
    */
   readonly gc?: GcOptions;
   readonly safePointTimes?: SafePointTimes;
@@ -145,6 +145,11 @@ export class ClusterStorage extends ClientStorage {
   /** On a node, the numbers of requests to its own store and to the others. */
   get storeRequestCounts(): Readonly<NodeStores['calls']> | undefined {
     return this.#node?.calls;
+  }
+
+  /** See `hasPrewrittenLocks`. */
+  hasLocks(range: KeyRange, upTo: Ts): Promise<boolean> {
+    return hasPrewrittenLocks(this.context, range, upTo);
   }
 
   outageCause(): string | undefined {

@@ -8,10 +8,11 @@ import { clipRange, rangeAfterPage } from '../kv/key-tree.ts';
 import { LARGE_TRANSACTION_LOCKS, type LockInfo } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
-import type { ClientContext } from './client-context.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable } from './failures.ts';
 import { RESOLVE_BATCH_KEYS, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-cleanup.ts';
 import type { LockResolver } from './lock-resolver.ts';
+import { forEachRangePart } from './range-batches.ts';
 
 const LOCKS_PER_PAGE = RESOLVE_BATCH_KEYS;
 /** Transactions of at least this age are pushed together with a prepared one. */
@@ -125,4 +126,17 @@ export async function scanAndResolveLocksIn(
     start = part.end === range.end ? undefined : part.end;
   }
   return push?.transactions ?? [];
+}
+
+/** Returns whether a transaction that started at or below `upTo` has a prewritten lock in the range. */
+export async function hasPrewrittenLocks(context: ClientContext, range: KeyRange, upTo: Ts): Promise<boolean> {
+  let isLocked = false;
+  await forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+    for (let rest: KeyRange | undefined = part; rest !== undefined && !isLocked; ) {
+      const locks: readonly LockInfo[] = await region.scanLocks(rest, LOCKS_PER_PAGE, upTo);
+      isLocked = locks.some(({ kind }) => kind !== 'pessimistic');
+      rest = rangeAfterPage(rest, locks, LOCKS_PER_PAGE);
+    }
+  });
+  return isLocked;
 }

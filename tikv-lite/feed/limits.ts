@@ -44,3 +44,12 @@ export const MAX_PREWRITE_MEMORY_BYTES = 32 << 20;
 export const STALL_CHECK_MS = 2000;
 /** Before a subscriber registers a range again, it indexes this many delivered versions between two yields. */
 export const INDEXED_VERSIONS_PER_TURN = 4096;
+/** A region on TiKV that has no old lock is registered again after it was stalled in this many checks in a row. */
+export const STALL_CHECKS_BEFORE_RESET = 5;
+/** The limit on such regions per check, because an outage of PD stalls all regions and each registration costs a scan. */
+export const MAX_RESETS_PER_CHECK = 8;
+/**
+ * TiKV forgets a region's locks only when it has no subscriber. If registering again has not helped, a subscriber stays
+ * away for longer than the others need to notice the stall.
+ */
+export const REPEATED_RESET_DELAY_MS = (STALL_CHECKS_BEFORE_RESET + 3) * STALL_CHECK_MS;

@@ -34,6 +34,8 @@ export class SubscribedRange {
   failures = 0;
   /** Why the last of them failed. */
   lastFailure: string | undefined;
+  /** The resolved ts at which it was last registered again because of a stall. */
+  resetAtTs: Ts | undefined;
   /** The store may send a version twice in one registration, so every delivered version is indexed at once. */
   #mayReceiveDuplicates = false;
 
@@ -111,6 +113,8 @@ export class RegionSubscription {
   isSettling = false;
   /** TiKV's resolved ts has stopped. TiKV does not report which transaction holds it back. */
   isStalled = false;
+  /** The number of checks in a row that have found it stalled, since the last search for locks. */
+  stalledChecks = 0;
   /** The buffered prewrites of large transactions, by start_ts. */
   readonly #prewritten = new Map<Ts, PrewrittenChanges>();
   /** The rows that wait for their commit, if the store is TiKV. */

@@ -10,6 +10,7 @@ import {
   type Logger,
   MAX_TS,
   messageOf,
+  partitionPoint,
   type RegionId,
   recoverWith,
   reportIfBug,
@@ -21,6 +22,7 @@ import {
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { ShouldContinue } from '../client/settle-locks.ts';
+import { endOf } from '../kv/key-tree.ts';
 import { isIndexKey } from '../mvcc/index-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import {
@@ -36,9 +38,12 @@ import {
   BATCH_DELAY_MS,
   FAILURES_BEFORE_WARNING,
   INDEXED_VERSIONS_PER_TURN,
+  MAX_RESETS_PER_CHECK,
   MAX_RETRY_MS,
+  REPEATED_RESET_DELAY_MS,
   RESOLVE_LOCKS_MS,
   STALL_CHECK_MS,
+  STALL_CHECKS_BEFORE_RESET,
   WARNING_INTERVAL_MS,
 } from './limits.ts';
 import { PendingRows, PrewriteMemory } from './pending-rows.ts';
@@ -78,9 +83,16 @@ export interface FeedStores {
    * with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted: ShouldContinue): Promise<readonly PushedTransaction[]>;
-  /** Set if the stores are TiKV. `pendingBytes` is the memory limit for a subscription's uncommitted prewrites. */
-  readonly tikv?: { readonly pendingBytes: number } | undefined;
+  /** Set if the stores are TiKV. */
+  readonly tikv?: TikvFeedStores | undefined;
   readonly logger?: Logger | undefined;
+}
+
+interface TikvFeedStores {
+  /** The memory limit for a subscription's uncommitted prewrites. */
+  readonly pendingBytes: number;
+  /** Returns whether a transaction that started at or below `upTo` has a prewritten lock in the range. */
+  hasLocks(range: KeyRange, upTo: Ts): Promise<boolean>;
 }
 
 interface ResolvedTsWaiter {
@@ -114,6 +126,8 @@ export class Subscription implements FeedSubscription {
   #isLocatingRegions = false;
   #lastRequestId = 0;
   #resolvedTs: Ts;
+  /** What had the least resolved ts when all parts were last compared. */
+  #slowest: RegionSubscription | SubscribedRange | undefined;
   /** The greatest commit_ts that was handed over. */
   #deliveredTs: Ts;
   #waiters: ResolvedTsWaiter[] = [];
@@ -237,7 +251,7 @@ export class Subscription implements FeedSubscription {
     let { start } = whole;
     for (const region of regions) {
       this.#retryLeaderlessRange(parts, { start, end: region.range.start });
-      const own = parts.flatMap((part) => part.intersect(region.range) ?? []);
+      const own = intersections(parts, region.range);
       if (own.length > 0) this.#indexAndRegister(region, own);
       start = region.range.end as typeof start;
       if (start === undefined) return;
@@ -246,19 +260,16 @@ export class Subscription implements FeedSubscription {
   }
 
   #retryLeaderlessRange(parts: readonly SubscribedRange[], range: KeyRange): void {
-    for (const part of parts) {
-      const rest = part.intersect(range);
-      if (rest !== undefined) this.#retry(rest, 'PD knows no leader');
-    }
+    for (const rest of intersections(parts, range)) this.#retry(rest, 'PD knows no leader');
   }
 
-  #retry(part: SubscribedRange, reason: string): void {
+  #retry(part: SubscribedRange, reason: string, minDelayMs = 0): void {
     this.#unregisteredRanges.add(part);
     const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, BATCH_DELAY_MS * 2 ** (part.failures - 1));
     part.failures++;
     part.lastFailure = reason;
     if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
-    this.#timers.after(delayMs, () => {
+    this.#timers.after(Math.max(delayMs, minDelayMs), () => {
       if (this.#closeReason !== undefined) return;
       this.#rangesToLocate.push(part);
       this.#startLocatingRegions();
@@ -324,10 +335,10 @@ export class Subscription implements FeedSubscription {
     return stream;
   }
 
-  #unregister(registered: RegionSubscription, reason: string): void {
+  #unregister(registered: RegionSubscription, reason: string, minDelayMs = 0): void {
     this.#subscriptionsByRequestId.delete(registered.requestId);
     registered.close();
-    for (const part of registered.parts) this.#retry(part, reason);
+    for (const part of registered.parts) this.#retry(part, reason, minDelayMs);
   }
 
   // Events from stores.
@@ -492,25 +503,60 @@ export class Subscription implements FeedSubscription {
     this.#stallTimer = this.#timers.after(STALL_CHECK_MS, () => this.#resolveStalledLocks());
     // While the listener applies backpressure, resolved timestamps wait in the streams.
     if (this.#eventProcessing !== undefined) return;
+    let resets = 0;
     for (const registered of this.#subscriptionsByRequestId.values()) {
       const upTo = registered.stallingLocksMaxTs();
       registered.isStalled = upTo !== undefined;
+      registered.stalledChecks = registered.isStalled ? registered.stalledChecks + 1 : 0;
       if (upTo === undefined || registered.isSettling) continue;
       registered.isSettling = true;
       const done = (): void => {
         registered.isSettling = false;
       };
       const isWanted = (): boolean => registered.isStalled && this.#subscriptionsByRequestId.has(registered.requestId);
-      this.#stores.settleLocks(registered.regionRange, upTo, isWanted).then(done, done);
+      if (registered.stalledChecks >= STALL_CHECKS_BEFORE_RESET && resets++ < MAX_RESETS_PER_CHECK)
+        void this.#resetUnlessLocked(registered, upTo).catch(reportIfBug).then(done);
+      else this.#stores.settleLocks(registered.regionRange, upTo, isWanted).then(done, done);
     }
+  }
+
+  /** TiKV's feed can miss the removal of a lock, and then waits for it until the region is registered again. */
+  async #resetUnlessLocked(registered: RegionSubscription, upTo: Ts): Promise<void> {
+    const stalledTs = leastResolvedTs(registered.parts);
+    registered.stalledChecks = 0;
+    if (await this.#stores.tikv?.hasLocks(registered.regionRange, upTo)) return;
+    const { requestId, parts, stream } = registered;
+    if (!this.#subscriptionsByRequestId.has(requestId) || leastResolvedTs(parts) > stalledTs) return;
+    const delayMs = parts.some(({ resetAtTs }) => resetAtTs === stalledTs) ? REPEATED_RESET_DELAY_MS : 0;
+    for (const part of parts) part.resetAtTs = stalledTs;
+    stream.deregister(requestId);
+    this.#unregister(registered, 'its resolved ts stopped although the region has no old locks', delayMs);
+    this.#warn(parts[0]!);
+  }
+
+  /** Compares all parts only if the slowest one has advanced or is gone. */
+  #leastResolvedTs(): Ts {
+    const slowest = this.#slowest;
+    const isHeldBack =
+      slowest instanceof RegionSubscription
+        ? this.#subscriptionsByRequestId.has(slowest.requestId) && leastResolvedTs(slowest.parts) <= this.#resolvedTs
+        : slowest !== undefined && this.#unregisteredRanges.has(slowest) && slowest.resolvedTs <= this.#resolvedTs;
+    if (isHeldBack) return this.#resolvedTs;
+    let least = MAX_TS;
+    const consider = (candidate: RegionSubscription | SubscribedRange, ts: Ts): void => {
+      if (ts > least) return;
+      least = ts;
+      this.#slowest = candidate;
+    };
+    for (const registered of this.#subscriptionsByRequestId.values())
+      consider(registered, leastResolvedTs(registered.parts));
+    for (const part of this.#unregisteredRanges) consider(part, part.resolvedTs);
+    return least;
   }
 
   #deliverResolvedTs(): void {
     if (this.#closeReason !== undefined) return;
-    let least = MAX_TS;
-    for (const { resolvedTs } of this.#unregisteredRanges) if (resolvedTs < least) least = resolvedTs;
-    for (const { parts } of this.#subscriptionsByRequestId.values())
-      for (const { resolvedTs } of parts) if (resolvedTs < least) least = resolvedTs;
+    const least = this.#leastResolvedTs();
     if (least > this.#resolvedTs && least !== MAX_TS) {
       this.#resolvedTs = least;
       this.#tsRequestDelayMs = BATCH_DELAY_MS;
@@ -546,4 +592,11 @@ function requireNotGarbageCollected(parts: readonly SubscribedRange[], safePoint
   const oldest = leastResolvedTs(parts);
   if (oldest < safePoint)
     throw new ChangesCollectedError(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
+}
+
+/** Returns what lies in `range` of the parts, which are disjoint and in key order. */
+function intersections(parts: readonly SubscribedRange[], range: KeyRange): SubscribedRange[] {
+  const from = partitionPoint(0, parts.length, (at) => endOf(parts[at]!.range) <= range.start);
+  const end = partitionPoint(from, parts.length, (at) => parts[at]!.range.start < endOf(range));
+  return parts.slice(from, end).flatMap((part) => part.intersect(range) ?? []);
 }

@@ -29,7 +29,7 @@ import type { StoreNode } from './store-node.ts';
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
   /** The storage of the same cluster. */
-  readonly storage: Pick<ClusterStorage, 'resolveLocks' | 'isTikv'>;
+  readonly storage: Pick<ClusterStorage, 'resolveLocks' | 'hasLocks' | 'isTikv'>;
   /** The store in this process, which is called directly. */
   readonly ownStore?: Pick<StoreNode, 'storeId' | 'feeds'> | undefined;
 }
@@ -47,7 +47,9 @@ export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
     connect,
     logger,
     settleLocks: (range, upTo, isWanted) => storage.resolveLocks(range, upTo, isWanted),
-    tikv: storage.isTikv ? { pendingBytes: MAX_PREWRITE_MEMORY_BYTES } : undefined,
+    tikv: storage.isTikv
+      ? { pendingBytes: MAX_PREWRITE_MEMORY_BYTES, hasLocks: (range, upTo) => storage.hasLocks(range, upTo) }
+      : undefined,
   });
 }
 

@@ -27,7 +27,9 @@ export function feedFor(
     timers: host.machine.timers,
     connect: (storeId, follower) => new Connection(cluster, host, cluster.store(storeId), follower),
     settleLocks: (range, upTo, isWanted) => storage.resolveLocks(range, upTo, isWanted),
-    tikv: storage.isTikv ? { pendingBytes: PENDING_BYTES } : undefined,
+    tikv: storage.isTikv
+      ? { pendingBytes: PENDING_BYTES, hasLocks: (range, upTo) => storage.hasLocks(range, upTo) }
+      : undefined,
   });
 }
 

@@ -61,6 +61,8 @@ class ScriptedTikv {
   /** The `upTo` of each request to resolve locks. */
   readonly settled: Ts[] = [];
   readonly warnings: unknown[] = [];
+  readonly deregistered: number[] = [];
+  hasLocks = true;
   #subscriber: FeedSubscriber | undefined;
   #requestId = 0;
 
@@ -74,7 +76,7 @@ class ScriptedTikv {
           register: ({ requestId }) => {
             this.#requestId = requestId;
           },
-          deregister: () => undefined,
+          deregister: (requestId) => void this.deregistered.push(requestId),
           close: () => undefined,
           requestResolvedTs: notify,
           notifyMinCommitTsPushed: notify,
@@ -86,7 +88,7 @@ class ScriptedTikv {
         this.settled.push(upTo);
         return [{ startTs: upTo, minCommitTs: 1000n as Ts }];
       },
-      tikv: { pendingBytes: PENDING_BYTES },
+      tikv: { pendingBytes: PENDING_BYTES, hasLocks: async () => this.hasLocks },
       logger: { ...createLogger({ level: 'silent' }), warn: (fields: unknown) => void this.warnings.push(fields) },
     };
     const { timers } = this.#machine;
@@ -211,4 +213,17 @@ test('a region subscription that keeps failing is logged once a minute and repor
     tikv.folding.subscription.holdUp?.cause ?? '',
     /region 1, whose last registration failed: store 1: split/,
   );
+});
+
+test('a stalled region is registered again only if it has no lock, and then forgets its prewrites', async () => {
+  const tikv = new ScriptedTikv();
+  await tikv.send('initialized', prewrite('row1', 10, 'rolled back unnoticed'), 10);
+  await tikv.wait(12 * STALL_CHECK_MS);
+  assert.deepEqual(tikv.deregistered, []);
+  tikv.hasLocks = false;
+  await tikv.wait(6 * STALL_CHECK_MS);
+  assert.deepEqual(tikv.deregistered, [1]);
+  await tikv.send(committed('row2', 14, 'b'), 'initialized', 20);
+  assert.deepEqual(tikv.contents(), { row2: 'b' });
+  assert.equal(tikv.warnings.length, 1);
 });
