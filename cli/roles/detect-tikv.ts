@@ -1,8 +1,8 @@
 /** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
 
-import { ConfigError, pause } from '../../base/index.ts';
+import { ConfigError, type Logger, pause } from '../../base/index.ts';
 import { callOnce, debugpb, kvrpcpb, RpcError } from '../../base/rpc/index.ts';
-import { PdError } from '../../pd/index.ts';
+import { PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
 import { hasTikvStores, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
 import { type PdAccess, withStorage } from '../cluster-clients.ts';
@@ -12,6 +12,23 @@ const TIMEOUT_MS = 3000;
 const RETRY_MS = 500;
 const SUPPORTED_API = 'Shoal needs storage.api-version = 1 and storage.enable-ttl = false';
 const TIDB_DATA = "this TiKV cluster holds TiDB's data, which uses the same keys as Shoal's";
+/**
+ * A store computes the commit_ts of a one-phase or async commit by adding 1 to a timestamp that it has seen. If that is
+ * another transaction's start_ts, TiKV's change feed can miss that transaction's rollback (tikv/tikv#18498). Unused
+ * timestamps below each start_ts keep the two apart.
+ */
+const TIMESTAMP_GAP = 3;
+/** After such a missed rollback, the next write of the key crashes these versions. */
+const CRASHING_VERSIONS = /^v?8\.(4\.\d+|5\.[0-3])(?!\d)/;
+
+export function warnAboutTikvVersions(stores: readonly StoreDescriptor[], logger: Pick<Logger, 'warn'>): void {
+  const affected = stores.filter(({ version }) => CRASHING_VERSIONS.test(version));
+  if (affected.length === 0) return;
+  logger.warn(
+    { stores: affected.map(({ address, version }) => `${address} (${version})`) },
+    'TiKV 8.4.0 to 8.5.3 can crash after a rollback while a binlog node or columnar node reads its change feed; upgrade to TiKV 8.5.4 or later',
+  );
+}
 
 async function apiVersionAt(address: string, { clock, security }: PdAccess): Promise<kvrpcpb.APIVersion> {
   const info = await callOnce({ address, clock, security }, debugpb.DebugDefinition, (store) =>
@@ -20,8 +37,10 @@ async function apiVersionAt(address: string, { clock, security }: PdAccess): Pro
   return info.apiVersion;
 }
 
-/** Returns the first API version other than V1 among the stores that respond. Waits until one does. */
-async function apiVersionOf(links: PdAccess): Promise<kvrpcpb.APIVersion> {
+/** Returns the stores, and the first API version other than V1 among those that respond. Waits until one does. */
+async function inspectStores(
+  links: PdAccess,
+): Promise<{ readonly stores: readonly StoreDescriptor[]; readonly version: kvrpcpb.APIVersion }> {
   for (let hasWarned = false; ; hasWarned = true) {
     const stores = await links.pd.getAllStores().catch((error: unknown) => {
       if (error instanceof PdError) return [];
@@ -34,7 +53,7 @@ async function apiVersionOf(links: PdAccess): Promise<kvrpcpb.APIVersion> {
       // A store that cannot report its version is tested by the first read.
       return result.reason.code === 'unimplemented' ? [V1] : [];
     });
-    if (versions.length > 0) return versions.find((version) => version !== V1) ?? V1;
+    if (versions.length > 0) return { stores, version: versions.find((version) => version !== V1) ?? V1 };
     if (!hasWarned) links.logger.warn('no store is responding yet; waiting for one');
     await pause(links.timers, RETRY_MS);
   }
@@ -59,7 +78,9 @@ async function detectDataOwners(links: PdAccess): Promise<{ readonly isTidb: boo
  */
 export async function detectTikv(links: PdAccess): Promise<boolean> {
   if (!(await hasTikvStores(links))) return false;
-  const version = await apiVersionOf(links);
+  links.pd.spaceTimestamps(TIMESTAMP_GAP);
+  const { stores, version } = await inspectStores(links);
+  warnAboutTikvVersions(stores, links.logger);
   const name = Object.entries(kvrpcpb.APIVersion).find(([, value]) => value === version)?.[0] ?? version;
   const api = `this TiKV cluster uses API ${name}, but ${SUPPORTED_API}`;
   // With V1TTL, TiKV serves no transactions at all.

@@ -105,6 +105,11 @@ export class GrpcPdClient implements PdClient {
     return this.#tso.majorityTimeMs;
   }
 
+  /** Leaves `gap` timestamps unused below each one that `getTs` returns. Call it before the first `getTs`. */
+  spaceTimestamps(gap: number): void {
+    this.#tso.stride = gap + 1;
+  }
+
   /** Returns the members as the leader knows them. TiKV's PD does not support this. */
   members(): Promise<pdpb.GetMembersResponse> {
     return this.#leader.call(async (pd, options) => {

@@ -32,6 +32,8 @@ const MAX_WATCHDOG_MISSES = 10;
 export class TsoStream {
   /** See `TimestampOracle.majorityTimeMs`. */
   majorityTimeMs: number | undefined;
+  /** Each caller gets the last of this many consecutive timestamps. It must not change while requests are in flight. */
+  stride = 1;
   readonly #leader: LeaderFinder;
   readonly #timers: Timers;
   readonly #header: pdpb.RequestHeader;
@@ -94,7 +96,7 @@ export class TsoStream {
       const call = (this.#call ??= this.#connect());
       const batch = this.#unsentRequests.splice(0, MAX_BATCH);
       this.#batchesInFlight.push(batch);
-      call.send({ header: this.#header, count: batch.length, dcLocation: '' });
+      call.send({ header: this.#header, count: batch.length * this.stride, dcLocation: '' });
     }
     this.#startWatchdog();
   }
@@ -117,7 +119,7 @@ export class TsoStream {
       this.#onStreamError(call, String(error));
       return;
     }
-    if (batch === undefined || timestamp === undefined || count !== batch.length) {
+    if (batch === undefined || timestamp === undefined || count !== batch.length * this.stride) {
       this.#onStreamError(call, 'the response does not match any request');
       return;
     }
@@ -125,8 +127,9 @@ export class TsoStream {
     this.majorityTimeMs = response.majorityTimeMs;
     this.#batchesInFlight.shift();
     const last = timestampFromProto(timestamp);
-    let ts = last - BigInt(count - 1);
-    for (const { resolve } of batch) resolve(ts++ as Ts);
+    const stride = BigInt(this.stride);
+    let ts = last - BigInt(count);
+    for (const { resolve } of batch) resolve((ts += stride) as Ts);
     if (!this.#isFlushing) this.#flush();
   }
 

@@ -11,7 +11,7 @@ export interface TikvPrograms {
 }
 
 const WHERE_TO_GET = `Shoal does not include TiKV. Its makers distribute both programs for Linux and macOS through TiUP (https://tiup.io):
-  tiup install pd:v8.5.1 tikv:v8.5.1
+  tiup install pd:v8.5.7 tikv:v8.5.7
 That puts them under ~/.tiup/components/. https://github.com/tikv/tikv also links to archives of them.
 Add their folders to the PATH, or put both programs into one folder and name it: shoal playground --tikv FOLDER`;
 

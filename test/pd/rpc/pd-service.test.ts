@@ -109,6 +109,18 @@ test('concurrently requested timestamps increase strictly, also across PD restar
   }
 });
 
+test('a client that spaces its timestamps leaves a gap below each of them', async (context) => {
+  const { client } = await serve(context);
+  let last = await client.getTs();
+  client.spaceTimestamps(3);
+  for (const length of [1, 20, 1]) {
+    for (const ts of await Promise.all(Array.from({ length }, async () => await client.getTs()))) {
+      assert.ok(ts > last + 3n);
+      last = ts;
+    }
+  }
+});
+
 test('timestamp requests fail as unavailable during and after the close of the client', async (context) => {
   const { client } = await serve(context);
   const asked = [Promise.resolve(client.getTs()), client.getTs()];
