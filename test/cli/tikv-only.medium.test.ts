@@ -41,12 +41,12 @@ async function ctl(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [mainScript, 'ctl', '--pd', pdAddress, ...words])).stdout;
 }
 
-test('an emulated TiKV reports version 8.5.0 and refuses Shoal-only requests, and the binlog still holds back its GC', async (context) => {
+test('an emulated TiKV reports version 8.5.7 and refuses Shoal-only requests, and the binlog still holds back its GC', async (context) => {
   const pd = await GrpcPdClient.connect({ endpoints: [pdAddress], clock: realEnv.clock, timers: realEnv.timers });
   context.after(() => pd.close());
   assert.deepEqual(
     (await pd.getAllStores()).map(({ version }) => version),
-    ['8.5.0'],
+    ['8.5.7'],
   );
   await assert.rejects(pd.ask({ kind: 'columnar-nodes' }), { kind: 'unsupported' });
   const now = await pd.getTs();

@@ -7,6 +7,7 @@
  */
 
 import { bytesOfPairs, type Key, type KvPair, LruCache, reportIfBug, type StoreId } from '../../base/index.ts';
+import { isRecordKey } from '../../engine/index.ts';
 import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
@@ -38,6 +39,9 @@ const SERVER_BUSY_BACK_OFF_MS = 20;
 /** TiKV takes an empty start of a reverse scan for the lowest key, and not for the end of the key space. */
 const HIGHEST_KEY = '\xff'.repeat(16) as Key;
 
+/** client-go's timeout. TiKV queues requests under load, and a store that is down is noticed sooner, by pings. */
+const MIN_TIMEOUT_MS = 30_000;
+
 type Send<M extends RegionMethod> = (args: RegionArguments<M>, maxReplyBytes?: number) => Promise<RegionReply<M>>;
 
 /** The result of a request for a page. */
@@ -65,12 +69,14 @@ export class TikvStores implements StoreClient {
     args: RegionArguments<M>,
     limits?: CallLimits,
   ): Promise<RegionReply<M>> {
+    const isAllowedOnAlmostFull = method !== 'prewrite' || !addsTableData(args as RegionArguments<'prewrite'>);
+    const timeoutMs = Math.max(MIN_TIMEOUT_MS, limits?.timeoutMs ?? 0);
     const send =
       <N extends RegionMethod>(name: N): Send<N> =>
       (values, maxReplyBytes) =>
-        Promise.resolve(this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes })).catch(
-          rethrowWithBusyBackOff,
-        );
+        Promise.resolve(
+          this.#stores.call(storeId, { isAllowedOnAlmostFull, ...context }, name, values, { timeoutMs, maxReplyBytes }),
+        ).catch(rethrowWithBusyBackOff);
     let reply: Promise<unknown>;
     if (method === 'scan') reply = this.#scan(send('scan'), args as RegionArguments<'scan'>);
     else if (method === 'batchGet') reply = this.#batchGet(send('batchGet'), args as RegionArguments<'batchGet'>);
@@ -151,6 +157,11 @@ export class TikvStores implements StoreClient {
     this.#lastLargeValueRead = result.then(() => undefined, reportIfBug);
     return result;
   }
+}
+
+/** All other writes may use a store's reserved space, because deletions, DDL and leases are needed to free space. */
+function addsTableData([{ mutations }]: RegionArguments<'prewrite'>): boolean {
+  return mutations.some(({ op, key }) => (op === 'put' || op === 'insert') && (isRecordKey(key) || isIndexKey(key)));
 }
 
 /**

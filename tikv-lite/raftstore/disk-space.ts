@@ -16,6 +16,8 @@ export interface DiskSpaceHost {
 }
 
 export class DiskSpace {
+  /** The free space at the last check. */
+  freeBytes = Number.POSITIVE_INFINITY;
   readonly #store: StoreContext;
   readonly #host: DiskSpaceHost;
   #lowSpaceMessage: string | undefined;
@@ -66,6 +68,7 @@ export class DiskSpace {
     if (this.#store.isStopped()) return;
     const { env, directory, engine, log } = this.#store;
     const free = await env.disk.freeBytes(directory).catch(recoverWith(() => Number.POSITIVE_INFINITY));
+    this.freeBytes = free;
     // The engine still has to store what the Raft log holds, and an SSTable is written before its WAL is freed.
     const isLow = free < MIN_FREE_DISK_BYTES + log.usedBytes;
     this.#lowSpaceMessage = isLow ? `only ${free} bytes are free below ${directory}` : undefined;

@@ -130,6 +130,10 @@ export class StoreLoop {
     return this.#space.problem;
   }
 
+  get freeDiskBytes(): number {
+    return this.#space.freeBytes;
+  }
+
   /** Starts a check of the free disk space. */
   checkSpace(): void {
     this.#space.checkNow();

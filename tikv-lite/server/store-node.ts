@@ -89,7 +89,7 @@ export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'feat
 /** The TiKV version that the store reports to clients and PD. */
 const TIKV_VERSION = '8.5.0';
 /** TiKV reports the Git commit of its build, by which clients tell it from Shoal's stores. */
-const TIKV_EMULATION_BUILD = { version: TIKV_VERSION, tikvBuild: 'shoal-tikv-only' } as const;
+const TIKV_EMULATION_BUILD = { version: '8.5.7', tikvBuild: 'shoal-tikv-only' } as const;
 /** How long a closing store waits for others to take its regions over. */
 const LEADER_TRANSFER_TIMEOUT_MS = 3000;
 const LEADER_TRANSFER_POLL_MS = 50;
@@ -170,7 +170,8 @@ async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap:
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint, activity);
-  const kv = options.isTikvOnly === true ? new TikvOnlyService(service) : service;
+  const { loop } = store;
+  const kv = options.isTikvOnly === true ? new TikvOnlyService(service, () => loop.freeDiskBytes) : service;
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;
   const proved = (): void => feeds.onLeadershipConfirmed();

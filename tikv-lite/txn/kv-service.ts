@@ -21,6 +21,8 @@ export interface RequestContext {
   readonly replicaRead?: boolean | undefined;
   /** Any replica whose safe_ts has reached the read timestamp may serve the read. */
   readonly staleRead?: boolean | undefined;
+  /** TiKV accepts the write even if its disk is almost full. */
+  readonly isAllowedOnAlmostFull?: boolean | undefined;
   /** The caller's span; see `Tracer`. */
   readonly traceParent?: Uint8Array | undefined;
 }

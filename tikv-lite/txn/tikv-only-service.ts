@@ -6,6 +6,7 @@
  * - A request to lock a key only if it exists fails with a write conflict if the key was deleted after for_update_ts.
  * - Keys and Raft entries have TiKV's default size limits.
  * - DeleteRange removes locks without telling the change feed, whose resolved ts then stays at those locks.
+ * - Within the reserved disk space, prewrites and lock requests need `isAllowedOnAlmostFull`. In its second half they fail.
  * - A busy store does not say how long to wait.
  */
 
@@ -23,6 +24,14 @@ const MAX_ENTRY_BYTES = 8 << 20;
 /** Once this many locks were removed by DeleteRange, further ones are not remembered. */
 const MAX_DELETED_LOCKS = 65_536;
 
+/** `storage.reserve-space`, which is larger in TiKV. */
+export const RESERVED_DISK_BYTES = 64 << 20;
+const WRITES_THAT_NEED_SPACE: ReadonlySet<RegionMethod> = new Set([
+  'prewrite',
+  'pessimisticLock',
+  'pessimisticLockAll',
+]);
+
 type MethodOverrides = {
   readonly [M in RegionMethod]?: (context: RequestContext, ...args: RegionArguments<M>) => Promise<RegionReply<M>>;
 };
@@ -31,8 +40,10 @@ export class TikvOnlyService implements KvService {
   readonly #kv: KvService;
   /** The start_ts of each lock that DeleteRange has removed. Shoal's leader would still commit or resolve it. */
   readonly #deletedLocks = new Map<Key, Ts>();
+  readonly #freeDiskBytes: () => number;
 
-  constructor(kv: KvService) {
+  constructor(kv: KvService, freeDiskBytes: () => number) {
+    this.#freeDiskBytes = freeDiskBytes;
     this.#kv = kv;
   }
 
@@ -49,6 +60,9 @@ export class TikvOnlyService implements KvService {
     method: M,
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
+    const neededBytes = context.isAllowedOnAlmostFull === true ? RESERVED_DISK_BYTES / 2 : RESERVED_DISK_BYTES;
+    if (WRITES_THAT_NEED_SPACE.has(method) && this.#freeDiskBytes() <= neededBytes)
+      throw new RegionError('disk-full', context.regionId, 'propose failed: tikv disk full');
     const override: MethodOverrides[M] = this.#overrides[method];
     try {
       return await (override === undefined ? this.#kv.handle(context, method, args) : override(context, ...args));

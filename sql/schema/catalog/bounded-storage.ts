@@ -59,7 +59,7 @@ export class SchemaLeaseStorage implements Storage {
     return this.#storage.outageCause?.();
   }
 
-  /** Returns a timestamp within the lease. */
+  /** Returns a timestamp at which the local schema is valid. */
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.#storage.currentTs();
     return isPromise(ts) ? ts.then((late) => this.#ensureLeaseCovers(late)) : this.#ensureLeaseCovers(ts);
@@ -69,7 +69,7 @@ export class SchemaLeaseStorage implements Storage {
    * A timestamp outside the lease is discarded and fetched again after renewal, because the schema may have changed.
    */
   #ensureLeaseCovers(ts: Ts): ValueOrPromise<Ts> {
-    return this.#lease.leaseCovers(ts) ? ts : this.#lease.extendLease(ts).then(() => this.currentTs());
+    return this.#lease.leaseCovers(ts) ? ts : this.#lease.extendLease(ts).then((readTs) => readTs ?? this.currentTs());
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {

@@ -154,6 +154,8 @@ export class SchemaSync implements ClusterWideLocks {
   /** No transaction has begun since the lease was renewed. */
   #isIdle = false;
   #isClosed = false;
+  /** Set if the last poll has failed because the stores have no space for the lease. */
+  #diskFullError: TransactionError | undefined;
   #ddlLockCounter = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
   readonly #ownDdlLockIds = new Set<string>();
@@ -242,14 +244,26 @@ export class SchemaSync implements ClusterWideLocks {
 
   /**
    * Extends the lease past `ts`, or rejects with 'unavailable'. After an eviction, it registers again and loads the
-   * current schema.
+   * current schema. While the disk is full, it instead returns a new timestamp at which the local schema is valid for reads.
    */
-  async extendLease(ts: Ts): Promise<void> {
+  async extendLease(ts: Ts): Promise<Ts | undefined> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.leaseCovers(ts)) {
       if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
+      const readTs = this.#diskFullError && (await this.#tsOfLoadedSchema());
+      if (readTs !== undefined) return readTs;
       await this.#poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
+    return undefined;
+  }
+
+  /** Returns a new timestamp if the schema is unchanged at it. Otherwise it loads the new schema. */
+  async #tsOfLoadedSchema(): Promise<Ts | undefined> {
+    const ts = await this.#storage.currentTs();
+    const version = Number(parseCounter(await this.#storage.snapshot(ts).get(schemaVersionKey)));
+    if (version === this.#requireCatalog().snapshot().version) return ts;
+    await this.#requireCatalog().reload();
+    return undefined;
   }
 
   /** Registers and loads the schema. No statement may run until it resolves. */
@@ -442,6 +456,7 @@ export class SchemaSync implements ClusterWideLocks {
       if (this.#isClosed) throw locksLostError();
       if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       await this.#poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+      if (this.#diskFullError !== undefined) throw this.#diskFullError;
     }
   }
 
@@ -457,7 +472,16 @@ export class SchemaSync implements ClusterWideLocks {
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
   #poll(leaseBeyond?: Ts): Promise<void> {
     const polled = this.#lastPoll.then(() => this.#pollNow(leaseBeyond));
-    this.#lastPoll = polled.catch(recoverWith(() => this.#pollTask.wake(POLL_MS)));
+    this.#lastPoll = polled.then(
+      () => {
+        this.#diskFullError = undefined;
+      },
+      (error: unknown) => {
+        reportIfBug(error);
+        this.#diskFullError = error instanceof TransactionError && error.kind === 'disk-full' ? error : undefined;
+        this.#pollTask.wake(POLL_MS);
+      },
+    );
     return polled;
   }
 

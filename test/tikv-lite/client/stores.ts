@@ -14,7 +14,11 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { localPdClient, type PdClient, PlacementDriver, withFeatureVersion } from '../../../pd/index.ts';
-import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/client/cluster-storage.ts';
+import {
+  type ClusterStorage,
+  type ClusterStorageOptions,
+  openClusterStorage,
+} from '../../../tikv-lite/client/cluster-storage.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/client/storage.ts';
 import { RegionFeeds, type RegionFeedsOptions } from '../../../tikv-lite/feed/region-feeds.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
@@ -146,6 +150,8 @@ interface Side {
 
 export class Stores {
   readonly cluster: Cluster;
+  /** The free space of each store in the TiKV-only mode. */
+  freeDiskBytes = Number.POSITIVE_INFINITY;
   readonly #pdMachine: SimulatedMachine;
   readonly #clientMachine: SimulatedMachine;
   readonly #sides = new Map<StoreId, Side>();
@@ -209,7 +215,7 @@ export class Stores {
     const safe = new SafeTimestamps();
     this.#safe.set(storeId, safe);
     const service = new StoreKvService(store, host, undefined, safe);
-    this.#services.set(storeId, this.#isTikvOnly ? new TikvOnlyService(service) : service);
+    this.#services.set(storeId, this.#isTikvOnly ? new TikvOnlyService(service, () => this.freeDiskBytes) : service);
     const feeds = this.feeds(storeId);
     const worker = this.#timestampsOf(storeId, {
       proved: () => feeds.onLeadershipConfirmed(),
@@ -271,10 +277,10 @@ export class Stores {
     return defined(this.#sides.get(storeId), 'a running store').host;
   }
 
-  client(pd = this.pd, { isTikv = this.#isTikvOnly } = {}): Client {
+  client(pd = this.pd, { isTikv = this.#isTikvOnly, ...more }: Partial<ClusterStorageOptions> = {}): Client {
     const wire = new WireStores(this);
     const { clock, timers, random } = this.#clientMachine;
-    return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv }) };
+    return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv, ...more }) };
   }
 
   /** Returns a client that runs in the process of a store, and ends with it. */

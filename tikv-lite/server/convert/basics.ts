@@ -9,7 +9,7 @@ import {
   type RegionId,
   type Ts,
 } from '../../../base/index.ts';
-import type { kvrpcpb } from '../../../base/rpc/index.ts';
+import { kvrpcpb } from '../../../base/rpc/index.ts';
 import {
   endToProto,
   epochFromProto,
@@ -22,6 +22,7 @@ import type { BypassedLocks } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);
+const { AllowedOnAlmostFull, NotAllowedOnFull } = kvrpcpb.DiskFullOpt;
 const NO_IDS: readonly bigint[] = [];
 
 export function keysFromBytes(keys: readonly Uint8Array[]): Key[] {
@@ -51,6 +52,7 @@ export function contextFromProto(context: kvrpcpb.Context | undefined): RequestC
     term: context.term === 0n ? undefined : Number(context.term),
     replicaRead: context.replicaRead,
     staleRead: context.staleRead,
+    isAllowedOnAlmostFull: context.diskFullOpt === AllowedOnAlmostFull,
   };
 }
 
@@ -79,6 +81,7 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
     taskId: 0n,
     staleRead: context.staleRead === true,
     resourceGroupTag: NO_BYTES,
+    diskFullOpt: context.isAllowedOnAlmostFull === true ? AllowedOnAlmostFull : NotAllowedOnFull,
     isRetryRequest: flags?.isRetryRequest === true,
     apiVersion: 0,
     committedLocks: flags?.bypass?.committed === undefined ? (NO_IDS as bigint[]) : [...flags.bypass.committed],
