@@ -2,7 +2,7 @@
  * The coordinator of MVCC garbage collection (GC). Old versions and the key ranges of dropped tables are removed only
  * after the GC safe point has passed them.
  *
- * Each GC round has these steps:
+ * In a cluster, one process runs the rounds (`collector-election.ts`). Each GC round has these steps:
  * - It computes the new safe point as a fresh timestamp minus the GC life time. It does not use the local clock, which
  *   may be wrong.
  * - It lowers the safe point to the oldest active read of this process. In a cluster, PD lowers it further to the GC
@@ -19,6 +19,7 @@ import {
   assert,
   earlierTs,
   type Key,
+  type KeyRange,
   MIN_KEY,
   NO_TS,
   PeriodicTask,
@@ -27,10 +28,13 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
+import { endOf } from '../kv/key-tree.ts';
 import type { GcCursor, RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
+import { CollectorElection } from './collector-election.ts';
 import { isRetryable, mayTryAgain } from './failures.ts';
+import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
 import type { Retention } from './retention.ts';
 import { scanAndResolveLocks } from './settle-locks.ts';
 import type { GarbageCollection } from './storage.ts';
@@ -53,8 +57,14 @@ export interface SafePointAuthority {
   readonly graceMs: number;
 }
 
-/** The total backoff for one region before it is left to the next round. */
+/** The total backoff for one region before it is skipped. */
 const MAX_REGION_BACK_OFF_MS = 1000;
+/** In a cluster, unavailable regions are visited this many times in a round, which outlasts an election on TiKV. */
+const MAX_REGION_VISITS = 30;
+/** Another process takes over after the time of this many rounds. */
+const MISSED_ROUNDS_BEFORE_TAKEOVER = 2;
+/** The number of regions that are located before their locks are resolved. */
+const REGIONS_PER_BATCH = 256;
 
 export class GarbageCollector implements GarbageCollection {
   readonly #context: ClientContext;
@@ -66,6 +76,7 @@ export class GarbageCollector implements GarbageCollection {
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
   readonly #periodicTask: PeriodicTask | undefined;
+  readonly #election: CollectorElection | undefined;
   #runningGcRound: Promise<unknown> | undefined;
   /** Ends a pause. */
   #wake: (() => void) | undefined;
@@ -82,6 +93,8 @@ export class GarbageCollector implements GarbageCollection {
     this.#options = options;
     this.#authority = authority;
     if (options === undefined) return;
+    this.#election =
+      authority && new CollectorElection(MISSED_ROUNDS_BEFORE_TAKEOVER * (options.intervalMs + authority.graceMs));
     const round = (): Promise<void> => this.#runRound();
     this.#periodicTask = new PeriodicTask({ timers: context.timers, intervalMs: options.intervalMs, round });
     this.#periodicTask.start();
@@ -113,7 +126,7 @@ export class GarbageCollector implements GarbageCollection {
     return needed;
   }
 
-  /** Runs one round. Rounds do not overlap. If a region is unavailable, all garbage is left to the next round. */
+  /** Runs one round. Rounds do not overlap. If a region stays unavailable, all garbage is left to the next round. */
   async collect(safePoint: Ts): Promise<number> {
     while (this.#runningGcRound !== undefined) await this.#runningGcRound;
     const round = this.#collect(safePoint);
@@ -145,14 +158,16 @@ export class GarbageCollector implements GarbageCollection {
       if (!(await this.#resolveAllLocks(wanted))) return 0;
       this.#collectedTs = wanted;
       let removed = 0;
-      await this.#forEachRegion(async (region) => {
+      await this.#forEachRegion({ start: MIN_KEY }, async (region) => {
         removed += await this.#cleanRegion(region, wanted);
-        return true;
       });
       return removed;
     }
     const safePoint = await authority.pd.advanceTxnSafePoint(wanted);
     this.#context.garbage.advance(safePoint);
+    this.#election?.advancedTo(safePoint);
+    // A barrier may have kept the safe point where it was.
+    if ((await this.safePoint()) >= safePoint || this.#isClosed) return 0;
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
     if (await this.#resolveAllLocks(safePoint)) await authority.pd.advanceGcSafePoint(safePoint);
@@ -163,32 +178,52 @@ export class GarbageCollector implements GarbageCollection {
    * Resolves locks before any region is cleaned: an old version in one region may be the only proof that a lock in
    * another is committed.
    */
-  #resolveAllLocks(safePoint: Ts): Promise<boolean> {
+  async #resolveAllLocks(safePoint: Ts): Promise<boolean> {
     // Only Shoal's stores allow the locks of prepared transactions to remain below the safe point.
     const choice = { passesPrepared: !this.#context.isTikv, withPessimistic: true };
-    return this.#forEachRegion((region) => scanAndResolveLocks(region, this.#context.resolver, safePoint, choice));
+    let isResolved = true;
+    const skipped: KeyRange[] = [];
+    const resolve = async (region: RegionService): Promise<void> => {
+      if (!(await scanAndResolveLocks(region, this.#context.resolver, safePoint, choice))) isResolved = false;
+    };
+    const visit = (ranges: readonly KeyRange[]): Promise<void> =>
+      inParallel(ranges, PARALLEL_REGIONS, async (range) => {
+        skipped.push(...(await this.#forEachRegion(range, resolve)));
+      });
+    for (let start: Key | undefined = MIN_KEY; start !== undefined && !this.#isClosed; ) {
+      const batch: KeyRange[] = [];
+      while (start !== undefined && batch.length < REGIONS_PER_BATCH) {
+        const { end }: KeyRange = (await this.#context.router.locate(start)).range;
+        batch.push({ start, end });
+        start = end;
+      }
+      await visit(batch);
+    }
+    const maxVisits = this.#authority === undefined ? 1 : MAX_REGION_VISITS;
+    for (let visits = 1; visits < maxVisits && skipped.length > 0; visits++) await visit(skipped.splice(0));
+    return isResolved && skipped.length === 0 && !this.#isClosed;
   }
 
-  /** Visits all regions and skips any that stays unavailable. Returns false if one was skipped or `work` failed. */
-  async #forEachRegion(work: (region: RegionService) => Promise<boolean>): Promise<boolean> {
-    let isComplete = true;
-    let start: Key | undefined = MIN_KEY;
-    let backOff = new BackOff({ timers: this.#context.timers, limitMs: MAX_REGION_BACK_OFF_MS });
-    while (start !== undefined && !this.#isClosed) {
+  /** Visits the regions of a range in turn. Returns the parts that it has skipped because they were unavailable. */
+  async #forEachRegion(range: KeyRange, work: (region: RegionService) => Promise<void>): Promise<readonly KeyRange[]> {
+    const skipped: KeyRange[] = [];
+    let backOff: BackOff | undefined;
+    for (let { start } = range; start < endOf(range) && !this.#isClosed; ) {
       const region: RegionService = await this.#context.router.locate(start);
-      const { end } = region.range;
+      const part = { start, end: region.range.end };
       try {
-        if (!(await work(region))) isComplete = false;
+        await work(region);
       } catch (error) {
         if (!isRetryable(error)) throw error;
         this.#context.router.onRequestFailed(region, error);
+        backOff ??= new BackOff({ timers: this.#context.timers, limitMs: MAX_REGION_BACK_OFF_MS });
         if (await mayTryAgain(error, backOff)) continue;
-        isComplete = false;
+        skipped.push(part);
       }
-      backOff = new BackOff({ timers: this.#context.timers, limitMs: MAX_REGION_BACK_OFF_MS });
-      start = end;
+      backOff = undefined;
+      start = endOf(part);
     }
-    return isComplete && start === undefined;
+    return skipped;
   }
 
   async #cleanRegion(region: RegionService, safePoint: Ts): Promise<number> {
@@ -205,7 +240,9 @@ export class GarbageCollector implements GarbageCollection {
 
   async #runRound(): Promise<void> {
     const wanted = await this.oldestRequiredTs();
-    if (wanted > this.#context.garbage.safePoint) await this.collect(wanted);
+    const state = await this.#authority?.pd.getGcState();
+    const isElected = state && this.#election?.isElected(state.txnSafePoint, wanted, this.#context.clock.monotonicMs());
+    if (isElected !== false && wanted > this.#context.garbage.safePoint) await this.collect(wanted);
     else await this.#callListeners();
   }
 
