@@ -3,7 +3,7 @@
  * already in the write-only state, so concurrent writers maintain it too.
  *
  * The rows are processed in batches ("windows") of a size that the storage suggests. Each window is read at one
- * timestamp, sorted in index order and written as one `BulkWrite`.
+ * timestamp, sorted in index order and written as one `BulkWrite`. On TiKV the windows grow (`sorted-run-write.ts`).
  * - If a transaction changed a row after that read, it also wrote or deleted the row's entry. The bulk write then
  *   either leaves that entry alone, or fails with a conflict and the window is read again.
  * - A transaction that changes the row after the bulk write gets a later commit timestamp (`Transaction.shareLockKeys`).
@@ -18,7 +18,6 @@ import {
   readBinary,
   reportIfBug,
   type TableId,
-  type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
   appendIntHandles,
@@ -48,12 +47,14 @@ import {
   tableIdOfKey,
   yieldOrInterrupt,
 } from '../../../engine/index.ts';
-import { type BulkWrite, type Scanner, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { type BulkWrite, KeyQueue, type Reader, type Scanner, type Storage } from '../../../tikv-lite/index.ts';
+import { capabilitiesOf } from '../../schema/catalog/storage-capabilities.ts';
 import { encodePartitionId } from '../../schema/partition/partition-keys.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 import { GeneratorOperator } from '../executor/generator-operator.ts';
+import { commitsWithoutConflict, SortedRunWrite } from './sorted-run-write.ts';
 
 /** The number of rows per read. */
 const ROWS_PER_READ = 1024;
@@ -63,6 +64,9 @@ const BATCH_BYTES = 64 * 1024;
 const MAX_IN_FLIGHT_WRITES = 8;
 /** A window is halved after each conflict, down to this size. */
 const MIN_RETRY_BATCH_ROWS = 16;
+/** Without ingestion, each window is this many times as large as the previous one, up to the limit. */
+const WINDOW_GROWTH_FACTOR = 16;
+const MAX_SORTED_RUN_ROWS = 1 << 20;
 const MAX_ROW_TRANSACTION_BYTES = 1 << 20;
 
 export interface IndexLoad {
@@ -111,14 +115,17 @@ async function loadRange(
     new RangeLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, source, ownerOf(index), index);
   const finish = async (window: LoadedRange): Promise<void> => {
     if (!(await window.isCommitted)) await loadOf(first).loadAll(window.range, window.rows >> 1);
-    for (const index of others) await loadOf(index).loadAll(window.range);
+    for (const index of others) await loadOf(index).loadAll(window.range, undefined, window.runRows);
     rows += window.rows;
     if (window.next !== undefined) await load.reached?.(rows, window.next);
   };
   // The next window is read while the previous one commits.
   let window = await loadOf(first).load(all);
   while (window.next !== undefined) {
-    const following = await loadOf(first).load({ start: window.next, end: all.end });
+    const runRows = capabilitiesOf(storage).ingests
+      ? undefined
+      : Math.min(MAX_SORTED_RUN_ROWS, WINDOW_GROWTH_FACTOR * window.rows);
+    const following = await loadOf(first).load({ start: window.next, end: all.end }, undefined, runRows);
     await finish(window);
     window = following;
   }
@@ -129,6 +136,8 @@ async function loadRange(
 interface LoadedRange {
   readonly range: KeyRange;
   readonly rows: number;
+  /** The size of the window, if it was written as a sorted run. */
+  readonly runRows: number | undefined;
   /** The key at which the next window starts, or undefined after the last one. */
   readonly next: Key | undefined;
   /** Resolves to false after a write conflict. */
@@ -159,19 +168,21 @@ class RangeLoader {
   }
 
   /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
-  async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<void> {
+  async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY, runRows?: number): Promise<void> {
     for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
-      const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_RETRY_BATCH_ROWS, limit));
+      const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_RETRY_BATCH_ROWS, limit), runRows);
       if (await window.isCommitted) from = window.next;
       else limit = window.rows >> 1;
     }
   }
 
   /** Writes the entries of the first window of a range and begins to commit them. */
-  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<LoadedRange> {
+  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY, runRows?: number): Promise<LoadedRange> {
     const { storage } = this.#load;
-    const ts = await storage.currentTs();
-    const bulk = storage.beginBulkWrite(ts);
+    const run =
+      runRows === undefined ? undefined : await SortedRunWrite.begin(storage, runRows, this.#refresh.bind(this));
+    const ts = run?.readTs ?? (await storage.currentTs());
+    const bulk = run ?? storage.beginBulkWrite(ts);
     const limit = Math.min(maxRows, bulk.preferredPairs);
     const read: ScanProgress = { count: 0, lastHandle: null };
     try {
@@ -183,11 +194,36 @@ class RangeLoader {
       isCommitted.catch(reportIfBug);
       const next = read.count < limit ? undefined : nextKey(this.#source.recordKey(handleOf(read.lastHandle)));
       if (next !== undefined) this.#load.onFullWindow?.();
-      return { range: { start: range.start, end: next ?? range.end }, rows: read.count, next, isCommitted };
+      return { range: { start: range.start, end: next ?? range.end }, rows: read.count, runRows, next, isCommitted };
     } catch (error) {
       await bulk.abort();
       throw error;
     }
+  }
+
+  /** See `EntryRefresher`. A transaction that has changed a row's entry has written the new one itself. */
+  async #refresh(entries: readonly KvPair[], reader: Reader): Promise<readonly KvPair[]> {
+    const { evaluation } = this.#load;
+    const { codec } = this.#writer;
+    const byRecordKey = new Map(
+      entries.map(({ key, value }) => {
+        const handle = this.#index.decodeHandle(key, value);
+        return [codec.recordKey(handle), { key, handle }];
+      }),
+    );
+    const current: KvPair[] = [];
+    const records = new KeyQueue();
+    records.fill([...byRecordKey.keys()]);
+    while (!records.isEmpty) {
+      evaluation.checkInterrupted();
+      for (const record of await records.read(reader)) {
+        const { key, handle } = byRecordKey.get(record.key)!;
+        const values = codec.rowDecoder().decode(handle, record.value, evaluation.timeZone);
+        const entry = this.#index.encode(values, handle, evaluation.timeZone);
+        if (entry.key === key) current.push(entry);
+      }
+    }
+    return current;
   }
 
   /**
@@ -243,17 +279,6 @@ class RangeLoader {
       await entries.waitForInFlightWrites();
       await sorted.close();
     }
-  }
-}
-
-/** Returns false if the commit met a write conflict. */
-async function commitsWithoutConflict(commit: ValueOrPromise<unknown>): Promise<boolean> {
-  try {
-    await commit;
-    return true;
-  } catch (error) {
-    if (error instanceof TransactionError && error.kind === 'write-conflict') return false;
-    throw error;
   }
 }
 

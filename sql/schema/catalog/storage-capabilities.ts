@@ -10,6 +10,8 @@ export interface StorageCapabilities {
   readonly destroysBusyRanges: boolean;
   /** Garbage collection proceeds past the locks of a prepared XA transaction. */
   readonly collectsPastPrepared: boolean;
+  /** A bulk write can be ingested instead of being committed as a transaction. */
+  readonly ingests: boolean;
   /** OPTIMIZE TABLE can make the stores compact a range. */
   readonly compactsOnRequest: boolean;
   /** A store's status includes the totals of its regions, so they need not be summed. */
@@ -24,6 +26,7 @@ const SHOAL_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: true,
   destroysBusyRanges: true,
   collectsPastPrepared: true,
+  ingests: true,
   compactsOnRequest: true,
   reportsStoreTotals: false,
   leasesAccounts: true,
@@ -35,6 +38,7 @@ const TIKV_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: false,
   destroysBusyRanges: false,
   collectsPastPrepared: false,
+  ingests: false,
   compactsOnRequest: false,
   reportsStoreTotals: true,
   leasesAccounts: false,
