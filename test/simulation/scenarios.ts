@@ -17,6 +17,7 @@ import { LOCK_MARKS } from './locks/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
 import { OPERATION_MARKS, planOperations, runOperations } from './operations/run.ts';
 import { NODE_FAULTS, PARTIAL_FAULTS, planPartial, runPartial } from './partial/run.ts';
+import { planProgress, runProgress } from './progress/run.ts';
 import { planReplicated, runReplicated } from './replicated/run.ts';
 import type { Outcome } from './support/outcome.ts';
 import type { RunPlan } from './support/plan.ts';
@@ -94,6 +95,8 @@ export const SCENARIOS: readonly Scenario[] = [
     run: (plan) => runLocks(plan, { hasNodes: true }),
     marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS, ...NODE_MARKS],
   },
+  { name: 'progress', plan: planProgress, run: (plan) => runProgress(plan), marks: [] },
+  { name: 'progress-tikv', plan: planProgress, run: (plan) => runProgress(plan, { isTikvOnly: true }), marks: [] },
   { name: 'jobs', seconds: 6, plan: planJobs, run: runJobs, marks: JOB_MARKS },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },

@@ -122,6 +122,12 @@ export class LockResolver {
     return this.#preparedTransactionLocks.get(startTs) !== undefined;
   }
 
+  /** Returns whether the transaction is known to have rolled back, or to have committed at or below `ts`. */
+  hasEndedBy(startTs: Ts, ts: Ts): boolean {
+    const commitTs = this.#decisionCache.get(startTs);
+    return commitTs !== undefined && commitTs <= ts;
+  }
+
   async #outcomeOf(lock: LockInfo, callerTs: Ts): Promise<Outcome> {
     const known = this.#decisionCache.get(lock.startTs);
     if (known !== undefined && lock.kind !== 'pessimistic') return known;

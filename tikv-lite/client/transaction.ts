@@ -233,6 +233,7 @@ export class ClientTransaction extends UnionReader implements Transaction {
       context: this.#context,
       startTs: this.startTs,
       buffer: this.buffer,
+      checkInterrupted: this.#checkInterrupted,
       sharesParents: this.#locks.features.has('validated-references'),
       lockedAt: (key) => this.#locks.locked?.get(key),
     });

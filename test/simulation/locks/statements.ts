@@ -37,6 +37,8 @@ function conditionOf(random: Random): Condition {
   if (dice < 4) return condition(`id BETWEEN ${id} AND ${id + width}`, (key) => key >= id && key <= id + width);
   const last = slot + (width % 3);
   const isInSlots = (_: number, row: Row): boolean => row.slot >= slot && row.slot <= last;
+  // No index serves this form, so the statement scans rows that it does not match.
+  if (id % 2 === 0) return condition(`slot + 0 BETWEEN ${slot} AND ${last}`, isInSlots);
   return condition(`slot BETWEEN ${slot} AND ${last}`, isInSlots, 'FORCE INDEX (by_slot)');
 }
 

@@ -21,10 +21,13 @@ export async function openGateway(
   { world }: Stores,
   { storage }: Client,
   statements: readonly string[],
+  { isShared = false } = {},
 ): Promise<TwoSessions> {
   const env = world.machine('gateway');
   const variables = { bind_address: 'gateway', port: 4000 };
-  const layer = await world.settle(openSql({ env, storage, version: '0.1.0', systemTimeZone: 'UTC', variables }));
+  const layer = await world.settle(
+    openSql({ env, storage, isShared, version: '0.1.0', systemTimeZone: 'UTC', variables }),
+  );
   const [session, other] = [layer.sessions.openInternal(1, CONTROL), layer.sessions.openInternal(2, CONTROL)];
   for (const sql of statements) await world.settle(run(session, sql));
   return { session, other };

@@ -25,7 +25,7 @@ import type { LockWaiter } from './lock-waiter.ts';
 const PAIRS_PER_PAGE = 1024;
 /** Each comparison holds two pages, and a page may have a row of several megabytes. */
 const PARALLEL_READS = 8;
-/** How long the check of a filtered range waits for another commit, which may itself be waiting for this one. */
+/** How long the check waits for another commit, which may itself be waiting for this one. */
 const COMMIT_WAIT_MS = 3000;
 
 export interface ValidatedRead extends RangeRead {
@@ -86,7 +86,12 @@ export async function validateLocks(
       if (done.kind === 'failed') throw new TransactionError('aborted', 'the transaction lost its locks', keys[0]);
     }
   };
-  await forEachRegion(context, [...locked.keys()], newBackOff(context), check).catch((error: unknown) => {
+  await forEachRegion(
+    context,
+    [...locked.keys()],
+    newBackOff(context, undefined, validation.waiter.checkInterrupted),
+    check,
+  ).catch((error: unknown) => {
     throw regionFailure(error);
   });
 }
@@ -98,11 +103,7 @@ async function comparePages(
   { range, sinceTs, filter }: ValidatedRead,
   commitTs: Ts,
 ): Promise<Key> {
-  const { context, transaction } = validation;
-  const read = (ts: Ts): Promise<ScanPage> =>
-    filter === undefined
-      ? readUnlockedPage(context, transaction.startTs, region, range, ts)
-      : readPastWriters(validation, region, range, ts);
+  const read = (ts: Ts): Promise<ScanPage> => readPastWriters(validation, region, range, ts);
   const [before, now] = await Promise.all([read(sinceTs), read(commitTs)]);
   // The pages may end at different keys. What lies beyond the shorter one is read again.
   const [beforeEnd, nowEnd] = [before.rest?.start ?? endOf(range), now.rest?.start ?? endOf(range)];
@@ -146,8 +147,8 @@ async function passesFilter(validation: ValidationContext, filter: ScanFilter, p
 }
 
 /**
- * Like `readUnlockedPage`, for a range in which other transactions may write rows that do not matter. They are made to
- * commit above `ts`, or are waited for briefly. Of two commits with priority, the younger one gives up at once.
+ * Reads a page past the transaction's own locks. Other writers are made to commit above `ts`, or are waited for briefly.
+ * Of two commits with priority that wait for each other, the younger one gives up at once.
  */
 async function readPastWriters(
   { context, transaction: { startTs }, waiter }: ValidationContext,
@@ -167,24 +168,6 @@ async function readPastWriters(
     const givesWay = blocked === 'yield' && page.lock.startTs < startTs && context.heartBeats.prioritized.has(startTs);
     if (givesWay || context.clock.monotonicMs() > deadlineMs) throw keyChangedError(page.lock.key);
     await backOff.wait('lock', 'a lock');
-  }
-}
-
-/** Reads past the transaction's own locks. Waiting for a live transaction could deadlock unnoticed, so that fails. */
-export async function readUnlockedPage(
-  context: ClientContext,
-  startTs: Ts,
-  region: RegionService,
-  range: KeyRange,
-  ts: Ts,
-): Promise<ScanPage> {
-  const backOff = newBackOff(context);
-  for (;;) {
-    const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, { ignored: new Set([startTs]) });
-    if (!(page instanceof LockedRead)) return page;
-    if ((await context.resolver.resolve(page.lock, NO_TS, 'region')) !== 'resolved')
-      throw keyChangedError(page.lock.key);
-    await backOff.afterResolvedLock(page.lock);
   }
 }
 

@@ -77,7 +77,7 @@ export class RangeWaits {
       };
       for (const lock of page.locks) {
         const around = skipTo(lock.key);
-        if (around !== undefined && lock.key >= around.range.start && this.#isWriter(lock))
+        if (around !== undefined && lock.key >= around.range.start && this.#isWriter(lock, readTs))
           writers.set(lock.startTs, { lock, mode: around.mode });
       }
       const end = endOf(page.range);
@@ -87,7 +87,8 @@ export class RangeWaits {
     return [...writers.values()];
   }
 
-  #isWriter(lock: LockInfo): boolean {
+  #isWriter(lock: LockInfo, readTs: Ts): boolean {
+    if (this.#context.resolver.hasEndedBy(lock.startTs, readTs)) return false;
     return lock.startTs !== this.#startTs && !isSharedLock(lock) && !isOrderRecord(lock.key);
   }
 

@@ -7,9 +7,10 @@
 import { type Key, type KeyRange, MAX_TS, NO_TS, nextKey, type Ts } from '../../../base/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
+import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
+import type { BackOff } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, regionFailure } from '../failures.ts';
-import { readUnlockedPage } from '../locks/range-validation.ts';
 import type { Membuffer } from '../membuffer.ts';
 import { forEachRangePart } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
@@ -20,6 +21,7 @@ import { probeRequest } from './lock-probe.ts';
 /** Each parent costs a request at the commit. Further ones are locked, which takes one request for many. */
 const MAX_PARENT_KEYS = 4096;
 const PARALLEL_CHECKS = 16;
+const PAIRS_PER_PAGE = 1024;
 const LOCKS_PER_PAGE = 1024;
 /** How long a child waits for a deletion of its parent that is being committed, and that usually fails because of it. */
 const DELETION_WAIT_MS = 1000;
@@ -33,6 +35,7 @@ export interface ForeignKeyCheckDependencies {
   readonly context: ClientContext;
   readonly startTs: Ts;
   readonly buffer: Membuffer;
+  readonly checkInterrupted: (() => void) | undefined;
   /** Every process that can delete a parent checks for new children at its commit. */
   readonly sharesParents: boolean;
   /** Returns the for_update_ts of the transaction's pessimistic lock on the key, if it has one. */
@@ -119,7 +122,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
       ]);
       // A parent may have been deleted after `earlyTs`, but not after a timestamp that follows its probe.
       const ts = changed.length === 0 ? earlyTs : await context.oracle.getTs();
-      const reader = new SnapshotReader(context, ts).bypassLocksOf(startTs);
+      const reader = new SnapshotReader(context, ts, this.#dependencies.checkInterrupted).bypassLocksOf(startTs);
       await Promise.all([
         inParallel(changed, PARALLEL_CHECKS, async (key) => {
           if ((await reader.get(key)) === undefined) throw parentRowRemovedError(key);
@@ -140,7 +143,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
     if (lockedAt(key) !== undefined) return false;
     const request = probeRequest(key, startTs, this.#parents.get(key)!);
     const deadlineMs = context.clock.monotonicMs() + DELETION_WAIT_MS;
-    const backOff = newBackOff(context);
+    const backOff = this.#newBackOff();
     let isUnchanged = false;
     await forEachRegion(context, [key], backOff, async (region) => {
       for (;;) {
@@ -162,7 +165,7 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
   /** Makes sure that no other transaction has prewritten a key in the range. */
   #requireNoChildRowLocks(range: KeyRange): Promise<void> {
     const { context, startTs } = this.#dependencies;
-    return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+    return forEachRangePart(context, range, this.#newBackOff(), async (region, part) => {
       for (let { start } = part; start < endOf(part); ) {
         const locks = await region.scanLocks({ start, end: part.end }, LOCKS_PER_PAGE, MAX_TS);
         for (const lock of locks)
@@ -176,14 +179,27 @@ export class ForeignKeyChecks implements TransactionForeignKeyChecks {
 
   #refuseChildren(range: KeyRange, ts: Ts): Promise<void> {
     const { context, startTs } = this.#dependencies;
-    return forEachRangePart(context, range, newBackOff(context), async (region, part) => {
+    const backOff = this.#newBackOff();
+    return forEachRangePart(context, range, backOff, async (region, part) => {
       for (let rest: KeyRange | undefined = part; rest !== undefined && rest.start < endOf(rest); ) {
-        const page = await readUnlockedPage(context, startTs, region, rest, ts);
+        const page: ScanPage | LockedRead = await region.scan(rest, readTsOf(ts), PAIRS_PER_PAGE, false, {
+          ignored: new Set([startTs]),
+        });
+        if (page instanceof LockedRead) {
+          // Waiting for a live transaction could deadlock unnoticed.
+          if (!(await this.#isResolved(page.lock))) throw childRowAddedError(page.lock.key);
+          await backOff.afterResolvedLock(page.lock);
+          continue;
+        }
         const child = page.pairs.find(({ key }) => !this.#isWritten(key));
         if (child !== undefined) throw childRowAddedError(child.key);
         rest = page.rest;
       }
     });
+  }
+
+  #newBackOff(): BackOff {
+    return newBackOff(this.#dependencies.context, undefined, this.#dependencies.checkInterrupted);
   }
 
   async #isResolved(lock: LockInfo): Promise<boolean> {
