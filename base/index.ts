@@ -165,7 +165,7 @@ export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
 export { withScheduler } from './scheduler/scheduler.ts';
-export { mapInSteps, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
+export { mapInSteps, runInSlices, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
 export {
   type Deadline,
   isKilled,

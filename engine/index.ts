@@ -30,7 +30,7 @@ export {
   truncateToPrefix,
   withEntryPartition,
 } from './encoding/index-codec.ts';
-export { BinaryJsonCursor, decodeJson, encodeJson } from './encoding/json-binary.ts';
+export { BinaryJsonCursor, decodeJson, encodeJson, LARGE_JSON_BYTES, LargeJson } from './encoding/json-binary.ts';
 export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
 export { decodeMysqlJson } from './encoding/json-mysql-reader.ts';
 export { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './encoding/key-datum.ts';
@@ -116,6 +116,7 @@ export {
   timestampForNull,
   zeroValue,
 } from './expression/assignment/assign.ts';
+export { assignLargeJson } from './expression/assignment/assign-json.ts';
 export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export { asColumnValue } from './expression/assignment/column-value.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
@@ -182,6 +183,7 @@ export { insertArrayElement, mergePatch, putJson, removeJson } from './expressio
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
+export { isHashableEquality } from './expression/keyed-or.ts';
 export { maxBatchRowsFor, mayTakeLong } from './expression/long-calls.ts';
 export { printExpression } from './expression/print.ts';
 export { callsFunction, findFunction, functionNames, functionTraits } from './expression/registry.ts';
@@ -201,6 +203,7 @@ export {
   withNullable,
   yearType,
 } from './expression/result-types.ts';
+export { MAX_ROW_SET_WIDTH, RowSet } from './expression/row-set.ts';
 export { twoDigits } from './expression/temporal/format.ts';
 export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';

@@ -8,6 +8,7 @@
  * All operators are left-associative except NOT and the unary ones.
  */
 
+import type { Steps } from '../base/index.ts';
 import type {
   BinaryOperator,
   ColumnReference,
@@ -62,8 +63,49 @@ function endsWithInto(body: QueryBody): boolean {
   return body.kind === 'set-operation' && endsWithInto(body.right);
 }
 
+const PLAIN_LITERAL_TOKENS: ReadonlySet<number> = new Set([TOKEN.integer, TOKEN.decimal, TOKEN.float, TOKEN.string]);
+const LIST_ITEMS_PER_STEP = 512;
+
+/** The leading items of an IN list, and the token after the last one's comma. */
+interface ParsedItems {
+  readonly items: readonly Expression[];
+  readonly nextIndex: number;
+}
+
 export abstract class ExpressionParser extends FunctionParser {
   #closingParenthesisIndexes: number[] | undefined;
+  /** The results of `parseListsAhead`, by the index of the first token. */
+  #parsedLists: Map<number, ParsedItems> | undefined;
+
+  /**
+   * Parses the literals and rows of literals at the start of each IN list, which make up most of a very long statement.
+   * The recursive descent cannot yield, but these need no context and cannot have a syntax error.
+   */
+  *parseListsAhead(): Steps<void> {
+    const { symbols } = this.tokens;
+    this.#parsedLists = new Map();
+    for (let at = symbols.indexOf('IN'); at >= 0; at = symbols.indexOf('IN', at + 1)) {
+      if (symbols[at + 1] !== '(') continue;
+      const items: Expression[] = [];
+      for (this.index = at + 2; symbols[this.#endOfPlainItem(this.index)] === ','; this.index++)
+        if (items.push(this.expression()) % LIST_ITEMS_PER_STEP === 0) yield;
+      this.#parsedLists.set(at + 2, { items, nextIndex: this.index });
+    }
+    this.index = 0;
+    this.height = 0;
+  }
+
+  /** Returns the index after the literal or the row of literals at `from`, or −1 if there is none. */
+  #endOfPlainItem(from: number): number {
+    const { symbols, types } = this.tokens;
+    const isRow = symbols[from] === '(';
+    for (let at = isRow ? from + 1 : from; ; at += 2) {
+      if (symbols[at] === '-') at++;
+      if (!PLAIN_LITERAL_TOKENS.has(types[at]!) && symbols[at] !== 'NULL') return -1;
+      if (!isRow) return at + 1;
+      if (symbols[at + 1] !== ',') return symbols[at + 1] === ')' ? at + 2 : -1;
+    }
+  }
 
   protected expression(): Expression {
     this.enterNesting();
@@ -236,7 +278,9 @@ export abstract class ExpressionParser extends FunctionParser {
       return { kind: 'in-subquery', operand, query, negated, start, end: this.end };
     }
     this.expect('(');
-    const list = this.expressionList();
+    const ahead = this.#parsedLists?.get(this.index);
+    if (ahead !== undefined) this.index = ahead.nextIndex;
+    const list = ahead === undefined ? this.expressionList() : ahead.items.concat(this.expressionList());
     return { kind: 'in-list', operand, list, negated, start, end: this.closeParenthesis() };
   }
 

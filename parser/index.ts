@@ -16,6 +16,7 @@ export { withLowerCaseTableNames } from './lower-case-names.ts';
 export { type ExtractedLiterals, LITERAL_KIND, type NormalizedStatement, Normalizer } from './normalize.ts';
 export {
   type MeasuredStatement,
+  type ParsedStatement,
   type ParseOptions,
   parse,
   parseExpression,

@@ -5,6 +5,7 @@
  * against a server.
  */
 
+import type { Steps } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { EXTENSION_WORDS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 import { endOfQuoted } from './literal-text.ts';
@@ -106,6 +107,22 @@ export function tokenizeWithLazyRows(
   return new Lexer(newTokens(source, maxMemoryBytes), from, mode, false).run(true);
 }
 
+const BYTES_PER_STEP = 1 << 14;
+
+/** Like `tokenizeWithLazyRows`, for a long text. */
+export function* tokenizeInSteps(
+  source: string,
+  from: number,
+  mode: ParserMode,
+  maxMemoryBytes?: number,
+): Steps<TokenList> {
+  const tokens = newTokens(source, maxMemoryBytes);
+  const lexer = new Lexer(tokens, from, mode, false);
+  lexer.isBeforeRows = true;
+  while (!lexer.advance(BYTES_PER_STEP)) yield;
+  return tokens;
+}
+
 /**
  * Continues tokenizing after the semicolon that ends `tokens`, which becomes a token itself. Compound statements need
  * this.
@@ -136,6 +153,8 @@ function newTokens(source: string, maxMemoryBytes = Number.POSITIVE_INFINITY): T
 }
 
 class Lexer {
+  /** The literal rows of an INSERT may still follow, and are to become one token. */
+  isBeforeRows = false;
   readonly #source: string;
   readonly #mode: ParserMode;
   readonly #acceptsParameters: boolean;
@@ -157,7 +176,14 @@ class Lexer {
   }
 
   run(seeksRows = false): TokenList {
-    let isBeforeRows = seeksRows;
+    this.isBeforeRows = seeksRows;
+    this.advance(this.#source.length);
+    return this.#tokens;
+  }
+
+  /** Scans about so many bytes. Returns true at the end of the statement. */
+  advance(bytes: number): boolean {
+    const pauseAt = this.#position + bytes;
     const source = this.#source;
     const length = source.length;
     this.#tokens.statementEnd = length;
@@ -166,6 +192,7 @@ class Lexer {
       this.#skipBlanks();
       const start = this.#position;
       if (start >= length) break;
+      if (start > pauseAt) return false;
       const char = codeAt(source, start);
       if (char === 0x3b) {
         this.#tokens.statementEnd = start;
@@ -174,12 +201,12 @@ class Lexer {
       }
       if (this.#isClientTerminator(start)) break;
       this.#scanToken(start, char);
-      if (isBeforeRows) isBeforeRows = this.#seekInsertValues();
+      if (this.isBeforeRows) this.isBeforeRows = this.#seekInsertValues();
     }
     const end = Math.min(this.#position, length);
     this.#tokens.isInComment = this.#insideVersionComment;
     this.#pushToken(TOKEN.end, end, end, '');
-    return this.#tokens;
+    return true;
   }
 
   /** Looks for the literal rows of an INSERT. It is called after each token until it returns false. */

@@ -11,6 +11,11 @@ const ZERO = 0x30;
 const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
+/** `\%` and `\_` keep their backslash, which LIKE needs; unknown escapes lose it. */
+const PERCENT = 0x25;
+const UNDERSCORE = 0x5f;
+const ESCAPES: Readonly<Record<string, number>> = { 0: 0, b: 0x08, n: 0x0a, r: 0x0d, t: 0x09, Z: 0x1a };
+const ESCAPED_BYTES = Uint8Array.from({ length: 256 }, (_, byte) => ESCAPES[String.fromCharCode(byte)] ?? byte);
 
 /** Returns the offset after the quote that closes the one at `open`, or undefined if there is none. */
 export function endOfQuoted(source: string, open: number, escapes: boolean): number | undefined {
@@ -41,40 +46,16 @@ export function unquoteString(source: string, start: number, end: number, mode: 
 function withoutEscapes(content: string, quote: number): string {
   const bytes = Buffer.from(content, 'latin1');
   let length = 0;
-  for (let i = 0; i < bytes.length; i++) {
-    if (bytes[i] === BACKSLASH) {
-      const meant = decodeEscape(content.charAt(++i));
-      for (let k = 0; k < meant.length; k++) bytes[length++] = meant.charCodeAt(k);
-    } else {
-      if (bytes[i] === quote) i++;
-      bytes[length++] = bytes[i]!;
-    }
+  for (let i = 0, end = bytes.length; i < end; i++) {
+    let byte = bytes[i]!;
+    if (byte === BACKSLASH) {
+      if (++i === end) break;
+      byte = ESCAPED_BYTES[bytes[i]!]!;
+      if (byte === PERCENT || byte === UNDERSCORE) bytes[length++] = BACKSLASH;
+    } else if (byte === quote) i++;
+    bytes[length++] = byte;
   }
   return bytes.toString('latin1', 0, length);
-}
-
-/** `\%` and `\_` keep their backslash, which LIKE needs; unknown escapes lose it. */
-function decodeEscape(char: string): string {
-  switch (char) {
-    case '0':
-      return '\0';
-    case 'b':
-      return '\b';
-    case 'n':
-      return '\n';
-    case 'r':
-      return '\r';
-    case 't':
-      return '\t';
-    case 'Z':
-      return '\x1a';
-    case '%':
-      return '\\%';
-    case '_':
-      return '\\_';
-    default:
-      return char;
-  }
 }
 
 function collapseDoubledQuotes(content: string, quote: number): string {

@@ -1,8 +1,9 @@
 /** The entry points of the parser: parse one statement, a sequence of statements, or an expression. */
 
+import type { Steps } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression } from './ast.ts';
-import { tokenize, tokenizeWithLazyRows } from './lexer.ts';
+import { tokenize, tokenizeInSteps, tokenizeWithLazyRows } from './lexer.ts';
 import type { ParameterizedLiteralOffsets } from './literal-parser.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
@@ -53,7 +54,14 @@ export function parse(text: Uint8Array | string, options: ParseOptions = {}): St
 /** Like `parse`, but also returns the memory estimate, for callers that keep the AST. */
 export function parseWithMemorySize(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
   const source = sourceOf(text);
-  const { statement, next, memoryBytes } = parseSource(source, 0, options);
+  return onlyStatement(source, parseSource(source, 0, options), options);
+}
+
+function onlyStatement(
+  source: string,
+  { statement, next, memoryBytes }: ParsedStatement,
+  options: ParseOptions,
+): MeasuredStatement {
   if (statement === undefined) throw sqlErrors.emptyQuery();
   expectEndOfInput(source, next, options);
   return { statement, memoryBytes };
@@ -71,6 +79,20 @@ export class StatementText {
   next(from: number, options: ParseOptions = {}): ParsedStatement {
     return parseSource(this.#source, from, options);
   }
+
+  /** Like `next` with `passesPlainRows`, for a long text. */
+  *nextInSteps(from: number, options: ParseOptions): Steps<ParsedStatement> {
+    const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
+    const tokens = yield* tokenizeInSteps(this.#source, from, mode, options.maxMemoryBytes);
+    const parser = new StatementParser(tokens, mode, undefined);
+    yield* parser.parseListsAhead();
+    return parseTokens(parser, tokens, from);
+  }
+
+  /** Returns the first statement. Throws like `parse` if the text has any other. */
+  only(first: ParsedStatement, options: ParseOptions): MeasuredStatement {
+    return onlyStatement(this.#source, first, options);
+  }
 }
 
 /** Parses a standalone expression, such as a default, a check or a generated column from the catalog. */
@@ -86,8 +108,13 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
     options.passesPlainRows === true
       ? tokenizeWithLazyRows(source, from, mode, options.maxMemoryBytes)
       : tokenize(source, from, mode, options.acceptsParameters, options.maxMemoryBytes);
+  return parseTokens(new StatementParser(tokens, mode, options.literalSlots), tokens, from);
+}
+
+function parseTokens(parser: StatementParser, tokens: TokenList, from: number): ParsedStatement {
+  const { source } = tokens;
   if (tokens.types[0] === TOKEN.end) return parseEmptyStatement(source, from, tokens.statementEnd);
-  const statement = new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
+  const statement = parser.wholeStatement();
   const { statementEnd: end, nextStatement: next, memoryBytes } = tokens;
   return { statement, end, next: onlySeparatorsRemain(source, next) ? source.length : next, memoryBytes };
 }

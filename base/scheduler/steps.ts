@@ -7,7 +7,7 @@
 import { pause } from '../env/pauses.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
 import { RECENT_REQUEST_WINDOW_MS } from './scheduler.ts';
-import type { TaskEnv } from './task.ts';
+import type { TaskEnv, YieldPoint } from './task.ts';
 
 export type Steps<T> = Generator<void, T, void>;
 
@@ -27,6 +27,16 @@ export function runToCompletion<T>(steps: Steps<T>): T {
   for (;;) {
     const next = steps.next();
     if (next.done === true) return next.value;
+  }
+}
+
+/** Offers to yield after each step, for steps that are about as short as a time slice. Short work returns no promise. */
+export function runInSlices<T>(steps: Steps<T>, yieldPoint: YieldPoint): ValueOrPromise<T> {
+  for (;;) {
+    const next = steps.next();
+    if (next.done === true) return next.value;
+    const paused = yieldPoint();
+    if (paused !== undefined) return paused.then(() => runInSlices(steps, yieldPoint));
   }
 }
 

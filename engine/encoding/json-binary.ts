@@ -6,12 +6,26 @@
  * string is `uvarint length ‖ bytes`. A decimal is an opaque value of MySQL's field type 246 (NEWDECIMAL).
  */
 
-import { AssertionError, ByteReader, ByteWriter } from '../../base/index.ts';
+import { AssertionError, ByteReader, ByteWriter, type Steps } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { DateTime } from '../types/date-time.ts';
 import { INT64_MAX } from '../types/datum.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
-import { isJsonArray, isJsonObject, Json, type JsonNode, type JsonOpaque, type JsonTemporal } from '../types/json.ts';
+import {
+  isJsonArray,
+  isJsonObject,
+  Json,
+  type JsonArray,
+  type JsonNode,
+  type JsonObject,
+  type JsonOpaque,
+  type JsonTemporal,
+  MAP_BYTES,
+  MEMBER_BYTES,
+  OBJECT_BYTES,
+  SCALAR_BYTES,
+} from '../types/json.ts';
+import { jsonText, quoteJson } from '../types/json-text.ts';
 import { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './decimal-binary.ts';
 import { NANOS_PER_MICRO } from './row-format.ts';
 
@@ -46,7 +60,9 @@ const VALUE_ENTRY = 5;
 const MAX_REUSED_BUFFER_BYTES = 1 << 20;
 let reusedWriter = new ByteWriter();
 
-export function encodeJson({ root }: Json): Buffer {
+export function encodeJson(json: Json): Buffer {
+  if (json instanceof LargeJson) return json.bytes;
+  const { root } = json;
   const writer = reusedWriter;
   writer.clear();
   writePayload(writer.u8(typeCode(root)), root);
@@ -55,7 +71,124 @@ export function encodeJson({ root }: Json): Buffer {
 }
 
 export function decodeJson(bytes: Uint8Array): Json {
+  if (bytes.length >= LARGE_JSON_BYTES && isContainer(bytes[0]!)) return new LargeJson(Buffer.from(bytes));
   return new Json(decodePayload(new ByteReader(bytes, 1), bytes[0] ?? 0));
+}
+
+/** From this size on, converting a document takes longer than several time slices. */
+export const LARGE_JSON_BYTES = 1 << 17;
+const BYTES_PER_STEP = 1 << 14;
+const TEXT_PARTS_PER_STEP = 4096;
+
+function isContainer(code: number): boolean {
+  return code === TYPE_ARRAY || code === TYPE_OBJECT;
+}
+
+/**
+ * A large document that keeps its encoding. It is decoded only if something reads `root`, so a statement that stores,
+ * copies, deletes or returns it has no long step.
+ */
+export class LargeJson extends Json {
+  readonly bytes: Buffer;
+  /** The result of `toString`, while a caller has computed it with `formatInSteps`. */
+  text: string | undefined;
+  #heapBytes = 0;
+
+  constructor(bytes: Buffer, decoded?: JsonNode) {
+    super(null);
+    this.bytes = bytes;
+    let root = decoded;
+    Object.defineProperty(this, 'root', { get: () => (root ??= decodePayload(new ByteReader(bytes, 1), bytes[0]!)) });
+  }
+
+  static *encodeInSteps(root: JsonNode): Steps<Json> {
+    if (!isJsonArray(root) && !isJsonObject(root)) return new Json(root);
+    const writer = new ByteWriter().u8(typeCode(root));
+    let pauseAt = BYTES_PER_STEP;
+    function* write(container: JsonArray | JsonObject): Steps<void> {
+      const start = writer.length;
+      const values = isJsonArray(container) ? container : [...container.values()];
+      const entries = writeEntries(writer, isJsonArray(container) ? [] : [...container.keys()], values);
+      for (let i = 0; i < values.length; i++) {
+        const value = values[i] as JsonNode;
+        if (!fillEntry(writer, start, entries + i * VALUE_ENTRY, value)) continue;
+        if (isJsonArray(value) || isJsonObject(value)) yield* write(value);
+        else writePayload(writer, value);
+        if (writer.length < pauseAt) continue;
+        pauseAt = writer.length + BYTES_PER_STEP;
+        yield;
+      }
+      writer.setU32le(start + 4, writer.length - start);
+    }
+    yield* write(root);
+    return new LargeJson(writer.toBytes(), root);
+  }
+
+  /** Counts the tree, because any reader may decode it. */
+  override get heapBytes(): number {
+    this.#heapBytes ||= this.bytes.length + treeBytesOf(this.bytes, this.bytes[0]!, 1);
+    return this.#heapBytes;
+  }
+
+  override hasSameText(other: Json): boolean {
+    if (!(other instanceof LargeJson)) return super.hasSameText(other);
+    return this.bytes.equals(other.bytes) || haveSameChunks(this.#textChunks(), other.#textChunks());
+  }
+
+  override toString(): string {
+    return this.text ?? super.toString();
+  }
+
+  *formatInSteps(): Steps<string> {
+    const chunks: string[] = [];
+    for (const chunk of this.#textChunks()) {
+      chunks.push(chunk);
+      yield;
+    }
+    return chunks.join('');
+  }
+
+  /** Yields the text. The chunks end after values, so equal texts have equal chunks. */
+  *#textChunks(): Generator<string, void> {
+    const { bytes } = this;
+    const reader = new ByteReader(bytes);
+    const parts: string[] = [];
+    function* format(code: number, start: number): Generator<string, void> {
+      const count = bytes.readUInt32LE(start);
+      const isObject = code === TYPE_OBJECT;
+      parts.push(isObject ? '{' : '[');
+      for (let i = 0, entry = valueEntriesOf(code, start, count); i < count; i++, entry += VALUE_ENTRY) {
+        if (i > 0) parts.push(', ');
+        if (isObject) parts.push(quoteJson(decodeKey(reader, start, i)), ': ');
+        if (isContainer(bytes[entry]!)) yield* format(bytes[entry]!, start + bytes.readUInt32LE(entry + 1));
+        else parts.push(jsonText(decodeEntry(reader, start, entry)));
+        if (parts.length >= TEXT_PARTS_PER_STEP) yield parts.splice(0).join('');
+      }
+      parts.push(isObject ? '}' : ']');
+    }
+    yield* format(bytes[0]!, 1);
+    yield parts.join('');
+  }
+}
+
+function haveSameChunks(left: Iterable<string>, right: Iterator<string>): boolean {
+  for (const chunk of left) if (chunk !== right.next().value) return false;
+  return right.next().done === true;
+}
+
+function valueEntriesOf(code: number, start: number, count: number): number {
+  return start + CONTAINER_HEADER + (code === TYPE_OBJECT ? count * KEY_ENTRY_BYTES : 0);
+}
+
+/** Estimates the heap size of an encoded container's tree, without the characters of its strings. */
+function treeBytesOf(bytes: Buffer, code: number, start: number): number {
+  const count = bytes.readUInt32LE(start);
+  let size = code === TYPE_OBJECT ? MAP_BYTES + count * MEMBER_BYTES : OBJECT_BYTES;
+  for (let i = 0, entry = valueEntriesOf(code, start, count); i < count; i++, entry += VALUE_ENTRY)
+    size += isContainer(bytes[entry]!)
+      ? treeBytesOf(bytes, bytes[entry]!, start + bytes.readUInt32LE(entry + 1))
+      : SCALAR_BYTES;
+  return size;
 }
 
 /** Moves through the objects of an encoded document without decoding them. */
@@ -176,6 +309,17 @@ function writeLeaf(writer: ByteWriter, node: JsonTemporal | JsonOpaque): void {
 /** Writes the entries first, and fills in each offset when its key or value is written. */
 function writeContainer(writer: ByteWriter, keys: readonly string[], values: readonly JsonNode[]): void {
   const start = writer.length;
+  const entries = writeEntries(writer, keys, values);
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i] as JsonNode;
+    if (fillEntry(writer, start, entries + i * VALUE_ENTRY, value)) writePayload(writer, value);
+  }
+  writer.setU32le(start + 4, writer.length - start);
+}
+
+/** Writes a container up to its values, and returns the position of the value entries. */
+function writeEntries(writer: ByteWriter, keys: readonly string[], values: readonly JsonNode[]): number {
+  const start = writer.length;
   const keyEntries = start + CONTAINER_HEADER;
   const valueEntries = keyEntries + keys.length * KEY_ENTRY_BYTES;
   writer.u32le(values.length).u32le(0);
@@ -189,13 +333,14 @@ function writeContainer(writer: ByteWriter, keys: readonly string[], values: rea
     writer.setU32le(keyEntries + i * KEY_ENTRY_BYTES, writer.length - start);
     writer.utf8(keys[i]!);
   }
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i] as JsonNode;
-    const isLiteral = value === null || typeof value === 'boolean';
-    writer.setU32le(valueEntries + i * VALUE_ENTRY + 1, isLiteral ? literalOf(value) : writer.length - start);
-    if (!isLiteral) writePayload(writer, value);
-  }
-  writer.setU32le(start + 4, writer.length - start);
+  return valueEntries;
+}
+
+/** Completes a value's entry in the container at `start`. Returns whether its payload must follow. */
+function fillEntry(writer: ByteWriter, start: number, entry: number, value: JsonNode): boolean {
+  const isLiteral = value === null || typeof value === 'boolean';
+  writer.setU32le(entry + 1, isLiteral ? literalOf(value) : writer.length - start);
+  return !isLiteral;
 }
 
 /** The reader must be at the start of the payload. Its position afterwards is unspecified. */
@@ -258,12 +403,15 @@ function decodeObject(reader: ByteReader): JsonNode {
   const count = reader.u32le();
   const valueEntries = start + CONTAINER_HEADER + count * KEY_ENTRY_BYTES;
   const members = new Map<string, JsonNode>();
-  for (let i = 0; i < count; i++) {
-    const offset = reader.moveTo(start + CONTAINER_HEADER + i * KEY_ENTRY_BYTES).u32le();
-    const length = reader.u16le();
-    members.set(reader.moveTo(start + offset).utf8(length), decodeEntry(reader, start, valueEntries + i * VALUE_ENTRY));
-  }
+  for (let i = 0; i < count; i++)
+    members.set(decodeKey(reader, start, i), decodeEntry(reader, start, valueEntries + i * VALUE_ENTRY));
   return members;
+}
+
+function decodeKey(reader: ByteReader, start: number, index: number): string {
+  const offset = reader.moveTo(start + CONTAINER_HEADER + index * KEY_ENTRY_BYTES).u32le();
+  const length = reader.u16le();
+  return reader.moveTo(start + offset).utf8(length);
 }
 
 /** Decodes the value of one entry of the container at `start`. */

@@ -17,6 +17,7 @@ import type { Expression } from './expression.ts';
 import { compileOrAsHashLookup } from './keyed-or.ts';
 import { compileLongInList } from './long-in.ts';
 import { findFunction, functionTraits } from './registry.ts';
+import { compileRowSet } from './row-set.ts';
 import { asTruthValue, truthOf } from './truth.ts';
 import { withCopiedSubstring, withMemoryCheck } from './working-memory.ts';
 
@@ -51,6 +52,7 @@ function compileNode(expression: Expression): CompiledNode {
     case 'parameter':
       return (expression.mayFail === true ? fallibleParameterNode : parameterNode)(expression.type, expression.index);
     case 'call': {
+      if (expression.name === 'row in') return compileRowSet(expression, compileNode);
       const compileLong =
         expression.name === 'or' ? compileOrAsHashLookup : expression.name === 'in' ? compileLongInList : undefined;
       const long = compileLong?.(expression, compileNode);

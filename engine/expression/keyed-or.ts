@@ -14,7 +14,15 @@ import { truthOf } from './truth.ts';
 
 /** Fewer disjuncts are just as fast to evaluate in sequence. */
 const HASH_DISJUNCT_THRESHOLD = 32;
-const HASHABLE_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
+const HASHABLE_TYPE_CLASSES: ReadonlySet<string> = new Set([
+  'int',
+  'real',
+  'decimal',
+  'string',
+  'bytes',
+  'datetime',
+  'time',
+]);
 
 /** A condition `column = value`. `subject` identifies the column. */
 interface Equality {
@@ -103,18 +111,22 @@ function equalityOn(subject: number, equalities: readonly Equality[]): Equality 
   return equalities.find((equality) => equality.subject === subject);
 }
 
+/** Returns whether `value` is the same for all rows, and equals `compared` exactly if their group keys are equal. */
+export function isHashableEquality(compared: Expression, value: Expression): boolean {
+  const { class: kind, collation } = compared.type;
+  const isAlike =
+    value.type.class === 'null' ||
+    (value.type.class === kind && (kind !== 'string' || value.type.collation === collation));
+  return HASHABLE_TYPE_CLASSES.has(kind) && isAlike && isSameForAllRows(value);
+}
+
 function equalitiesOf(side: Expression): readonly Equality[] {
   const found: Equality[] = [];
   for (const part of operandsOf('and', side)) {
     if (part.kind !== 'call' || part.name !== '=') continue;
     const [column, value] = part.args as [Expression, Expression];
-    const { class: kind, collation } = column.type;
-    const isAlike =
-      value.type.class === 'null' ||
-      (value.type.class === kind && (kind !== 'string' || value.type.collation === collation));
     const subject = comparedColumnKey(column);
-    if (subject !== undefined && HASHABLE_TYPE_CLASSES.has(kind) && isAlike && isSameForAllRows(value))
-      found.push({ subject, column, value });
+    if (subject !== undefined && isHashableEquality(column, value)) found.push({ subject, column, value });
   }
   return found;
 }

@@ -22,7 +22,7 @@ export function mayTakeLong(expression: Expression): boolean {
     for (const arg of part.args) reads = readsRow(arg) || reads;
     if (!reads) return false;
     // An IN list is a single hash lookup.
-    operands += part.name === 'in' ? 1 : part.args.length;
+    operands += part.name === 'in' || part.name === 'row in' ? 1 : part.args.length;
     isSlow ||=
       operands > SLOW_OPERAND_COUNT ||
       functionTraits(part.name).duration === 'pattern' ||

@@ -3,7 +3,7 @@
  * collation treats words as equal.
  */
 
-import { memoized } from '../../base/index.ts';
+import { memoized, type Steps } from '../../base/index.ts';
 import type { Collation } from '../charset/collation.ts';
 import { legacyCollationVariant } from '../charset/collations.ts';
 import { characterCount } from '../types/field-types.ts';
@@ -24,6 +24,10 @@ export const STOPWORDS: readonly string[] =
 const stopwords: ReadonlySet<string> = new Set(STOPWORDS);
 
 const WORD = /[\p{L}\p{M}\p{N}_]+/gu;
+/** A long text is split in chunks. One ends with a whole word, or overlaps the next by all but one character of an ngram. */
+const CHUNK_LENGTH = 8192;
+const WORD_CHUNK = new RegExp(`.{1,${CHUNK_LENGTH}}(?:${WORD.source})?()`, 'gsu');
+const NGRAM_CHUNK = new RegExp(`.{1,${CHUNK_LENGTH}}(?=(.{0,${NGRAM_LENGTH - 1}}))`, 'gsu');
 const MAX_CACHED_KEYS = 20_000;
 
 /** The tokenizer for one collation and parser. */
@@ -47,6 +51,22 @@ export class FulltextTokenizer {
   /** Returns all words in order, including those that are not indexed. */
   split(text: string): readonly string[] {
     return this.parser === 'ngram' ? ngrams(text) : (text.match(WORD) ?? []);
+  }
+
+  /** Adds the occurrences of the indexed words to `counts`, by their keys. */
+  *countWords(text: string, counts: Map<string, number>): Steps<void> {
+    const chunks =
+      text.length <= CHUNK_LENGTH
+        ? [[text, ''] as const]
+        : text.matchAll(this.parser === 'ngram' ? NGRAM_CHUNK : WORD_CHUNK);
+    for (const [chunk, overlap] of chunks) {
+      for (const word of this.split(chunk + overlap)) {
+        if (!this.isIndexed(word)) continue;
+        const key = this.key(word);
+        counts.set(key, (counts.get(key) ?? 0) + 1);
+      }
+      if (chunk.length >= CHUNK_LENGTH) yield;
+    }
   }
 
   /** Whether an index has entries for the word. */

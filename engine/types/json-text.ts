@@ -55,6 +55,7 @@ export function opaqueText(node: JsonOpaque): string {
   return `base64:type${node.fieldType}:${lines}`;
 }
 
+const NEEDS_ESCAPE = /["\\\x00-\x1f]/;
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
   '\\': '\\\\',
@@ -67,6 +68,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 
 /** JSON_QUOTE: escapes quotes, backslashes and control characters; nothing else. */
 export function quoteJson(text: string): string {
+  if (!NEEDS_ESCAPE.test(text)) return `"${text}"`;
   const escaped = text.replace(
     /["\\\x00-\x1f]/g,
     (character) => ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,

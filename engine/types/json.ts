@@ -68,6 +68,11 @@ export class Json {
     return this.#heapBytes;
   }
 
+  /** Returns whether both documents have the same text, without formatting them. */
+  hasSameText(other: Json): boolean {
+    return haveSameText(this.root, other.root);
+  }
+
   /** MySQL's text: `{"a": 1, "b": [1, 2]}`. */
   toString(): string {
     return jsonText(this.root);
@@ -82,11 +87,21 @@ export function isJsonObject(node: JsonNode | undefined): node is JsonObject {
   return node instanceof Map;
 }
 
+function haveSameText(left: JsonNode, right: JsonNode): boolean {
+  if (Object.is(left, right)) return true;
+  if (isJsonArray(left))
+    return isJsonArray(right) && left.length === right.length && left.every((item, i) => haveSameText(item, right[i]!));
+  if (!isJsonObject(left)) return !isJsonArray(right) && !isJsonObject(right) && jsonText(left) === jsonText(right);
+  if (!isJsonObject(right) || left.size !== right.size) return false;
+  for (const [key, value] of left) if (!right.has(key) || !haveSameText(value, right.get(key)!)) return false;
+  return true;
+}
+
 /** Estimated heap sizes, without the characters of strings and the contents of containers. */
-const SCALAR_BYTES = 32;
-const OBJECT_BYTES = 56;
-const MAP_BYTES = 128;
-const MEMBER_BYTES = 48;
+export const SCALAR_BYTES = 32;
+export const OBJECT_BYTES = 56;
+export const MAP_BYTES = 128;
+export const MEMBER_BYTES = 48;
 
 function heapBytesOf(node: JsonNode): number {
   if (typeof node === 'string') return SCALAR_BYTES + node.length;
@@ -121,15 +136,15 @@ export function jsonObject(members: Iterable<readonly [string, JsonNode]>): Json
 
 const MEMBERS_PER_YIELD = 2048;
 
-/** Like `jsonObject` for very many members, yielding while it sorts them. */
+/** Like `jsonObject` for very many members, yielding while it sorts them. It fills the empty `object`. */
 export async function largeJsonObject(
   members: Iterable<readonly [string, JsonNode]>,
   yieldPoint: YieldPoint,
+  object = new Map<string, JsonNode>(),
 ): Promise<JsonObject> {
   function* sized(): Generator<MemberWithKeyLength> {
     for (const [key, value] of members) yield { key, value, bytes: Buffer.byteLength(key) };
   }
-  const object = new Map<string, JsonNode>();
   for (const [i, { key, value }] of (await cooperativeSort(sized(), yieldPoint, compareMemberKeys)).entries()) {
     object.set(key, value);
     if (i % MEMBERS_PER_YIELD === 0) await yieldPoint();

@@ -1,13 +1,13 @@
 /** Assignment to JSON columns. Strings are parsed and JSON values are kept. Any other type needs an explicit CAST. */
 
-import { SqlError } from '../../errors/sql-error.ts';
+import { runInSlices, type YieldPoint } from '../../../base/index.ts';
+import { LargeJson } from '../../encoding/json-binary.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
-import { parseJsonText } from '../json/parse-json.ts';
+import { yieldOrInterrupt } from '../evaluation-context.ts';
+import { JsonSyntaxError, parseJson, parseLargeJson } from '../json/parse-json.ts';
 import type { Assignment, AssignmentSite } from './site.ts';
-
-const INVALID_TEXT_IN_PARAMETER = 3141;
 
 export function assignJson(from: FieldType): Assignment {
   switch (from.class) {
@@ -30,13 +30,28 @@ function columnPath({ column }: AssignmentSite): string {
   return column.table === undefined ? column.name : `${column.table}.${column.name}`;
 }
 
-/** Parses JSON text, and converts a syntax error into error 3140, which names the column. */
+/** Converts a syntax error into error 3140, which names the column. */
+function assignmentError(error: unknown, site: AssignmentSite): unknown {
+  return error instanceof JsonSyntaxError
+    ? sqlErrors.invalidJsonText(error.message, error.position, columnPath(site))
+    : error;
+}
+
 function parse(text: string, site: AssignmentSite): JsonNode {
   try {
-    return parseJsonText(text, 1, '', site.context.memory);
+    return parseJson(text, site.context.memory);
   } catch (error) {
-    if (!(error instanceof SqlError) || error.errno !== INVALID_TEXT_IN_PARAMETER) throw error;
-    const detail = /: "(.*)" at position (\d+)\.$/s.exec(error.message);
-    throw sqlErrors.invalidJsonText(detail?.[1] ?? '', Number(detail?.[2] ?? 0), columnPath(site));
+    throw assignmentError(error, site);
+  }
+}
+
+/** Like `assignJson` for a long string. It also encodes the document, and yields throughout. */
+export async function assignLargeJson(text: string, site: AssignmentSite): Promise<Json> {
+  const yieldPoint: YieldPoint = () => yieldOrInterrupt(site.context);
+  try {
+    const root = await parseLargeJson(text, site.context.memory, yieldPoint);
+    return await runInSlices(LargeJson.encodeInSteps(root), yieldPoint);
+  } catch (error) {
+    throw assignmentError(error, site);
   }
 }

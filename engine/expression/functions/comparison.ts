@@ -407,8 +407,23 @@ const inList: FunctionDefinition = {
   compile: compileIn,
 };
 
+/** Gives the traits of a `RowSet`, which only the binder creates. */
+const rowIn: FunctionDefinition = {
+  name: 'row in',
+  minArgs: 0,
+  maxArgs: Number.POSITIVE_INFINITY,
+  traits: IMMUTABLE,
+  resolve: () => {
+    throw sqlErrors.spDoesNotExist('FUNCTION', 'row in');
+  },
+  compile: () => {
+    throw new Error('a row set is compiled by compileRowSet');
+  },
+};
+
 export const comparisonFunctions: readonly FunctionDefinition[] = [
   ...COMPARISONS.map(defineComparison),
   between,
   inList,
+  rowIn,
 ];

@@ -1,12 +1,13 @@
 /** The JSON parser. It reports syntax errors as MySQL's error 3141, with their position. */
 
+import type { YieldPoint } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { type JsonNode, jsonObject, MAX_JSON_DEPTH } from '../../types/json.ts';
+import { type JsonNode, jsonObject, largeJsonObject, MAX_JSON_DEPTH } from '../../types/json.ts';
 import type { MemoryTracker } from '../evaluation-context.ts';
 import { checkMemoryFor } from '../working-memory.ts';
 
 /** A syntax error and its character offset. */
-class JsonSyntaxError extends Error {
+export class JsonSyntaxError extends Error {
   readonly position: number;
   constructor(reason: string, position: number) {
     super(reason);
@@ -20,7 +21,7 @@ class JsonSyntaxError extends Error {
  */
 export function parseJsonText(text: string, argument: number, functionName: string, memory?: MemoryTracker): JsonNode {
   try {
-    return new Parser(text, memory).document();
+    return parseJson(text, memory);
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error;
     throw sqlErrors.invalidJsonTextInParam(argument, functionName, error.message, error.position);
@@ -30,10 +31,44 @@ export function parseJsonText(text: string, argument: number, functionName: stri
 /** Returns undefined if `text` is not valid JSON. */
 export function tryParseJson(text: string, memory?: MemoryTracker): JsonNode | undefined {
   try {
-    return new Parser(text, memory).document();
+    return parseJson(text, memory);
   } catch (error) {
     if (error instanceof JsonSyntaxError) return undefined;
     throw error;
+  }
+}
+
+/** Like `parseJsonText`, but throws JsonSyntaxError. */
+export function parseJson(text: string, memory?: MemoryTracker): JsonNode {
+  return new Parser(text, memory).document();
+}
+
+const CHARACTERS_PER_YIELD = 1 << 14;
+/** Sorting more members than this yields too. */
+const LARGE_OBJECT_MEMBERS = 2048;
+
+/** Like `parseJson`, but yields. Other statements run meanwhile, so the growing tree is charged to `memory`. */
+export async function parseLargeJson(text: string, memory: MemoryTracker, yieldPoint: YieldPoint): Promise<JsonNode> {
+  const unfilled = new Map<Map<string, JsonNode>, readonly Member[]>();
+  const parser = new Parser(text, undefined, (members) => {
+    if (members.length <= LARGE_OBJECT_MEMBERS) return jsonObject(members);
+    const object = new Map<string, JsonNode>();
+    unfilled.set(object, members);
+    return object;
+  });
+  let chargedBytes = 0;
+  try {
+    let root: JsonNode | undefined;
+    while (root === undefined) {
+      root = parser.advance(CHARACTERS_PER_YIELD);
+      memory.consume(parser.sizeBytes - chargedBytes);
+      chargedBytes = parser.sizeBytes;
+      await yieldPoint();
+    }
+    for (const [object, members] of unfilled) await largeJsonObject(members, yieldPoint, object);
+    return root;
+  } finally {
+    memory.release(chargedBytes);
   }
 }
 
@@ -60,43 +95,68 @@ function isSpace(code: number): boolean {
   return code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d;
 }
 
+type Member = [string, JsonNode];
+
+/** An array or object whose end has not been reached. The last member of an object still lacks its value. */
+type OpenContainer =
+  | { readonly closer: ']'; readonly items: JsonNode[] }
+  | { readonly closer: '}'; readonly items: Member[] };
+
+/** It keeps its own stack instead of recursing, so that it can pause between any two values. */
 class Parser {
+  sizeBytes = 0;
   readonly #text: string;
   readonly #memory: MemoryTracker | undefined;
+  readonly #objectOf: (members: readonly Member[]) => JsonNode;
+  readonly #open: OpenContainer[] = [];
   #offset = 0;
-  #sizeBytes = 0;
   #nextMemoryCheckBytes = MEMORY_CHECK_INTERVAL_BYTES;
 
-  constructor(text: string, memory: MemoryTracker | undefined) {
+  constructor(
+    text: string,
+    memory: MemoryTracker | undefined,
+    objectOf: (members: readonly Member[]) => JsonNode = jsonObject,
+  ) {
     this.#text = text;
     this.#memory = memory;
+    this.#objectOf = objectOf;
+    this.#skipWhitespace();
+    if (this.#offset >= text.length) throw new JsonSyntaxError('The document is empty.', this.#offset);
   }
 
   document(): JsonNode {
-    this.#skipWhitespace();
-    if (this.#offset >= this.#text.length) throw new JsonSyntaxError('The document is empty.', this.#offset);
-    const node = this.#parseValue(1);
-    this.#skipWhitespace();
-    if (this.#offset < this.#text.length) {
-      throw new JsonSyntaxError('The document root must not be followed by other values.', this.#offset);
+    return this.advance(this.#text.length) as JsonNode;
+  }
+
+  /** Parses about so many characters. Returns the document once it is complete. */
+  advance(characters: number): JsonNode | undefined {
+    for (const end = this.#offset + characters; this.#offset <= end; ) {
+      let value = this.#parseValue();
+      while (value !== undefined && this.#open.length > 0) value = this.#addToContainer(value);
+      if (value === undefined) continue;
+      this.#skipWhitespace();
+      if (this.#offset < this.#text.length)
+        throw new JsonSyntaxError('The document root must not be followed by other values.', this.#offset);
+      return value;
     }
-    return node;
+    return undefined;
   }
 
   #skipWhitespace(): void {
     while (this.#offset < this.#text.length && isSpace(this.#text.charCodeAt(this.#offset))) this.#offset++;
   }
 
-  #parseValue(depth: number): JsonNode {
-    if (depth > MAX_JSON_DEPTH) throw sqlErrors.jsonDocumentTooDeep();
+  /** Returns undefined if it has only opened a container. */
+  #parseValue(): JsonNode | undefined {
+    if (this.#open.length >= MAX_JSON_DEPTH) throw sqlErrors.jsonDocumentTooDeep();
     const character = this.#text[this.#offset];
-    this.#sizeBytes += character === '{' || character === '[' ? CONTAINER_HEAP_BYTES : VALUE_HEAP_BYTES;
-    if (this.#sizeBytes > this.#nextMemoryCheckBytes) this.#checkMemory();
+    this.sizeBytes += character === '{' || character === '[' ? CONTAINER_HEAP_BYTES : VALUE_HEAP_BYTES;
+    if (this.sizeBytes > this.#nextMemoryCheckBytes) this.#checkMemory();
     switch (character) {
       case '{':
-        return this.#parseObject(depth);
+        return this.#openContainer({ closer: '}', items: [] });
       case '[':
-        return this.#parseArray(depth);
+        return this.#openContainer({ closer: ']', items: [] });
       case '"':
         return this.#parseString();
       case 't':
@@ -111,7 +171,7 @@ class Parser {
   }
 
   #checkMemory(): void {
-    if (this.#memory !== undefined) checkMemoryFor(this.#memory, this.#sizeBytes);
+    if (this.#memory !== undefined) checkMemoryFor(this.#memory, this.sizeBytes);
     this.#nextMemoryCheckBytes += MEMORY_CHECK_INTERVAL_BYTES;
   }
 
@@ -177,54 +237,46 @@ class Parser {
     return plain;
   }
 
-  #parseArray(depth: number): JsonNode {
-    const items: JsonNode[] = [];
+  /** Returns the container if it is empty. */
+  #openContainer(container: OpenContainer): JsonNode | undefined {
+    this.#open.push(container);
     this.#offset++;
     this.#skipWhitespace();
-    if (this.#text[this.#offset] === ']') {
-      this.#offset++;
-      return items;
-    }
-    for (;;) {
-      this.#skipWhitespace();
-      items.push(this.#parseValue(depth + 1));
-      this.#skipWhitespace();
-      const character = this.#text[this.#offset];
-      if (character === ']') break;
-      if (character !== ',') throw new JsonSyntaxError('Missing a comma or ] after an array element.', this.#offset);
-      this.#offset++;
-    }
-    this.#offset++;
-    return items;
+    return this.#text[this.#offset] === container.closer ? this.#closeContainer() : this.#moveToValue(container);
   }
 
-  #parseObject(depth: number): JsonNode {
-    const members: [string, JsonNode][] = [];
+  /** Returns the innermost container if `value` is its last. */
+  #addToContainer(value: JsonNode): JsonNode | undefined {
+    const container = this.#open[this.#open.length - 1]!;
+    const { closer, items } = container;
+    if (closer === ']') items.push(value);
+    else items[items.length - 1]![1] = value;
+    this.#skipWhitespace();
+    const character = this.#text[this.#offset];
+    if (character === closer) return this.#closeContainer();
+    if (character !== ',') {
+      const item = closer === ']' ? 'an array element' : 'an object member';
+      throw new JsonSyntaxError(`Missing a comma or ${closer} after ${item}.`, this.#offset);
+    }
     this.#offset++;
     this.#skipWhitespace();
-    if (this.#text[this.#offset] === '}') {
-      this.#offset++;
-      return jsonObject(members);
-    }
-    for (;;) {
-      this.#skipWhitespace();
-      if (this.#text[this.#offset] !== '"')
-        throw new JsonSyntaxError('Missing a name for object member.', this.#offset);
-      const key = this.#parseString();
-      this.#skipWhitespace();
-      if (this.#text[this.#offset] !== ':') {
-        throw new JsonSyntaxError('Missing a colon after a name of object member.', this.#offset);
-      }
-      this.#offset++;
-      this.#skipWhitespace();
-      members.push([key, this.#parseValue(depth + 1)]);
-      this.#skipWhitespace();
-      const character = this.#text[this.#offset];
-      if (character === '}') break;
-      if (character !== ',') throw new JsonSyntaxError('Missing a comma or } after an object member.', this.#offset);
-      this.#offset++;
-    }
+    return this.#moveToValue(container);
+  }
+
+  #closeContainer(): JsonNode {
+    const { closer, items } = this.#open.pop()!;
     this.#offset++;
-    return jsonObject(members);
+    return closer === ']' ? items : this.#objectOf(items);
+  }
+
+  #moveToValue({ closer, items }: OpenContainer): undefined {
+    if (closer === ']') return;
+    if (this.#text[this.#offset] !== '"') throw new JsonSyntaxError('Missing a name for object member.', this.#offset);
+    items.push([this.#parseString(), null]);
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] !== ':')
+      throw new JsonSyntaxError('Missing a colon after a name of object member.', this.#offset);
+    this.#offset++;
+    this.#skipWhitespace();
   }
 }

@@ -286,7 +286,7 @@ async function addIndexes(context: DdlContext, change: TableChange, added: reado
     return changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, change);
-      await backfillInOneTransaction(schema.transaction, after, added, context.statement.evaluation.timeZone);
+      await backfillInOneTransaction(schema.transaction, after, added, context.statement.evaluation);
     });
   }
   const ids = new Set(added.map((index) => index.id));

@@ -9,11 +9,13 @@ import {
   type KvPair,
   nextKey,
   prefixRange,
+  runInSlices,
   type ValueOrPromise,
 } from '../../../base/index.ts';
 import {
   type Datum,
   decodeIntHandle,
+  type EvaluationContext,
   type Handle,
   hasEntryPerRow,
   type IndexInfo,
@@ -21,6 +23,7 @@ import {
   sqlErrors,
   type TableInfo,
   type TimeZone,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
@@ -65,19 +68,19 @@ export async function backfillInOneTransaction(
   transaction: Transaction,
   table: TableInfo,
   indexes: readonly IndexInfo[],
-  zone: TimeZone,
+  evaluation: EvaluationContext,
 ): Promise<void> {
   const write = indexEntryWriter(
     table,
     indexes.filter((index) => hasEntryPerRow(index) || index.hasWords === true),
-    zone,
+    evaluation,
   );
   for await (const page of pagesOf(scanRecords(transaction, table, {}), BATCH_ROWS)) await write(transaction, page);
 }
 
 /** Backfills `indexes` and returns the number of rows. Throws 1062 on a duplicate in a unique index. */
 export function backfillIndexes(context: DdlContext, table: TableInfo, indexes: readonly IndexInfo[]): Promise<number> {
-  const write = indexEntryWriter(table, indexes, context.statement.evaluation.timeZone);
+  const write = indexEntryWriter(table, indexes, context.statement.evaluation);
   return forEachBatch(context.catalog.storage, recordRanges(table), async (transaction, records) => {
     const keys = records.map((record) => record.key);
     await transaction.lockKeys(keys, { forUpdateTs: transaction.startTs, waitTimeoutMs: LOCK_WAIT_MS });
@@ -127,7 +130,7 @@ export function copyTable({ catalog: { storage, ids }, statement }: DdlContext, 
         kept === undefined
           ? target.codec.handle(values, rowId, zone)
           : await preservedRowHandle(kept, transaction, { handle: oldHandle, values });
-      await target.putShadowRow(transaction, { handle, values }, zone);
+      await target.putShadowRow(transaction, { handle, values }, zone, () => yieldOrInterrupt(statement.evaluation));
     }
   });
 }
@@ -171,7 +174,7 @@ export async function copyRowsInKeyOrder(
       for (const { key, value } of await readRecordsByKey(transaction, page)) {
         const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
         const handle = target.codec.handle(values, BigInt(number), zone);
-        await target.putShadowRow(transaction, { handle, values }, zone);
+        await target.putShadowRow(transaction, { handle, values }, zone, () => yieldOrInterrupt(statement.evaluation));
       }
     });
   }
@@ -205,7 +208,8 @@ async function readRecordsByKey(transaction: Transaction, keys: readonly Key[]):
 }
 
 /** Returns the function that writes the entries of `indexes` for a batch of records. */
-function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone: TimeZone): BatchWork {
+function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], evaluation: EvaluationContext): BatchWork {
+  const zone = evaluation.timeZone;
   const writer = new TableWriter(table);
   const { codec } = writer;
   const decoder = codec.rowDecoder();
@@ -216,7 +220,8 @@ function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone:
       const handle = codec.handleOf(key);
       const row = { handle, values: decoder.decode(handle, value, zone) };
       for (const index of added) await writer.addEntry(transaction, index, row, zone);
-      for (const index of texts) writer.addFulltextEntries(transaction, index, row, zone);
+      for (const index of texts)
+        await runInSlices(writer.addFulltextEntries(transaction, index, row, zone), () => yieldOrInterrupt(evaluation));
     }
   };
 }

@@ -235,7 +235,9 @@ export class TableCopier {
     const copied = keepsRowId
       ? await preservedRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
       : this.#target.codec.handle(values, this.lastRowId, zone);
-    await this.#target.putShadowRow(transaction, { handle: copied, values }, zone);
+    await this.#target.putShadowRow(transaction, { handle: copied, values }, zone, () =>
+      yieldOrInterrupt(this.#evaluation),
+    );
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
 
@@ -309,7 +311,9 @@ export class TableCopier {
       for (const [key, value] of rows) {
         const handle = codec.handleOf(key);
         const values = codec.rowDecoder().decode(handle, value, zone);
-        this.#target.deleteShadowRow(transaction, { handle, values }, zone);
+        await this.#target.deleteShadowRow(transaction, { handle, values }, zone, () =>
+          yieldOrInterrupt(this.#evaluation),
+        );
       }
     });
   }

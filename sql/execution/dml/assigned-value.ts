@@ -2,6 +2,7 @@
  * Compiles a value that INSERT or UPDATE assigns to a column: its evaluation, and its conversion to the column's type.
  */
 
+import type { ValueOrPromise } from '../../../base/index.ts';
 import {
   type ColumnAssigner,
   type ColumnInfo,
@@ -11,6 +12,7 @@ import {
   type Datum,
   type Expression,
   type FieldType,
+  LARGE_JSON_BYTES,
   type TableInfo,
 } from '../../../engine/index.ts';
 import { isVolatile } from '../../planning/plan/expressions.ts';
@@ -64,12 +66,17 @@ export async function assignInOrder<T extends AssignedValue>(
   values: readonly T[],
   row: readonly Datum[],
   evaluateSubquery: RowSubqueryEvaluator | undefined,
-  assign: (value: T, index: number) => void,
+  assign: (value: T, index: number) => ValueOrPromise<void>,
 ): Promise<void> {
   for (const [index, value] of values.entries()) {
     if (value.subquery !== undefined) await evaluateSubquery?.(value.subquery, row);
-    assign(value, index);
+    await assign(value, index);
   }
+}
+
+/** Returns whether the value is assigned to the column with `assignLargeJson`, which yields. */
+export function isLargeJsonText(value: Datum, table: TableInfo, offset: number): value is string {
+  return typeof value === 'string' && value.length >= LARGE_JSON_BYTES && table.columns[offset]?.type.class === 'json';
 }
 
 /** A default in parentheses may call a volatile function. */

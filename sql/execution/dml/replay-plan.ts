@@ -213,7 +213,7 @@ class EventApplier {
       const made: NewRow[] = [];
       for (const image of images.slice(first, first + LOCK_BATCH_ROWS)) made.push(await this.#makeRow(image));
       const claimed = claimsAhead && made.length > 1 ? await writer.lockUniqueKeysAhead(session, made) : 0;
-      for (const row of made.slice(0, claimed)) writer.put(session, row);
+      for (const row of made.slice(0, claimed)) await writer.put(session, row);
       for (const row of made.slice(claimed)) {
         if (this.#settings.isIdempotent) await this.#deleteConflicts(row);
         const inserted = this.#rowChanger.insert(session, row);

@@ -185,7 +185,7 @@ class TableFlashback {
     await this.#lock(replaced);
     if (gone.length > 0) await this.changer.remove(session, gone);
     for (const { before, after } of changed) {
-      this.#writer.replace(session, await this.#writer.lockChangedKeys(session, before, after));
+      await this.#writer.replace(session, await this.#writer.lockChangedKeys(session, before, after));
       await session.pause();
     }
     this.deleted += gone.length;
@@ -236,7 +236,7 @@ class TableFlashback {
       const claimed = await this.#writer.lockUniqueKeysAhead(session, some);
       for (const [i, row] of some.entries()) {
         if (i >= claimed) await this.#writer.lockUniqueKeys(session, row);
-        this.#writer.put(session, row);
+        await this.#writer.put(session, row);
         await session.pause();
       }
     }

@@ -12,6 +12,7 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import {
+  assignLargeJson,
   type Datum,
   deriveEvaluation,
   type EvaluationContext,
@@ -56,6 +57,7 @@ import {
   assignInOrder,
   ColumnAssignerCache,
   hasExpressionDefault,
+  isLargeJsonText,
 } from './assigned-value.ts';
 import { type AutoIncrementSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
@@ -132,6 +134,9 @@ interface RowBatch extends HasEvaluationContext {
 }
 
 type HasEvaluationContext = Pick<WriteSession, 'evaluation'>;
+
+/** The rest of a row's assignments, if one of them must yield. A prediction of the row does not run it. */
+type SlowAssignment = () => Promise<void>;
 
 interface OmittedColumn {
   readonly offset: number;
@@ -359,7 +364,8 @@ export class RowInserter {
       const number = records + 1 + at - from;
       const values = this.#rowChanger.rules.initial.slice();
       const draft: DraftRow = { values, givenId: undefined, number };
-      this.#assignGivenValues(quiet, draft, items, feed.input(at, quiet.evaluation) ?? values);
+      if (this.#assignGivenValues(quiet, draft, items, feed.input(at, quiet.evaluation) ?? values) !== undefined)
+        return undefined;
       for (const { offset, value } of this.#omittedWithDefaultExpression)
         values[offset] = value(values, quiet.evaluation, number);
       this.#applyRowRules(quiet, draft);
@@ -425,7 +431,8 @@ export class RowInserter {
     const locked = areAscending ? rows.length : await writer.lockUniqueKeysAhead(run.session, rows);
     for (const { row, warnings } of batch.slice(0, locked)) {
       reportWarnings(warnings);
-      writer.put(run.session, row);
+      const written = writer.put(run.session, row);
+      if (written !== undefined) await written;
     }
     run.copied += locked;
     run.added += locked;
@@ -460,7 +467,8 @@ export class RowInserter {
       const filled = this.#assignValuesWithSubqueries(run, draft, items, input ?? values);
       return filled.then(() => this.#addDefaults(run, session, draft));
     }
-    this.#assignGivenValues(session, draft, items, input ?? values);
+    const slow = this.#assignGivenValues(session, draft, items, input ?? values);
+    if (slow !== undefined) return slow().then(() => this.#addDefaults(run, session, draft));
     return this.#addDefaults(run, session, draft);
   }
 
@@ -526,11 +534,18 @@ export class RowInserter {
     draft: DraftRow,
     items: readonly AssignedValue[],
     input: readonly Datum[],
-  ): void {
+    first = 0,
+  ): SlowAssignment | undefined {
     const { offsets } = this.#boundInsert;
-    for (let i = 0; i < items.length; i++)
-      this.#assignColumn(session, draft, offsets[i] as number, items[i] as AssignedValue, input);
-    for (const set of this.#setAssignments) this.#assignColumn(session, draft, set.offset, set, draft.values);
+    let slow: SlowAssignment | undefined;
+    let i = first;
+    for (; slow === undefined && i < items.length; i++)
+      slow = this.#assignColumn(session, draft, offsets[i] as number, items[i] as AssignedValue, input);
+    for (; slow === undefined && i < items.length + this.#setAssignments.length; i++) {
+      const set = this.#setAssignments[i - items.length] as Assignment;
+      slow = this.#assignColumn(session, draft, set.offset, set, draft.values);
+    }
+    return slow && (() => slow().then(() => this.#assignGivenValues(session, draft, items, input, i)?.()));
   }
 
   /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
@@ -541,10 +556,10 @@ export class RowInserter {
     input: readonly Datum[],
   ): Promise<void> {
     await assignInOrder(items, input, evaluateSubquery, (item, i) =>
-      this.#assignColumn(session, draft, this.#boundInsert.offsets[i] as number, item, input),
+      this.#assignColumn(session, draft, this.#boundInsert.offsets[i] as number, item, input)?.(),
     );
     await assignInOrder(this.#setAssignments, draft.values, evaluateSubquery, (set) =>
-      this.#assignColumn(session, draft, set.offset, set, draft.values),
+      this.#assignColumn(session, draft, set.offset, set, draft.values)?.(),
     );
   }
 
@@ -554,7 +569,7 @@ export class RowInserter {
     offset: number,
     item: AssignedValue,
     input: readonly Datum[],
-  ): void {
+  ): SlowAssignment | undefined {
     const { rules } = this.#rowChanger;
     const { values, number } = draft;
     const value = item.value?.(input, evaluation);
@@ -565,10 +580,28 @@ export class RowInserter {
     } else if (value === undefined) {
       reportDataError(evaluation, sqlErrors.warnTooFewRecords(number));
       values[offset] = (rules.missing[offset] as RowValue)(values, evaluation, number);
+    } else if (isLargeJsonText(value, this.#boundInsert.table, offset)) {
+      return this.#largeJsonAssignment(evaluation, draft, offset, value);
     } else {
       values[offset] = item.assign(evaluation, value, number);
     }
     if (offset === this.#idOffset) draft.givenId = values[offset];
+    return undefined;
+  }
+
+  #largeJsonAssignment(
+    context: EvaluationContext,
+    { values, number: row }: Pick<DraftRow, 'values' | 'number'>,
+    offset: number,
+    text: string,
+  ): SlowAssignment {
+    return async () => {
+      values[offset] = await assignLargeJson(text, {
+        context,
+        column: assignedColumn(this.#boundInsert.table, offset),
+        row,
+      });
+    };
   }
 
   #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
@@ -606,8 +639,8 @@ export class RowInserter {
 
   #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
-      this.#rowChanger.writer.putWithDeferredCheck(run.session, row);
-      return this.#countInserted(run);
+      const written = this.#rowChanger.writer.putWithDeferredCheck(run.session, row);
+      return isPromise(written) ? written.then(() => this.#countInserted(run)) : this.#countInserted(run);
     }
     if (this.#hasHighestKey(row)) {
       return chain(this.#rowChanger.insertLocked(run.session, row), () => this.#countInserted(run));
@@ -703,6 +736,8 @@ export class RowInserter {
       const given = value?.(both, session.evaluation) ?? null;
       if (value === undefined) {
         values[offset] = (this.#rowChanger.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+      } else if (isLargeJsonText(given, this.#boundInsert.table, offset)) {
+        await this.#largeJsonAssignment(session.evaluation, { values, number }, offset, given)();
       } else {
         // NULL for an AUTO_INCREMENT column is not an error here, but does not generate an id either.
         values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);

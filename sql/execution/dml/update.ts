@@ -5,7 +5,7 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type Batch, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
+import { assignLargeJson, type Batch, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { positionsOf } from '../../planning/optimizer/resolve.ts';
@@ -28,7 +28,7 @@ import { compileInitPlans, type WriteContextFactory, writeOpener } from '../exec
 import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
 import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
-import { type AssignedValue, assignedColumn, assignedValue, assignInOrder } from './assigned-value.ts';
+import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, isLargeJsonText } from './assigned-value.ts';
 import type { CatalogLookup } from './guarded-write.ts';
 import { allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
@@ -298,8 +298,17 @@ export class UpdatePlan {
     const { assignments, assigned } = target;
     const { changer } = target.rows;
     const seen = this.#assignmentsSeeNewValues && target === this.#targets[0] ? input.slice() : input;
-    const assignOne = ({ offset, position, value, assign }: Assignment): void => {
+    const store = ({ offset, position }: Assignment, next: Datum): void => {
+      values[offset] = next;
+      if (seen !== input && position >= 0) (seen as Datum[])[position] = next;
+    };
+    const assignOne = (assignment: Assignment): ValueOrPromise<void> => {
+      const { offset, value, assign } = assignment;
       const given = value?.(seen, evaluation) ?? null;
+      if (isLargeJsonText(given, changer.table, offset)) {
+        const site = { context: evaluation, column: assignedColumn(changer.table, offset), row: number };
+        return assignLargeJson(given, site).then((document) => store(assignment, document));
+      }
       const next =
         value === undefined
           ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, number)
@@ -307,15 +316,15 @@ export class UpdatePlan {
             given === null && changer.triggers.hasBefore('UPDATE')
             ? null
             : assign(evaluation, given, number);
-      values[offset] = next;
-      if (seen !== input && position >= 0) (seen as Datum[])[position] = next;
+      return store(assignment, next);
     };
-    if (evaluateSubquery !== undefined) {
-      const done = assignInOrder(assignments, seen, evaluateSubquery, assignOne);
-      return done.then(() => changer.update(session, row, values, assigned, number, afterTriggers));
-    }
-    for (const assignment of assignments) assignOne(assignment);
-    return changer.update(session, row, values, assigned, number, afterTriggers);
+    let pending: ValueOrPromise<void> = evaluateSubquery && Promise.resolve();
+    let done = 0;
+    while (pending === undefined && done < assignments.length) pending = assignOne(assignments[done++] as Assignment);
+    if (!isPromise(pending)) return changer.update(session, row, values, assigned, number, afterTriggers);
+    return pending
+      .then(() => assignInOrder(assignments.slice(done), seen, evaluateSubquery, assignOne))
+      .then(() => changer.update(session, row, values, assigned, number, afterTriggers));
   }
 }
 

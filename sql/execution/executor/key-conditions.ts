@@ -1,6 +1,6 @@
 /** Compiles conditions on key columns. Each execution evaluates them to an interval tree. */
 
-import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../../base/index.ts';
+import { decodeBytes, encodeBytes, groupBy, invertBytes, type Key, prefixNextKey } from '../../../base/index.ts';
 import {
   type DateTime,
   type Datum,
@@ -45,9 +45,41 @@ export function compileKeyCondition(condition: KeyCondition, space: KeyPartLayou
     const intervals = compilePart(condition, space);
     return (context) => ({ part, intervals: intervals(context) });
   }
+  if (condition.kind === 'and' && condition.listedRows !== undefined)
+    return compileListedRows(condition.conditions, condition.listedRows, space);
   const children = condition.conditions.map((child) => compileKeyCondition(child, space));
   if (condition.kind === 'or') return (context) => unionTrees(children.map((child) => child(context)));
   return (context) => intersectAll(children.map((child) => child(context)));
+}
+
+/** Builds the tree by grouping the rows, part by part. */
+function compileListedRows(lists: readonly KeyCondition[], count: number, space: KeyPartLayout): KeyTreeBuilder {
+  const columns = space.parts.flatMap(({ type }, part) => {
+    const list = lists.find((each) => each.kind === 'points' && each.part === part);
+    return list?.kind === 'points' ? { part, type, values: list.values.map(compileValue) } : [];
+  });
+  const treeOf = (rows: readonly number[], depth: number, context: EvaluationContext): KeyTree | undefined => {
+    const column = columns[depth];
+    if (column === undefined) return undefined;
+    const { part, type, values } = column;
+    const rowsByKey = groupBy(rows, (row) => {
+      const { value, type: from } = values[row]!;
+      const stored = storedValueEqualTo(value(NO_ROW, context), from, type, context.timeZone);
+      return stored === undefined ? undefined : space.encode(part, stored, context.timeZone);
+    });
+    const intervals: Interval[] = [];
+    for (const key of sortKeysAscending([...rowsByKey.keys()].filter((each) => each !== undefined))) {
+      const next = treeOf(rowsByKey.get(key)!, depth + 1, context);
+      if (next?.intervals.length !== 0) intervals.push({ start: key, end: endOfKeyPrefix(key), isPoint: true, next });
+    }
+    return { part, intervals };
+  };
+  return (context) =>
+    treeOf(
+      Array.from({ length: count }, (_, row) => row),
+      0,
+      context,
+    );
 }
 
 type IntervalBuilder = (context: EvaluationContext) => readonly Interval[];
@@ -107,17 +139,20 @@ function compileKeys(
     let hasNull = false;
     for (const { value, type: from } of compiled) {
       const datum = value(NO_ROW, context);
-      if (datum === null) {
-        hasNull = true;
-        continue;
-      }
-      // A skipped local time equals no row, although it has the key of the instant at which the clocks changed.
-      if (type.name === 'timestamp' && isInDstGap(datum as DateTime, context.timeZone)) continue;
-      const bound = keyBound(datum, from, type);
-      if (bound.kind === 'value' && bound.exact) found.push(encode(bound.floor));
+      hasNull ||= datum === null;
+      const stored = storedValueEqualTo(datum, from, type, context.timeZone);
+      if (stored !== undefined) found.push(encode(stored));
     }
     return { found, hasNull };
   };
+}
+
+/** Returns undefined if no value of a column of this type equals `datum`. */
+function storedValueEqualTo(datum: Datum, from: FieldType, type: FieldType, zone: TimeZone): Datum | undefined {
+  // A skipped local time equals no row, although it has the key of the instant at which the clocks changed.
+  if (datum === null || (type.name === 'timestamp' && isInDstGap(datum as DateTime, zone))) return undefined;
+  const bound = keyBound(datum, from, type);
+  return bound.kind === 'value' && bound.exact ? bound.floor : undefined;
 }
 
 function pointInterval(key: string): Interval {

@@ -33,6 +33,7 @@ export interface CompiledValue {
 }
 
 export function compileValue(expression: Expression): CompiledValue {
+  if (expression.kind === 'constant') return { value: () => expression.value, type: expression.type };
   return { value: compileExpression(expression).evaluateRow, type: expression.type };
 }
 

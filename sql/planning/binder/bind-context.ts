@@ -136,6 +136,8 @@ type ColumnPrivilege = 'SELECT' | 'INSERT' | 'UPDATE';
 const MAX_SUBQUERY_DEPTH = 63;
 
 export class BindContext {
+  /** The values of each item of an IN list, where `bindLiteralLists` has bound them. */
+  literalLists: Map<object, readonly (readonly Expression[] | undefined)[]> | undefined;
   #environment: PlanEnvironment;
   readonly resolveOptions: ResolveOptions;
   readonly initialSubqueries: InitialSubquery[] = [];

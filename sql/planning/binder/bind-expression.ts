@@ -115,7 +115,7 @@ function hasBranches(node: ast.Expression): boolean {
 }
 
 /** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
-function toBinaryUnderNamesBinary(expression: Expression): Expression {
+export function toBinaryUnderNamesBinary(expression: Expression): Expression {
   if (expression.type.collation !== setNamesBinaryCollation) return expression;
   const coercibility = coercibilityOf(expression);
   if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };

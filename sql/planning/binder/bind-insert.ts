@@ -19,6 +19,7 @@ import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
 import { type DefaultAndValuesResolver, ExpressionBinder } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
+import { bindLiteralLists } from './bind-literal-lists.ts';
 import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
@@ -83,6 +84,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   context.write = node;
   if (node.onDuplicateKeyUpdate.length > 0 && writesRowsFromOtherServer(context))
     throw sqlErrors.notSupportedYet('ON DUPLICATE KEY UPDATE with shoal_copied_rows');
+  if (node.source.kind === 'query') yield* bindLiteralLists(node, context);
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
   context.recordTableUse(table, table.name);

@@ -1,11 +1,12 @@
 /**
  * Binds scalar and row comparisons, such as (a, b) = (1, 2) and (a, b) IN ((1, 2), (3, 4)). Row comparisons expand to
- * comparisons of their items.
+ * comparisons of their items, except in a long list.
  */
 
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
+import { compareWithRows } from './bind-row-set.ts';
 import { bindOperand } from './bind-subquery.ts';
 import { compareItems } from './compare-rows.ts';
 
@@ -22,11 +23,15 @@ export function bindComparison(
 }
 
 export function bindInList(binder: ExpressionBinder, node: ast.InList): Expression {
+  const literals = binder.context.literalLists?.get(node);
   if (node.operand.kind !== 'row') {
     for (const item of node.list) if (item.kind === 'row') throw sqlErrors.operandColumns(1);
-    return binder.call('in', [binder.bind(node.operand), ...binder.bindAll(node.list)]);
+    return binder.call('in', [
+      binder.bind(node.operand),
+      ...node.list.map((item, i) => literals?.[i]?.[0] ?? binder.bind(item)),
+    ]);
   }
   const operand = bindOperand(binder, node.operand);
-  const parts = node.list.map((item) => compareItems(binder, '=', operand, bindOperand(binder, item)));
-  return binder.balancedLogicalCall('or', parts);
+  const rows = node.list.map((item, i) => literals?.[i] ?? bindOperand(binder, item));
+  return binder.balancedLogicalCall('or', compareWithRows(binder, operand, rows));
 }

@@ -21,6 +21,7 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { defaultAndValuesResolver } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
+import { bindLiteralLists } from './bind-literal-lists.ts';
 import { bindWith } from './bind-query.ts';
 import { newBlock, type QueryBlock } from './block.ts';
 import {
@@ -93,12 +94,13 @@ function hasFullJoin(reference: ast.TableReference): boolean {
   );
 }
 
-function bindSource(environment: PlanEnvironment, node: WriteNode): WriteRowSource {
+function* bindSource(environment: PlanEnvironment, node: WriteNode): Steps<WriteRowSource> {
   const [tables, deleted] = node.kind === 'update' ? [node.tables, []] : [node.from, node.targets ?? []];
   if (tables.some(hasFullJoin)) throw sqlErrors.notSupportedYet('FULL OUTER JOIN in UPDATE and DELETE');
   const context = newBindContext(environment);
   context.isWrite = true;
   context.write = node;
+  yield* bindLiteralLists(node, context);
   const outer = newBlock(undefined, undefined);
   const ctes = node.with === undefined ? undefined : bindWith(context, node.with, outer);
   const block = newBlock(undefined, ctes);
@@ -210,7 +212,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
-  const source = bindSource(environment, node);
+  const source = yield* bindSource(environment, node);
   const targets: DataSource[] = [];
   const tableIds = sourceTables(source).map(({ table }) => table.id);
   const assigned = new Set<number>();
@@ -346,7 +348,7 @@ function checkSelfJoinKeyUpdate(targets: readonly DataSource[], assignments: rea
 /* ------------------------------------------------------------------ DELETE */
 
 export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
-  const source = bindSource(environment, node);
+  const source = yield* bindSource(environment, node);
   const targets = node.targets === undefined ? [singleDeleteTarget(source, node)] : namedTargets(source, node.targets);
   const named = findTableReference(node.from, node.targets?.[0]?.name.name);
   checkTargetNotRead([node.where, node.orderBy], { operation: 'DELETE', named, targets }, environment);

@@ -14,6 +14,7 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { BindContext, type BinderCallbacks, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
+import { bindLiteralLists } from './bind-literal-lists.ts';
 import { bindQuery } from './bind-query.ts';
 import { bindMergedView, bindView } from './bind-view.ts';
 import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
@@ -57,6 +58,7 @@ export function* prepareQueryYielding(query: QueryExpression, environment: PlanE
   const context = newBindContext(environment);
   context.leadingSelect = leadingSelect(query);
   context.statement = query;
+  yield* bindLiteralLists(query, context);
   const bound: BoundQuery = context.bindQuery(query, newBlock(undefined, undefined));
   const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;

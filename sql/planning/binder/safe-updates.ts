@@ -4,7 +4,7 @@
  * small.
  */
 
-import { type Expression, type IndexInfo, sqlErrors } from '../../../engine/index.ts';
+import { type Expression, type IndexInfo, RowSet, sqlErrors } from '../../../engine/index.ts';
 import { offsetOf } from '../optimizer/access-path.ts';
 import { COMPARISON_OPERATORS, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
@@ -66,6 +66,8 @@ function usableIndexFinder(
     if (name === 'not') return args[0] === undefined ? NO_INDEXES : keys(args[0]);
     if (name === 'and') return new Set(args.flatMap((arg) => [...keys(arg)]));
     if (name === 'or') return args.map((arg) => keys(arg)).reduce(intersection);
+    const set = RowSet.of(condition);
+    if (set !== undefined) return keys(set.equalityWith(0));
     if (name === 'like') return indexesStartingWith(args[0]);
     return RANGE_OPERATORS.has(name) ? indexesForComparison(args) : NO_INDEXES;
   }

@@ -19,7 +19,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import { pointKeyPartMask } from '../plan/key-ranges.ts';
+import { MAX_RANGES, pointKeyPartMask } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   hasDynamicRanges,
@@ -33,7 +33,7 @@ import {
 import { firstSource, someNode } from '../plan/plan-walk.ts';
 import { flattenConditions, type SargablePredicate } from './column-conditions.ts';
 import { SEEK_COST, scannedRowCost } from './cost-units.ts';
-import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
+import { rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
 export interface AccessPath extends KeyAccess, Pick<PhysicalScan, 'merged' | 'skipping'> {

@@ -222,7 +222,7 @@ function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: r
  * to match a few rows of the smaller side for each row of the larger.
  */
 function nonEquiSelectivity(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
-  if (condition.kind === 'call' && condition.name === 'or') {
+  if (condition.kind === 'call' && (condition.name === 'or' || condition.name === 'row in')) {
     // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
     const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
     const implied = [...impliedByOr(condition, inLeft, inRight), ...impliedByOr(condition, inRight, inLeft)];

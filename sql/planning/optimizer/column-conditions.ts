@@ -17,10 +17,12 @@ import {
   localTimeOperand,
   localTimeToTimestampBound,
   operandsOf,
+  RowSet,
 } from '../../../engine/index.ts';
 import {
   argumentsOf,
   columnUids,
+  combineConditions,
   integerConstant,
   isVolatile,
   NEGATED_OPERATORS,
@@ -29,6 +31,7 @@ import {
   SWAPPED_OPERATORS,
   uidsOf,
 } from '../plan/expressions.ts';
+import { listedRow, MAX_RANGES } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
@@ -90,6 +93,8 @@ class PredicateExtractor {
           ? this.#buildPredicate(first, values, (part) => ({ kind: 'others', part, values }))
           : this.#extractEqualities(first, values, false);
       }
+      case 'row in':
+        return negated ? undefined : this.#extractRowSet(RowSet.of(node)!);
       case 'like':
         return negated ? undefined : this.#extractLike(node);
       default: {
@@ -122,6 +127,18 @@ class PredicateExtractor {
     const condition = anyOf(facts.map((fact) => fact.condition));
     if (switches.length > 0) return { condition: withParameterGuards(condition, switches), exact: false };
     return { condition, exact: facts.every((fact) => fact.exact) };
+  }
+
+  #extractRowSet(set: RowSet): DerivedPredicate | undefined {
+    const lists = set.impliedLists().flatMap((list) => this.extract(list, false) ?? []);
+    if (lists.length < 2) return lists[0] && { ...lists[0], exact: false };
+    const conditions = lists.map(({ condition }) => condition);
+    if (conditions.every((list) => list.kind === 'points' && list.values.length === set.size))
+      return { condition: { kind: 'and', conditions, listedRows: set.size }, exact: false };
+    // In some TIMESTAMP and PAD SPACE comparisons, a value is more than one point.
+    if (set.size > MAX_RANGES) return undefined;
+    const rows = Array.from({ length: set.size }, (_, row) => set.equalityWith(row));
+    return this.extract(combineConditions('or', rows), false);
   }
 
   #extractComparison(column: Expression, operator: string, value: Expression): DerivedPredicate | undefined {
@@ -268,6 +285,10 @@ function isParameterOnlyCondition(node: Expression): boolean {
  * gets them, since an index may use any leaf alone.
  */
 function withParameterGuards(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
+  if (condition.kind === 'and' && condition.listedRows !== undefined) {
+    const rows = Array.from({ length: condition.listedRows }, (_, row) => listedRow(condition.conditions, row));
+    return withParameterGuards({ kind: 'or', conditions: rows }, values);
+  }
   if (condition.kind === 'and' || condition.kind === 'or')
     return { ...condition, conditions: condition.conditions.map((part) => withParameterGuards(part, values)) };
   return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
@@ -333,7 +354,10 @@ function comparesWithoutConversion(column: FieldType, value: FieldType): boolean
 /* ---- combining conditions ---- */
 
 export function flattenConditions(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
-  return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
+  if (!conditions.some((condition) => condition.kind === kind)) return conditions;
+  return conditions.flatMap((condition) =>
+    condition.kind === kind && !('listedRows' in condition) ? condition.conditions : [condition],
+  );
 }
 
 /** How far back a bound searches for its opposite bound. The limit keeps long chains of conditions linear. */
@@ -343,6 +367,10 @@ const MAX_BOUND_LOOKBACK = 8;
 export function allOf(conditions: readonly KeyCondition[]): KeyCondition {
   const merged: KeyCondition[] = [];
   for (const next of flattenConditions('and', conditions)) {
+    if (next.kind !== 'bounds') {
+      merged.push(next);
+      continue;
+    }
     const nearby = merged.slice(-MAX_BOUND_LOOKBACK);
     const distance = nearby.findIndex((known) => mergeOppositeBounds(known, next) !== undefined);
     const both = distance < 0 ? undefined : mergeOppositeBounds(nearby[distance] as KeyCondition, next);

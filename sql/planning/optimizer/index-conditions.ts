@@ -4,12 +4,10 @@
  * of resulting ranges is limited, and conditions that would exceed the limit remain filters.
  */
 
+import { MAX_RANGES } from '../plan/key-ranges.ts';
 import type { KeyCondition, KeyRanges } from '../plan/physical-plan.ts';
 import type { Conjunct, KeyPart } from './access-path.ts';
 import { allOf } from './column-conditions.ts';
-
-/** The maximum number of ranges in one scan. */
-export const MAX_RANGES = 32_768;
 
 export interface TrailingKeyRanges extends Omit<KeyRanges, 'points'> {
   /** The conjuncts that the ranges cover completely, provided that their values compare exactly. */
@@ -79,7 +77,10 @@ function asNotNullCondition(bounds: Extract<KeyCondition, { kind: 'bounds' }>): 
 function mapToKeyParts(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
   switch (condition.kind) {
     case 'and': {
-      const known = condition.conditions.flatMap((part) => mapToKeyParts(part, positions) ?? []);
+      const known = condition.conditions
+        .map((part) => mapToKeyParts(part, positions))
+        .filter((part) => part !== undefined);
+      if (known.length > 0 && condition.listedRows !== undefined) return { ...condition, conditions: known };
       return known.length === 0 ? undefined : allOf(known);
     }
     case 'or': {
@@ -119,6 +120,7 @@ function firstKeyPartOf(condition: KeyCondition): number {
  * multiplying them.
  */
 export function rangeCount(condition: KeyCondition): number {
+  if (condition.kind === 'and' && condition.listedRows !== undefined) return condition.listedRows;
   switch (condition.kind) {
     case 'or':
     case 'and':

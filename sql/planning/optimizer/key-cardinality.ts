@@ -1,8 +1,19 @@
 /** Estimates the number of rows in the ranges of an index from the column statistics. */
 
-import { pointKeyPartMask } from '../plan/key-ranges.ts';
+import { listedRow, pointKeyPartMask } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical-plan.ts';
+
+const LISTED_ROWS_SAMPLE_SIZE = 256;
+
+/** Estimates the selectivity of an OR over `count` listed rows from a sample of them. */
+export function shareOfListedRows(count: number, shareOf: (row: number) => number): number {
+  const sampled = Math.min(count, LISTED_ROWS_SAMPLE_SIZE);
+  const step = count / sampled;
+  let none = 1;
+  for (let i = 0; i < sampled; i++) none *= 1 - shareOf(Math.floor(i * step));
+  return 1 - none ** step;
+}
 
 /** `offsets` are the table offsets of the key columns. The result is at least 1. */
 export function rowsInRanges({ figures }: DataSource, offsets: readonly number[], ranges: KeyRanges): number {
@@ -15,6 +26,8 @@ export function rowsInRanges({ figures }: DataSource, offsets: readonly number[]
   function shareOf(node: KeyCondition, listed: number): number {
     if (node.kind === 'or') return 1 - node.conditions.reduce((none, part) => none * (1 - shareOf(part, listed)), 1);
     if (node.kind === 'and') {
+      if (node.listedRows !== undefined)
+        return shareOfListedRows(node.listedRows, (row) => shareOf(listedRow(node.conditions, row), listed));
       const together = listed | pointKeyPartMask(node, true);
       return node.conditions.reduce((all, part) => all * shareOf(part, together), 1);
     }

@@ -9,7 +9,7 @@
  */
 
 import { memoized } from '../../../base/index.ts';
-import { type Expression, isGlobalIndex } from '../../../engine/index.ts';
+import { type Expression, isGlobalIndex, RowSet } from '../../../engine/index.ts';
 import {
   type CoprocessorAbilities,
   type DagExecutor,
@@ -158,17 +158,20 @@ class PushDown {
     const far: Expression[] = [];
     const nearest: Expression[] = [];
     const computed = [...reader.computed];
-    for (const condition of whole.conditions) {
+    // tipb has no row sets. Unless ranges have narrowed the scan, the stores filter by the lists that a set implies.
+    const implied =
+      reader.scan.ranges.condition !== undefined
+        ? []
+        : whole.conditions.flatMap((each) => RowSet.of(each)?.impliedLists() ?? []);
+    for (const condition of [...whole.conditions, ...implied]) {
       const part = this.#coprocessorAbilities.filters(condition)
         ? this.#rewriteForStore(condition, computed)
         : undefined;
-      if (part === undefined) far.push(condition);
-      else if (isCoveredByIndex(reader, part)) nearest.push(part);
-      else near.push(part);
+      if (part !== undefined) (isCoveredByIndex(reader, part) ? nearest : near).push(part);
+      else if (!implied.includes(condition)) far.push(condition);
     }
     const rows = far.length === 0 ? whole.estimatedRows : Math.max(1, reader.estimatedRows * CONDITION_SELECTIVITY);
-    let below =
-      far.length < whole.conditions.length ? { ...reader, estimatedRows: Math.round(rows), computed } : reader;
+    let below = near.length + nearest.length > 0 ? { ...reader, estimatedRows: Math.round(rows), computed } : reader;
     if (nearest.length > 0) below = withIndexConditions(below, nearest);
     if (near.length > 0) below = extendReader(below, { kind: 'selection', conditions: near }, {});
     if (far.length === 0) return below;

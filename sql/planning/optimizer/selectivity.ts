@@ -1,10 +1,11 @@
 /** Selectivity estimation: the fraction of rows that satisfy a condition, from column statistics. */
 
-import { type CallExpression, type Expression, localTimeOperand } from '../../../engine/index.ts';
+import { type CallExpression, type Expression, localTimeOperand, RowSet } from '../../../engine/index.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../../schema/statistics/table-estimates.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { argumentsOf, columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
+import { shareOfListedRows } from './key-cardinality.ts';
 import { SPATIAL_SELECTIVITY, spatialRelation } from './spatial-conditions.ts';
 
 const EQUALITY_SELECTIVITY = 0.05;
@@ -151,6 +152,10 @@ export function selectivityOf(condition: Expression, origins: ColumnOrigins): nu
       return selectivityOfAll(args, origins);
     case 'or':
       return 1 - args.reduce((none, arg) => none * (1 - selectivityOf(arg, origins)), 1);
+    case 'row in': {
+      const set = RowSet.of(condition)!;
+      return shareOfListedRows(set.size, (row) => selectivityOf(set.equalityWith(row), origins));
+    }
     case 'not':
       return args[0] === undefined ? DEFAULT_SELECTIVITY : negationSelectivity(args[0], origins);
     case 'is null':

@@ -244,3 +244,16 @@ export const NEGATED_OPERATORS: Readonly<Record<string, ComparisonOperator>> = {
 export function hasSameUids(left: readonly PlanColumn[], right: readonly PlanColumn[]): boolean {
   return left.length === right.length && left.every(({ uid }, i) => uid === right[i]?.uid);
 }
+
+export function sameTypedExpression(left: Expression, right: Expression): boolean {
+  return sameExpression(left, right) && hasSameTypes(left, right);
+}
+
+/** Compares what `sameExpression` ignores, such as the collation of a comparison and the length of a cast. */
+function hasSameTypes(left: Expression, right: Expression): boolean {
+  const [one, other] = [left.type, right.type];
+  if (one.collation !== other.collation || one.unsigned !== other.unsigned) return false;
+  if (left.kind !== 'call' || right.kind !== 'call') return true;
+  if (one.length !== other.length || one.scale !== other.scale) return false;
+  return left.args.every((arg, i) => hasSameTypes(arg, right.args[i] as Expression));
+}

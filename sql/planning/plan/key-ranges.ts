@@ -4,6 +4,9 @@ import type { Expression } from '../../../engine/index.ts';
 import type { ExpressionMap } from './expressions.ts';
 import type { KeyCondition, KeyRanges, RangeBound } from './physical-plan.ts';
 
+/** The maximum number of ranges in one scan. */
+export const MAX_RANGES = 32_768;
+
 /** Returns whether the ranges exclude any keys. */
 export function isRestricted({ points, low, high, condition }: KeyRanges): boolean {
   return points.length > 0 || low !== undefined || high !== undefined || condition !== undefined;
@@ -59,4 +62,10 @@ export function pointKeyPartMask(condition: KeyCondition, countsNull: boolean): 
     default:
       return condition.kind === 'points' && (countsNull || !condition.nullSafe) ? 1 << condition.part : 0;
   }
+}
+
+/** Returns the condition for one row of a conjunction with `listedRows`. */
+export function listedRow(lists: readonly KeyCondition[], row: number): KeyCondition {
+  const conditions = lists.map((list) => (list.kind === 'points' ? { ...list, values: [list.values[row]!] } : list));
+  return { kind: 'and', conditions };
 }

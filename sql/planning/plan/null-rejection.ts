@@ -3,7 +3,7 @@
  * condition can become an inner join.
  */
 
-import type { Expression } from '../../../engine/index.ts';
+import { type Expression, RowSet } from '../../../engine/index.ts';
 import { COMPARISON_OPERATORS } from './expressions.ts';
 
 /** Functions that return NULL if any argument is NULL. */
@@ -46,6 +46,8 @@ export function rejectsNull(condition: Expression, uids: ReadonlySet<number>): b
   if (condition.kind === 'call') {
     if (condition.name === 'and') return condition.args.some((arg) => rejectsNull(arg, uids));
     if (condition.name === 'or') return condition.args.every((arg) => rejectsNull(arg, uids));
+    const set = RowSet.of(condition);
+    if (set !== undefined) return set.operands.some((operand) => propagatesNullFrom(operand, uids));
     const [inner] = condition.args;
     if (condition.name === 'not' && inner?.kind === 'call' && inner.name === 'is null') {
       return inner.args.some((arg) => propagatesNullFrom(arg, uids));

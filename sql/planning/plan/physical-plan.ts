@@ -113,7 +113,12 @@ export interface KeyPoint {
 /** A condition on the parts of a key. Each execution converts it to disjoint ranges, which may include extra rows. */
 export type KeyCondition =
   | KeyPartCondition
-  | { readonly kind: 'and'; readonly conditions: readonly KeyCondition[] }
+  | {
+      readonly kind: 'and';
+      readonly conditions: readonly KeyCondition[];
+      /** If set, the conditions are lists of so many points, and only the points at the same position combine. */
+      readonly listedRows?: number;
+    }
   | { readonly kind: 'or'; readonly conditions: readonly KeyCondition[] };
 
 /** `part`: position in the key. */

@@ -23,6 +23,7 @@ function boundsText(low: RangeBound | undefined, high: RangeBound | undefined): 
 }
 
 function conditionText(condition: KeyCondition): string {
+  if ('listedRows' in condition) return `rows of (${condition.conditions.map(conditionText).join(', ')})`;
   switch (condition.kind) {
     case 'and':
     case 'or':

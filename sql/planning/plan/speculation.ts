@@ -30,7 +30,7 @@ export const INFALLIBLE_FUNCTIONS: ReadonlySet<string> = new Set([
 const INFALLIBLE_OPERATORS: ReadonlySet<string> = new Set([
   ...COMPARISON_OPERATORS,
   ...['and', 'or', 'xor', 'not', 'in', 'is null', 'is not null', 'is true', 'is not true', 'is false', 'is not false'],
-  ...['like', 'if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least'],
+  ...['row in', 'like', 'if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least'],
 ]);
 /** These accept every JSON document, as long as their paths are constant. */
 const JSON_FUNCTIONS: ReadonlySet<string> = new Set(['json_extract', 'json_length', 'json_type']);

@@ -301,7 +301,7 @@ export class RowChanger {
       after.handle === row.handle && keepsClusteredKey(this.table, row.values, after.values) ? row.values : undefined;
     await this.foreignKeys.checkParents(session, after.values, known, foreignKey);
     session.useReservedOrder(step.order);
-    this.writer.replace(session, change);
+    await this.writer.replace(session, change);
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The type of a stored row, and the comparison that decides whether a row has changed. */
 
-import { DateTime, type Datum, type Handle } from '../../../engine/index.ts';
+import { DateTime, type Datum, type Handle, Json } from '../../../engine/index.ts';
 
 /** `values[i]` is the value of table column i. */
 export interface StoredRow {
@@ -22,5 +22,6 @@ export function isSameValue(left: Datum, right: Datum): boolean {
   if (left === null || right === null || typeof left !== 'object' || typeof right !== 'object') return false;
   if (left instanceof DateTime) return right instanceof DateTime && left.equals(right);
   if (left instanceof Uint8Array) return right instanceof Uint8Array && Buffer.compare(left, right) === 0;
+  if (left instanceof Json && right instanceof Json) return left.hasSameText(right);
   return String(left) === String(right);
 }

@@ -6,7 +6,16 @@
  * transactions that want the key then wait until this one ends, and the commit never meets another transaction's lock.
  */
 
-import { appendTo, chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import {
+  appendTo,
+  chain,
+  isPromise,
+  type Key,
+  runInSlices,
+  type Steps,
+  type ValueOrPromise,
+  type YieldPoint,
+} from '../../../base/index.ts';
 import {
   type Datum,
   type FieldType,
@@ -21,6 +30,7 @@ import {
   takeCodePoints,
   UTC,
   valueFormatterOf,
+  yieldOrInterrupt,
 } from '../../../engine/index.ts';
 import {
   type StatementOrder,
@@ -151,13 +161,13 @@ export class TableWriter {
   }
 
   /** Writes a row whose unique keys are locked. */
-  put(session: WriteSession, row: NewRow): void {
+  put(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const order = this.#nextWriteSequence(session);
     this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
-    this.#putFulltextEntries(transaction, row, zone);
     this.note(transaction, row.handle);
+    return this.#changeFulltextEntries(session, undefined, row);
   }
 
   #nextWriteSequence(session: WriteSession): StatementOrder {
@@ -196,7 +206,7 @@ export class TableWriter {
    * Writes a row without locking its unique keys. The commit checks them, and fails with a write conflict on a
    * duplicate. Throws that conflict now if an earlier row of the statement has the key.
    */
-  putWithDeferredCheck(session: WriteSession, row: NewRow): void {
+  putWithDeferredCheck(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const { codec } = this;
     const order = this.#nextWriteSequence(session);
@@ -209,30 +219,32 @@ export class TableWriter {
       else if (transaction.buffered(key) !== undefined) throw keyExistsError(key);
       else transaction.insertUnlocked?.(key, value);
     }
-    this.#putFulltextEntries(transaction, row, zone);
     this.note(transaction, row.handle);
+    return this.#changeFulltextEntries(session, undefined, row);
   }
 
-  #putFulltextEntries(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
-    for (const index of this.codec.texts)
-      for (const key of index.keys(values, handle, zone)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
+  #changeFulltextEntries(session: WriteSession, before: StoredRow | undefined, after: StoredRow): ValueOrPromise<void> {
+    if (this.codec.texts.length === 0) return;
+    const steps = this.#writeFulltextEntries(session.transaction, before, after, session.zone);
+    return runInSlices(steps, () => yieldOrInterrupt(session.evaluation));
   }
 
-  /** Updates only the FULLTEXT entries whose word or count has changed. */
-  #replaceFulltextEntries(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
-    for (const index of this.codec.texts) {
-      if (before.handle === after.handle && !index.hasChangedColumns(before.values, after.values)) continue;
-      const gone = new Set(index.keys(before.values, before.handle, zone));
-      for (const key of index.keys(after.values, after.handle, zone))
-        if (!gone.delete(key)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
-      for (const key of gone) transaction.delete(key);
-    }
+  *#writeFulltextEntries(
+    transaction: Transaction,
+    before: StoredRow | undefined,
+    after: StoredRow | undefined,
+    zone: TimeZone,
+  ): Steps<void> {
+    for (const index of this.codec.texts) yield* index.write(transaction, before, after, zone);
+  }
+
+  *#deleteFulltextEntries({ transaction, zone }: WriteSession, rows: readonly StoredRow[]): Steps<void> {
+    for (const row of rows) yield* this.#writeFulltextEntries(transaction, row, undefined, zone);
   }
 
   /** Backfills the FULLTEXT entries of an existing row. */
-  addFulltextEntries(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
-    const words = this.codec.texts.find((text) => text.index.id === index.id);
-    for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
+  *addFulltextEntries(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): Steps<void> {
+    yield* this.codec.texts.find((text) => text.index.id === index.id)?.write(transaction, undefined, row, zone) ?? [];
   }
 
   /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
@@ -243,29 +255,34 @@ export class TableWriter {
   }
 
   /** Deletes a row from a shadow table that no statement can see yet. */
-  deleteShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
+  deleteShadowRow(
+    transaction: Transaction,
+    row: StoredRow,
+    zone: TimeZone,
+    yieldPoint: YieldPoint,
+  ): ValueOrPromise<void> {
     transaction.delete(this.codec.recordKey(row.handle));
     this.#deleteEntries(transaction, row, zone);
+    return runInSlices(this.#writeFulltextEntries(transaction, row, undefined, zone), yieldPoint);
   }
 
   #deleteEntries(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
     for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
-    for (const index of this.codec.texts)
-      for (const key of index.keys(row.values, row.handle, zone)) transaction.delete(key);
   }
 
   /**
    * Writes a row to a shadow table that no statement can see yet. Unique keys are checked but not locked. It is not a
    * logged row change, so it has no order number. Throws error 1062.
    */
-  async putShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
+  async putShadowRow(transaction: Transaction, row: StoredRow, zone: TimeZone, yieldPoint: YieldPoint): Promise<void> {
     const record = this.codec.recordKey(row.handle);
     if (!this.codec.hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
     transaction.put(record, this.codec.encodeRow(row.values, zone));
     for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
     for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
-    this.#putFulltextEntries(transaction, row, zone);
+    if (this.codec.texts.length > 0)
+      await runInSlices(this.#writeFulltextEntries(transaction, undefined, row, zone), yieldPoint);
   }
 
   /** Backfills an existing row's entry in a new index. Throws error 1062. */
@@ -340,7 +357,7 @@ export class TableWriter {
    * Writes an update whose keys are locked. If the handle changes, both records get the same order number, because they
    * are one change.
    */
-  replace(session: WriteSession, { before, after, entries }: RowChange): void {
+  replace(session: WriteSession, { before, after, entries }: RowChange): ValueOrPromise<void> {
     const { transaction, zone } = session;
     const order = this.#nextWriteSequence(session);
     if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
@@ -351,7 +368,7 @@ export class TableWriter {
       if (old !== undefined && old !== next?.key) transaction.delete(old);
       if (next !== undefined) transaction.put(next.key, next.value);
     }
-    if (this.codec.texts.length > 0) this.#replaceFulltextEntries(transaction, before, after, zone);
+    return this.#changeFulltextEntries(session, before, after);
   }
 
   /** Deletes the already locked rows from position `first` on, in batches. */
@@ -372,6 +389,8 @@ export class TableWriter {
     return chain(locked, () => {
       for (const row of rows) this.#deleteRow(session, row);
       session.evaluation.checkInterrupted();
+      if (this.codec.texts.length === 0) return undefined;
+      return runInSlices(this.#deleteFulltextEntries(session, rows), () => yieldOrInterrupt(session.evaluation));
     });
   }
 

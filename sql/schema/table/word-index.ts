@@ -3,7 +3,7 @@
  * ordinary index over two synthetic columns, the word's key and the count.
  */
 
-import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
+import { type Key, type KeyRange, prefixNextKey, runToCompletion, type Steps } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -14,13 +14,15 @@ import {
   type IndexInfo,
   type TableInfo,
   type TimeZone,
-  TokenizedRow,
   tokenizerFor,
 } from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import type { StoredRow } from './stored-row.ts';
 
 /** A placeholder value, because the entry's key holds all its information. */
 export const PLACEHOLDER_ENTRY_VALUE = Buffer.of(0x30);
 const MAX_WORD_OCCURRENCES = 0xffff;
+const KEYS_PER_STEP = 128;
 const MAX_KEY_BYTES = 3072;
 
 export class FulltextIndex {
@@ -42,18 +44,52 @@ export class FulltextIndex {
   }
 
   keys(values: readonly Datum[], handle: Handle, zone: TimeZone): Key[] {
-    const texts = this.#columnOffsets.map((offset) => (values[offset] ?? null) as string | null);
     const keys: Key[] = [];
-    const entry: Datum[] = [];
-    for (const [word, count] of new TokenizedRow(texts, this.words).counts) {
-      entry[this.#wordColumnOffset] = Buffer.from(word, 'latin1');
-      entry[this.#wordColumnOffset + 1] = Math.min(count, MAX_WORD_OCCURRENCES);
-      keys.push(this.#codec.encodeKey(entry, handle, zone));
-    }
+    runToCompletion(this.#forEachKey({ values, handle }, zone, (key) => keys.push(key)));
     return keys;
   }
 
-  hasChangedColumns(before: readonly Datum[], after: readonly Datum[]): boolean {
+  /** Replaces the entries of `before` with those of `after`, except where the word and its count are the same. */
+  *write(
+    transaction: Transaction,
+    before: StoredRow | undefined,
+    after: StoredRow | undefined,
+    zone: TimeZone,
+  ): Steps<void> {
+    if (
+      before !== undefined &&
+      before.handle === after?.handle &&
+      !this.#hasChangedColumns(before.values, after.values)
+    )
+      return;
+    const gone = new Set<Key>();
+    if (before !== undefined) yield* this.#forEachKey(before, zone, (key) => gone.add(key));
+    if (after !== undefined) {
+      yield* this.#forEachKey(after, zone, (key) => {
+        if (gone.size === 0 || !gone.delete(key)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
+      });
+    }
+    let deleted = 0;
+    for (const key of gone) {
+      transaction.delete(key);
+      if (++deleted % KEYS_PER_STEP === 0) yield;
+    }
+  }
+
+  *#forEachKey({ values, handle }: StoredRow, zone: TimeZone, visit: (key: Key) => void): Steps<void> {
+    const counts = new Map<string, number>();
+    for (const offset of this.#columnOffsets) yield* this.words.countWords((values[offset] ?? '') as string, counts);
+    const entry: Datum[] = [];
+    let visited = 0;
+    for (const [word, count] of counts) {
+      entry[this.#wordColumnOffset] = Buffer.from(word, 'latin1');
+      entry[this.#wordColumnOffset + 1] = Math.min(count, MAX_WORD_OCCURRENCES);
+      visit(this.#codec.encodeKey(entry, handle, zone));
+      if (++visited % KEYS_PER_STEP === 0) yield;
+    }
+  }
+
+  #hasChangedColumns(before: readonly Datum[], after: readonly Datum[]): boolean {
     return this.#columnOffsets.some((offset) => (before[offset] ?? null) !== (after[offset] ?? null));
   }
 

@@ -8,6 +8,7 @@
 import {
   chain,
   isPromise,
+  runSteps,
   type Ts,
   type ValueOrPromise,
   withFinally,
@@ -18,9 +19,9 @@ import { sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import {
   type LoadData,
   type MeasuredStatement,
+  type ParsedStatement,
   type ParseOptions,
   parse,
-  parseWithMemorySize,
   type Statement,
   StatementText,
 } from '../../../parser/index.ts';
@@ -43,6 +44,7 @@ import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/p
 import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import { unpreparedParseOptions } from '../state/client-text.ts';
+import { LONG_STATEMENT_BYTES } from '../state/limits.ts';
 import type { StatementRunner } from '../state/runners.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
 import { checkAllowedInStaleRead } from '../state/stale-reads.ts';
@@ -93,20 +95,28 @@ export class StatementDispatcher implements StatementRunner {
 
   readonly #parseAndRun = (sent: Buffer, writer: ResultWriter): ValueOrPromise<void> => {
     const text = isInSystemDump(this.#session) ? withoutAriaOptions(sent) : sent;
-    if (!this.acceptsMultipleStatements) {
-      return this.#runParsed(parseWithMemorySize(text, this.#unpreparedParseOptions()), text, { writer, more: false });
-    }
     const statements = new StatementText(text);
-    const first = this.#runNext(statements, 0, text, writer);
-    return first.next < text.length ? this.#runRemainingStatements(first, statements, text, writer) : first.done;
+    return chain(this.#parseNext(statements, 0, text), (parsed) => {
+      if (!this.acceptsMultipleStatements)
+        return this.#runParsed(statements.only(parsed, this.#unpreparedParseOptions()), text, { writer, more: false });
+      const first = this.#runNext(parsed, 0, text, writer);
+      return first.next < text.length ? this.#runRemainingStatements(first, statements, text, writer) : first.done;
+    });
   };
+
+  #parseNext(statements: StatementText, from: number, text: Buffer): ValueOrPromise<ParsedStatement> {
+    const { env, server } = this.#session;
+    const options = this.#unpreparedParseOptions();
+    if (text.length - from < LONG_STATEMENT_BYTES) return statements.next(from, options);
+    return server.runningStatementMemory.parseAlone(() => runSteps(statements.nextInSteps(from, options), env));
+  }
 
   #unpreparedParseOptions(): ParseOptions {
     return unpreparedParseOptions(this.#session.plans.parseOptions);
   }
 
-  #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
-    const { statement, next, memoryBytes } = statements.next(from, this.#unpreparedParseOptions());
+  #runNext(parsed: ParsedStatement, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
+    const { statement, next, memoryBytes } = parsed;
     if (statement === undefined) throw sqlErrors.emptyQuery();
     const { process } = this.#session;
     const part = text.subarray(from, next);
@@ -133,7 +143,8 @@ export class StatementDispatcher implements StatementRunner {
       process.nextStatement(text.subarray(started.next));
       planRunner.begin();
       if (count % STATEMENTS_PER_YIELD === 0) await yieldNow(env.timers);
-      started = this.#runNext(statements, started.next, text, writer);
+      const parsed = this.#parseNext(statements, started.next, text);
+      started = this.#runNext(isPromise(parsed) ? await parsed : parsed, started.next, text, writer);
     }
   }
 

@@ -1,6 +1,6 @@
 /** Bounds the server-wide memory of the ASTs and plans of large statements while they run. */
 
-import { type Host, type ValueOrPromise, withFinally } from '../../../base/index.ts';
+import { type Host, isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import type { TypedValue } from '../../../engine/index.ts';
 import { requireHeap } from '../../statement/heap-headroom.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
@@ -17,6 +17,7 @@ const POST_PARSE_MEMORY_FRACTION = 1 / 2;
 export class RunningStatementMemory {
   readonly #account: MemoryAccount;
   readonly #host: Host;
+  #pausedParse: Promise<unknown> | undefined;
 
   constructor(limitBytes: number, host: Host) {
     this.#host = host;
@@ -38,6 +39,14 @@ export class RunningStatementMemory {
     let characters = 0;
     for (const { value } of parameters) if (typeof value === 'string') characters += value.length;
     if (characters >= COUNTED_BYTES) requireHeap(this.#host, 2 * characters);
+  }
+
+  /** Runs a parse that may yield. Its memory is known only at its end, so such parses run one at a time. */
+  parseAlone<T>(parse: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    if (this.#pausedParse !== undefined) return this.#pausedParse.then(() => this.parseAlone(parse));
+    const parsed = parse();
+    if (isPromise(parsed)) this.#pausedParse = Promise.allSettled([parsed]).then(() => (this.#pausedParse = undefined));
+    return parsed;
   }
 
   /** Charges the memory while `run` executes. Throws error 1037 if the running statements leave too little. */

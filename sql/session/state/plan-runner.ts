@@ -22,7 +22,7 @@ import {
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
-import { drain } from './result-delivery.ts';
+import { drain, withJsonFormatted } from './result-delivery.ts';
 import type { ResultDestination, Session } from './session.ts';
 import { StatementRun } from './statement-run.ts';
 import { StatementWaits } from './statement-waits.ts';
@@ -260,7 +260,8 @@ export class PlanRunner {
       run.sentRows = seen;
       return writer.rows(from === 0 ? batch : sliceBatch(batch, from, batch.length));
     };
-    const rows = drain(outcome.source, send, () => run.yieldIfDue());
+    const pause = () => run.yieldIfDue();
+    const rows = drain(outcome.source, (batch) => withJsonFormatted(batch, send, pause), pause);
     const finish = (count: number): ValueOrPromise<void> => {
       if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
       return this.#endResultSet(run.foundRows ?? count, answer);

@@ -3,8 +3,15 @@
  * operator waits, the client applies backpressure or the statement must yield, and then continues asynchronously.
  */
 
-import { chain, isPromise, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, Operator } from '../../../engine/index.ts';
+import {
+  chain,
+  isPromise,
+  reportIfBug,
+  runInSlices,
+  type ValueOrPromise,
+  type YieldPoint,
+} from '../../../base/index.ts';
+import { type Batch, LargeJson, type Operator } from '../../../engine/index.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 
@@ -84,5 +91,28 @@ function closeQuietly(source: Operator): ValueOrPromise<void> {
   } catch (error) {
     reportIfBug(error);
     return undefined;
+  }
+}
+
+/** Calls `sink`, after formatting the batch's large JSON documents in time slices. */
+export function withJsonFormatted(batch: Batch, sink: BatchSink, yieldPoint: YieldPoint): ValueOrPromise<void> {
+  let documents: LargeJson[] | undefined;
+  for (const column of batch.columns) {
+    if (column.type.class !== 'json' || column.kind !== 'plain') continue;
+    for (const value of column.values) if (value instanceof LargeJson) (documents ??= []).push(value);
+  }
+  return documents === undefined ? sink(batch) : formatAndSend(documents, () => sink(batch), yieldPoint);
+}
+
+async function formatAndSend(
+  documents: readonly LargeJson[],
+  send: () => ValueOrPromise<void>,
+  yieldPoint: YieldPoint,
+): Promise<void> {
+  try {
+    for (const document of documents) document.text ??= await runInSlices(document.formatInSteps(), yieldPoint);
+    await send();
+  } finally {
+    for (const document of documents) document.text = undefined;
   }
 }

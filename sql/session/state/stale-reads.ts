@@ -201,10 +201,18 @@ function resolveAmbiguousLocalTime({ env, state }: Session, local: DateTime): Da
   return second;
 }
 
+/** Returns false for a column that is compared with a list of literals, which may be very long. */
+function mayContainTable(node: object): boolean {
+  const expression = node as Expression;
+  const isPlain = (item: Expression): boolean =>
+    item.kind === 'row' ? item.items.every(isPlain) : item.kind === 'column' || 'slot' in item;
+  return expression.kind !== 'in-list' || !isPlain(expression.operand) || !expression.list.every(isPlain);
+}
+
 /** Returns the AS OF expressions of all tables, including those of subqueries. */
 function asOfExpressions(statement: Statement): Expression[] {
   const times: Expression[] = [];
-  for (const node of treeNodes(statement)) {
+  for (const node of treeNodes(statement, mayContainTable)) {
     if ('asOf' in node && node.asOf !== undefined) times.push(node.asOf as Expression);
   }
   return times;

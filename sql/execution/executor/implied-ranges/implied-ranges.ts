@@ -14,6 +14,7 @@ import {
   type FieldType,
   MICROS_PER_SECOND,
   operandsOf,
+  RowSet,
 } from '../../../../engine/index.ts';
 import { isExecutionConstant, NEGATED_OPERATORS, SWAPPED_OPERATORS } from '../../../planning/plan/expressions.ts';
 import { argumentRange, isNumeric, numberOf, rangeOfFormattedDate } from './inverse-functions.ts';
@@ -116,6 +117,8 @@ class RangeFinder {
       const parts = operandsOf(name, condition).map((operand) => this.ofCondition(operand, isNegated));
       return (name === 'and') === isNegated ? union(parts) : intersection(parts);
     }
+    const lists = isNegated ? undefined : RowSet.of(condition)?.impliedLists();
+    if (lists !== undefined) return intersection(lists.map((list) => this.ofCondition(list, false)));
     if (name === 'in' && !isNegated) return union(args.slice(1).map((item) => this.#ofComparison(left, '=', item)));
     const operator = isNegated ? NEGATED_OPERATORS[name] : name;
     if (operator === undefined || !['=', '<', '<=', '>', '>='].includes(operator)) return undefined;

@@ -3,14 +3,18 @@
  * implies a.x = 1 OR a.x = 3. The implied filter is pushed down, and the original condition stays in place.
  */
 
-import type { Expression } from '../../../../engine/index.ts';
-import { conjuncts, isVolatile, readsAnyColumn, sameExpression } from '../../plan/expressions.ts';
+import { type CallExpression, type Expression, RowSet } from '../../../../engine/index.ts';
+import { conjuncts, isVolatile, readsAnyColumn, sameTypedExpression } from '../../plan/expressions.ts';
 
 /**
  * Returns the implied filter, or none if some branch has no condition on only the columns `own`. `others` are the
  * columns of the other side.
  */
 export function impliedByOr(or: Expression, own: ReadonlySet<number>, others: ReadonlySet<number>): Expression[] {
+  const projected = RowSet.of(or)?.project(
+    (operand) => readsAnyColumn(operand, own) && !readsAnyColumn(operand, others) && !isVolatile(operand),
+  );
+  if (projected !== undefined) return [projected];
   if (or.kind !== 'call' || or.name !== 'or') return [];
   const branches = or.args.flatMap((branch) => {
     const nested = impliedByOr(branch, own, others);
@@ -25,12 +29,19 @@ export function impliedByOr(or: Expression, own: ReadonlySet<number>, others: Re
   return branches.length < or.args.length ? [] : [{ ...or, args: branches }];
 }
 
-/** Removes duplicate OR conditions, which arise because pushdown runs more than once. */
+const LONG_LIST_ITEMS = 64;
+
+/** Such a list may be what a row set implies. */
+function isLongList(call: CallExpression): boolean {
+  return (call.name === 'in' || call.name === 'row in') && call.args.length > LONG_LIST_ITEMS && !isVolatile(call);
+}
+
+/** Removes duplicate OR conditions and long lists, which arise because pushdown runs more than once. */
 export function withoutDuplicateOrs(conditions: readonly Expression[]): readonly Expression[] {
   const kept: Expression[] = [];
   for (const condition of conditions) {
-    const isOr = condition.kind === 'call' && condition.name === 'or';
-    if (!isOr || !kept.some((known) => sameExpression(known, condition))) kept.push(condition);
+    const isOr = condition.kind === 'call' && (condition.name === 'or' || isLongList(condition));
+    if (!isOr || !kept.some((known) => sameTypedExpression(known, condition))) kept.push(condition);
   }
   return kept;
 }

@@ -16,6 +16,7 @@ import {
   readsAnyColumn,
   readsFallibleParameter,
   sameExpression,
+  sameTypedExpression,
   substituteColumns,
   uidsOf,
 } from '../../plan/expressions.ts';
@@ -102,26 +103,13 @@ export function factorCommonConjuncts(condition: Expression): readonly Expressio
   const branches = operandsOf('or', condition).map((branch) => conjuncts(branch));
   const [first = [], ...others] = branches;
   const has = (parts: readonly Expression[], part: Expression): boolean =>
-    parts.some((candidate) => isSameCondition(candidate, part));
+    parts.some((candidate) => sameTypedExpression(candidate, part));
   const common = first.filter((part) => others.every((branch) => has(branch, part)));
   if (common.length === 0 || isVolatile(condition)) return [condition];
   const rests = branches.map((branch) => branch.filter((part) => !has(common, part)));
   if (rests.some((rest) => rest.length === 0)) return common;
   const alternatives = rests.map((rest) => combineConditions('and', rest));
   return [...common, combineConditions('or', alternatives)];
-}
-
-function isSameCondition(left: Expression, right: Expression): boolean {
-  return sameExpression(left, right) && hasSameTypes(left, right);
-}
-
-/** Compares what `sameExpression` ignores, such as the collation of a comparison and the length of a cast. */
-function hasSameTypes(left: Expression, right: Expression): boolean {
-  const [one, other] = [left.type, right.type];
-  if (one.collation !== other.collation || one.unsigned !== other.unsigned) return false;
-  if (left.kind !== 'call' || right.kind !== 'call') return true;
-  if (one.length !== other.length || one.scale !== other.scale) return false;
-  return left.args.every((arg, i) => hasSameTypes(arg, right.args[i] as Expression));
 }
 
 function partitionItems<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
