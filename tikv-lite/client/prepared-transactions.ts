@@ -11,7 +11,6 @@ import {
   type KeyRange,
   type KvPair,
   NO_TS,
-  nextKey,
   prefixRange,
   type Ts,
   type ValueOrPromise,
@@ -23,7 +22,7 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { lockingKeys, type Mutations } from './commit/mutations.ts';
 import { backOffOrThrow, keyFailure, throwIfFailed } from './failures.ts';
 import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
-import { RESOLVE_BATCH_KEYS } from './lock-cleanup.ts';
+import { resolveLocksIn } from './resolve-regions.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
 /** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */
@@ -87,29 +86,8 @@ export class ClientPreparedTransactions implements PreparedTransactions {
     throwIfFailed(await this.#withRegionOf(primary, (region) => region.batchRollback({ keys: [primary], startTs })));
   }
 
-  async release({ startTs, ranges }: PreparedLocks, commitTs: Ts): Promise<void> {
-    for (const { start, end } of ranges) {
-      for (let from: Key | undefined = start; from !== undefined; ) {
-        const rest: KeyRange = { start: from, end };
-        from = await this.#withRegionOf(from, (region) => this.#releasePage(region, rest, startTs, commitTs));
-      }
-    }
-  }
-
-  /** Resolves the transaction's next locks in the range. Returns the key to continue from, or undefined at the end. */
-  async #releasePage(region: RegionService, rest: KeyRange, startTs: Ts, commitTs: Ts): Promise<Key | undefined> {
-    const regionEnd = region.range.end;
-    const goesOn = regionEnd !== undefined && (rest.end === undefined || regionEnd < rest.end);
-    const part = goesOn ? { start: rest.start, end: regionEnd } : rest;
-    const page = await region.scanLocks(part, RESOLVE_BATCH_KEYS, startTs, startTs, true);
-    // TiKV also returns the locks of older transactions.
-    const keys = page.filter((lock) => lock.startTs === startTs && lock.kind !== 'pessimistic').map(({ key }) => key);
-    if (keys.length > 0) throwIfFailed(await region.resolveLock({ keys, startTs, commitTs }));
-    const last = page[RESOLVE_BATCH_KEYS - 1];
-    if (last === undefined) return goesOn ? regionEnd : undefined;
-    await yieldNow(this.#context.timers);
-    const next = nextKey(last.key);
-    return rest.end !== undefined && next >= rest.end ? undefined : next;
+  release({ startTs, ranges }: PreparedLocks, commitTs: Ts): Promise<void> {
+    return resolveLocksIn(this.#context, ranges, { startTs, commitTs });
   }
 
   /** Returns the commit_ts, undefined while the primary is locked, or NO_TS if there is neither a lock nor a commit. */
@@ -140,7 +118,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
         startTs,
         lockTtlMs: MANAGED_LOCK_TTL_MS,
         forUpdateTs: NO_TS,
-        // Change feeds must treat the key like the other keys of a large transaction.
+        // Stores must treat the key like the other keys of a large transaction.
         txnSize: keyCount,
         minCommitTs: (startTs + 1n) as Ts,
         maxCommitTs: NO_TS,

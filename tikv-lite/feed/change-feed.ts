@@ -50,10 +50,7 @@ export interface FeedRequest {
   readonly after: Ts;
   /** Entries of indexes are left out. */
   readonly withoutIndexes?: boolean;
-  /**
-   * Spill files for the prewrites of large transactions, which can then be delivered as soon as the primary commits.
-   * Without them, delivery waits for the last key's commit and delays all later changes.
-   */
+  /** Spill files for the prewrites of large transactions, which TiKV sends before their commit. */
   readonly temporaryFiles?: TemporaryFiles;
   readonly listener: FeedListener;
   /** Called if the subscription fails, because its changes were garbage-collected or the store is gone. */

@@ -34,7 +34,6 @@ import {
   valueOfRecord,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import type { PrewrittenKeys } from './prewritten-versions.ts';
 
 const DATA_FAMILY_BYTE = DATA_FAMILY.charCodeAt(0);
 const HISTORY_FAMILY_BYTE = HISTORY_FAMILY.charCodeAt(0);
@@ -135,12 +134,9 @@ export class AppliedWrite {
   #operations: readonly WriteOperation[] | undefined;
   #changes: readonly CapturedChange[] | undefined;
   #changesWithoutIndexes: readonly CapturedChange[] | undefined;
-  /** Set for a prewrite of a large transaction. */
-  readonly prewritten: PrewrittenKeys | undefined;
 
-  constructor(entry: Uint8Array, operations: readonly WriteOperation[], prewritten?: PrewrittenKeys) {
-    this.#operations = prewritten === undefined ? operations : [];
-    this.prewritten = prewritten;
+  constructor(entry: Uint8Array, operations: readonly WriteOperation[]) {
+    this.#operations = operations;
     this.sizeBytes = entry.length + OPERATION_OVERHEAD * keyCountOf(operations);
   }
 

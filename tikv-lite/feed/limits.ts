@@ -16,8 +16,11 @@ export const MAX_SUBSCRIBER_QUEUE_BYTES = 32 << 20;
 /** The limits on the changes delivered in one batch. */
 export const MAX_BATCH_CHANGES = 1024;
 export const MAX_BATCH_BYTES = 4 << 20;
-/** A prewritten change counts this many times, because its old value has to be read. */
-export const PREWRITE_COST_FACTOR = 8;
+/**
+ * The large transactions whose locks are read for one subscriber at a time, each from snapshots of the engine. The changes
+ * of further ones are queued as their locks are cleaned up.
+ */
+export const MAX_SCANNED_TRANSACTIONS = 4;
 /** The limit on concurrent incremental scans. Further registrations wait. */
 export const MAX_CONCURRENT_SCANS = 2;
 /** Records looked at in one step of a scan. */

@@ -11,7 +11,6 @@ import type { Key, KeyRange, RegionId, Ts, ValueOrPromise } from '../../base/ind
 import type { RegionError } from '../raftstore/region-kv.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { CommittedChange } from './change-feed.ts';
-import type { PrewrittenChange } from './prewritten-versions.ts';
 
 export interface FeedRegistration {
   /** Chosen by the subscriber, and never reused on a stream. */
@@ -23,19 +22,12 @@ export interface FeedRegistration {
   readonly range: KeyRange;
   readonly after: Ts;
   readonly withoutIndexes: boolean;
-  /** Requests the changes of large transactions at prewrite time, if the store supports that. */
-  readonly aheadOfCommit: boolean;
 }
 
 /** A transaction that keeps a region from being resolved. */
 export interface OpenTransaction {
   readonly startTs: Ts;
   readonly primary: Key;
-}
-
-export interface DecidedTransaction {
-  readonly startTs: Ts;
-  readonly commitTs: Ts;
 }
 
 /** A row of TiKV's feed, in which a two-phase commit arrives as a prewrite with the values and a commit without them. */
@@ -47,17 +39,10 @@ export interface FeedRow extends CommittedChange {
 
 export type FeedEvent =
   | { readonly kind: 'changes'; readonly requestId: number; readonly changes: readonly CommittedChange[] }
-  /** TiKV sends these instead of 'changes'. It never sends 'prewritten', 'decided', 'unlocked' or 'held-up'. */
+  /** TiKV sends these instead of 'changes'. It never sends 'held-up'. */
   | { readonly kind: 'rows'; readonly requestId: number; readonly rows: readonly FeedRow[] }
   /** The initial scan is complete. From here on every change is sent once. */
   | { readonly kind: 'initialized'; readonly requestId: number }
-  /**
-   * The prewrites of a large transaction, which are not sent again except for the primary. A 'decided' event follows
-   * before the resolved ts reaches the commit_ts, or only an 'unlocked' event if it rolled back.
-   */
-  | { readonly kind: 'prewritten'; readonly requestId: number; readonly changes: readonly PrewrittenChange[] }
-  | { readonly kind: 'decided'; readonly requestId: number; readonly transaction: DecidedTransaction }
-  | { readonly kind: 'unlocked'; readonly requestId: number; readonly startTs: Ts }
   /** Everything committed at or below `ts` has been sent. */
   | { readonly kind: 'resolved'; readonly requestIds: readonly number[]; readonly ts: Ts }
   | { readonly kind: 'held-up'; readonly requestId: number; readonly transaction: OpenTransaction | undefined }
@@ -71,7 +56,7 @@ export interface FeedSubscriber {
   onStreamLost(error: unknown): void;
 }
 
-/** `requestResolvedTs`, `notifyMinCommitTsPushed` and `notifyTxnDecided` have no effect on TiKV, which has no such notifications. */
+/** `requestResolvedTs` and `notifyMinCommitTsPushed` have no effect on TiKV, which has no such notifications. */
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;
@@ -82,9 +67,5 @@ export interface FeedStream {
    * ts.
    */
   notifyMinCommitTsPushed(transactions: readonly PushedTransaction[]): void;
-  /**
-   * Reports a committed primary. The remaining locks no longer hold back subscribers that have received the prewrites.
-   */
-  notifyTxnDecided(transaction: DecidedTransaction): void;
   close(): void;
 }

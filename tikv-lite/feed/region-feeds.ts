@@ -13,7 +13,6 @@
 import {
   appendTo,
   isPromise,
-  type KeyRange,
   NO_TS,
   physicalMsOf,
   type RegionId,
@@ -24,14 +23,14 @@ import {
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import { isWithin } from '../kv/key-tree.ts';
-import type { KvEngine, KvReader, KvSnapshot, WriteOperation } from '../kv/kv-engine.ts';
+import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
 import { RegionError, type RegionKv, type RegionObserver, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { AppliedWrite, committedVersions } from './committed-versions.ts';
-import { DecidedTransactions } from './decided-transactions.ts';
+import { areReadFromLocks, lockedChanges } from './large-transactions.ts';
 import {
   BATCH_DELAY_MS,
   IDLE_RESOLVED_TS_INTERVAL_MS,
@@ -46,7 +45,6 @@ import {
   type PersistedWrites,
   persistedWritesKey,
 } from './persisted-writes.ts';
-import { findLargeTransactionLock, PrewrittenKeys } from './prewritten-versions.ts';
 import { RecentWrites } from './recent-writes.ts';
 import type { FeedRegistration, FeedStream, FeedSubscriber } from './region-feed.ts';
 import { type Backlog, Registration, type ResolvedState, StoreStream } from './store-stream.ts';
@@ -91,7 +89,6 @@ export class RegionFeeds implements RegionObserver {
   readonly #registrationsByRegion = new Map<RegionId, Registration[]>();
   #pending: PendingRegistration[] = [];
   readonly #scanningRegistrations = new Set<Registration>();
-  readonly #transactionOutcomes = new DecidedTransactions();
   /** The total number of incremental scans. */
   scans = 0;
   /** The total number of registrations dropped because their subscriber lagged. */
@@ -131,9 +128,6 @@ export class RegionFeeds implements RegionObserver {
   }
 
   connect(subscriber: FeedSubscriber): FeedStream {
-    const decided: FeedStream['notifyTxnDecided'] = (transaction) => {
-      if (this.#transactionOutcomes.note(transaction)) this.#advanceResolvedTsSoon();
-    };
     const stream = new StoreStream(
       {
         timers: this.#options.timers,
@@ -141,7 +135,7 @@ export class RegionFeeds implements RegionObserver {
         reader: () => this.#requireStore().engine,
         caughtUp: (registration) => this.#onScanFinished(registration),
         ended: (registration) => this.#onRegistrationEnded(registration),
-        decided,
+        scannedLocks: () => this.#advanceResolvedTsSoon(),
         refused: () => {
           this.refusals++;
         },
@@ -164,7 +158,6 @@ export class RegionFeeds implements RegionObserver {
         for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
         this.#advanceResolvedTs();
       },
-      notifyTxnDecided: decided,
       close: () => stream.close(),
     };
   }
@@ -205,12 +198,13 @@ export class RegionFeeds implements RegionObserver {
   applied(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void {
     const hasCommits = this.#recentWrites.add(entry, operations);
     if (this.#registrationsByRegion.size === 0) return;
-    const lock = hasCommits ? undefined : findLargeTransactionLock(operations);
-    const registrations = hasCommits || lock !== undefined ? this.#registrationsByRegion.get(regionId) : undefined;
+    const registrations = hasCommits ? this.#registrationsByRegion.get(regionId) : undefined;
     if (registrations === undefined) return;
-    const write = new AppliedWrite(entry, operations, lock && new PrewrittenKeys(operations, lock));
-    for (const registration of [...registrations])
-      if (hasCommits || registration.large !== undefined) registration.stream.add(registration, write);
+    const write = new AppliedWrite(entry, operations);
+    for (const registration of [...registrations]) {
+      const { readFromLocks, stream } = registration;
+      if (readFromLocks.length === 0 || !areReadFromLocks(readFromLocks, operations)) stream.add(registration, write);
+    }
     this.#advanceResolvedTsSoon();
   }
 
@@ -282,13 +276,14 @@ export class RegionFeeds implements RegionObserver {
     this.#regionsWithoutLease = [];
     const states = new Map<RegionId, ResolvedState | undefined>();
     const stateOf = (registration: Registration): ResolvedState | undefined => {
-      const { regionId } = registration;
-      const whole = this.#fullyDeliveredTransactions(registration);
-      if (whole !== undefined) return this.#resolvedState(regionId, freshTs, whole);
+      const { regionId, readFromLocks } = registration;
+      if (readFromLocks.length > 0)
+        return this.#resolvedState(regionId, freshTs, new Set(readFromLocks.map(({ startTs }) => startTs)));
       if (!states.has(regionId)) states.set(regionId, this.#resolvedState(regionId, freshTs));
       return states.get(regionId);
     };
     for (const stream of only === undefined ? this.#streams : [only]) {
+      for (const registration of stream.registrations.values()) this.#scanCommittedLocks(registration);
       stream.enqueueResolvedTs(stateOf);
       stream.flush();
     }
@@ -325,21 +320,27 @@ export class RegionFeeds implements RegionObserver {
     if (this.#streams.size > 0) this.#advanceResolvedTsSoon();
   }
 
-  /**
-   * Returns the committed transactions that still have locks in the region, but whose changes the subscriber has in
-   * full.
-   */
-  #fullyDeliveredTransactions(registration: Registration): ReadonlySet<Ts> | undefined {
-    const { large, regionId } = registration;
-    if (large === undefined) return undefined;
-    const locked = this.#options.host.region(regionId)?.pending.largeTransactions ?? [];
-    for (const event of large.eventsBeforeResolvedTs(registration.request.requestId, locked, this.#transactionOutcomes))
-      registration.stream.enqueue(event);
-    const whole = locked.filter((startTs) => {
-      const commitTs = this.#transactionOutcomes.commitTsOf(startTs);
-      return commitTs !== undefined && (large.has(startTs) || commitTs <= registration.request.after);
-    });
-    return whole.length > 0 ? new Set(whole) : undefined;
+  /** Starts to read the locks of newly committed large transactions, and forgets those that have none left. */
+  #scanCommittedLocks(registration: Registration): void {
+    const { regionId, request, stream } = registration;
+    const region = this.#options.host.region(regionId);
+    const { engine } = this.#requireStore();
+    if (region?.lifecycle.hasValidLocks !== true || (engine.state !== 'open' && engine.state !== 'refusing')) return;
+    const { pending } = region;
+    if (registration.readFromLocks.length > 0)
+      registration.readFromLocks = registration.readFromLocks.filter(
+        ({ startTs }) => registration.lockScans.has(startTs) || pending.hasStoredLocks(startTs),
+      );
+    for (const locked of pending.decidedLocks) {
+      if (registration.readFromLocks.some(({ startTs }) => startTs === locked.startTs)) continue;
+      // The subscriber needs nothing of a transaction that was rolled back, or that it has already passed.
+      if (locked.commitTs <= registration.resolvedTs)
+        registration.readFromLocks = [...registration.readFromLocks, locked];
+      else
+        stream.scanLocks(registration, locked, () =>
+          scanSnapshot(engine, (view) => lockedChanges(view, locked, request)),
+        );
+    }
   }
 
   /** Returns undefined if this store does not lead or serve the region. Large transactions in `except` are ignored. */
@@ -399,8 +400,7 @@ export class RegionFeeds implements RegionObserver {
     }
     const { start, end } = replica.regionRange;
     const isWhole = range.start === start && range.end === end;
-    const { largeTransactions = [] } = this.#options.host.region(regionId)?.pending ?? {};
-    const registration = new Registration(stream, request, { isWhole, ts: state.ts, largeTransactions });
+    const registration = new Registration(stream, request, { isWhole, ts: state.ts });
     appendTo(this.#registrationsByRegion, regionId, registration);
     if (recent === undefined) {
       this.#scanningRegistrations.add(registration);
@@ -409,7 +409,7 @@ export class RegionFeeds implements RegionObserver {
     stream.begin(
       registration,
       recent === undefined
-        ? scanChangesAfter(engine.snapshot(), this.#recentWrites.rangesToScan(request), after)
+        ? scanSnapshot(engine, (view) => versionsCommittedAfter(view, this.#recentWrites.rangesToScan(request), after))
         : changesOf(recent),
     );
   }
@@ -429,11 +429,16 @@ export class RegionFeeds implements RegionObserver {
 }
 
 /** Releases the snapshot at the end, even if nothing was read. */
-function scanChangesAfter(view: KvSnapshot, ranges: readonly KeyRange[], after: Ts): Backlog {
-  const versions = versionsCommittedAfter(view, ranges, after);
+function scanSnapshot(
+  engine: KvEngine,
+  scan: (view: KvReader) => AsyncGenerator<readonly CommittedChange[], void>,
+): Backlog {
+  const view = engine.snapshot();
+  const versions = scan(view);
   const end = async (): Promise<IteratorReturnResult<void>> => {
-    view.release();
+    // This waits for a read that is under way.
     await versions.return();
+    view.release();
     return { done: true, value: undefined };
   };
   return {

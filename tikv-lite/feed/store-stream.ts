@@ -1,6 +1,6 @@
 /**
  * A store's stream to one CDC subscriber. It holds the subscriber's registrations, one for each subscribed region, and
- * queues their events in apply order. Sending alternates between queued events and parts of the initial scans.
+ * queues their events in apply order. Sending alternates between queued events and parts of scans.
  *
  * Writers never wait for a subscriber. If the queue exceeds its limit, the registration with the most queued data is
  * cancelled as congested. The subscriber then registers that region again from its resolved ts.
@@ -12,20 +12,21 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import { isIndexKey } from '../mvcc/index-keys.ts';
 import { fillOldValues } from '../mvcc/older-versions.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
+import type { DecidedLocks } from '../txn/stored-locks.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { AppliedWrite, CapturedChange } from './committed-versions.ts';
-import { LargeTransactions } from './large-transactions.ts';
-import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, PREWRITE_COST_FACTOR } from './limits.ts';
-import type {
-  DecidedTransaction,
-  FeedEvent,
-  FeedRegistration,
-  FeedSubscriber,
-  OpenTransaction,
-} from './region-feed.ts';
+import { isReadFromLocks } from './large-transactions.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, MAX_SCANNED_TRANSACTIONS } from './limits.ts';
+import type { FeedEvent, FeedRegistration, FeedSubscriber, OpenTransaction } from './region-feed.ts';
 
 /** The changes from before a registration (its initial scan). It is closed with the registration. */
 export type Backlog = AsyncIterator<readonly CommittedChange[], void>;
+
+interface LockScan {
+  readonly registration: Registration;
+  readonly locked: DecidedLocks;
+  readonly changes: Backlog;
+}
 
 export class Registration {
   readonly request: FeedRegistration;
@@ -42,15 +43,12 @@ export class Registration {
   isOver = false;
   /** The request covers all keys of the region. */
   readonly isWhole: boolean;
-  /** The large transactions that are streamed at prewrite time, if requested. */
-  readonly large: LargeTransactions | undefined;
+  /** The large transactions whose changes are read from their locks (`large-transactions.ts`). */
+  readFromLocks: readonly DecidedLocks[] = [];
+  /** Their scans that have not ended, by start_ts. */
+  readonly lockScans = new Map<Ts, LockScan>();
 
-  constructor(
-    stream: StoreStream,
-    request: FeedRegistration,
-    region: { readonly isWhole: boolean; readonly ts: Ts; readonly largeTransactions: readonly Ts[] },
-  ) {
-    this.large = request.aheadOfCommit ? new LargeTransactions(region.largeTransactions) : undefined;
+  constructor(stream: StoreStream, request: FeedRegistration, region: { readonly isWhole: boolean; readonly ts: Ts }) {
     this.stream = stream;
     this.request = request;
     this.resolvedTs = request.after;
@@ -81,7 +79,14 @@ export interface ResolvedState {
   readonly holder: OpenTransaction | undefined;
 }
 
-type QueuedItem = FeedEvent | { readonly registration: Registration; readonly write: AppliedWrite };
+interface QueuedWrite {
+  readonly registration: Registration;
+  readonly write: AppliedWrite;
+  /** That of the registration when the entry was applied. */
+  readonly readFromLocks: readonly DecidedLocks[];
+}
+
+type QueuedItem = FeedEvent | QueuedWrite;
 
 export interface StoreStreamHost {
   readonly timers: Timers;
@@ -90,7 +95,8 @@ export interface StoreStreamHost {
   /** Called when the registration's backlog has been sent. */
   caughtUp(registration: Registration): void;
   ended(registration: Registration): void;
-  decided(transaction: DecidedTransaction): void;
+  /** Called when a scan of locks has been sent. */
+  scannedLocks(): void;
   refused(): void;
   closed(stream: StoreStream): void;
 }
@@ -103,6 +109,8 @@ export class StoreStream {
   #sendQueueBytes = 0;
   /** The registrations with a backlog, served round-robin. */
   readonly #registrationsWithBacklog: Registration[] = [];
+  /** They are served one after the other. */
+  readonly #lockScans = new Set<LockScan>();
   /** The number of queued 'resolved' events. */
   #queuedResolvedEvents = 0;
   #isFlushing = false;
@@ -137,10 +145,20 @@ export class StoreStream {
     this.flush();
   }
 
+  /** Starts to send the changes of a committed transaction from its locks, unless too many such scans are waiting. */
+  scanLocks(registration: Registration, locked: DecidedLocks, open: () => Backlog): void {
+    const others = new Set(Array.from(this.#lockScans, (scan) => scan.locked.startTs));
+    if (registration.isCongested || others.add(locked.startTs).size > MAX_SCANNED_TRANSACTIONS) return;
+    const scan = { registration, locked, changes: open() };
+    registration.readFromLocks = [...registration.readFromLocks, locked];
+    registration.lockScans.set(locked.startTs, scan);
+    this.#lockScans.add(scan);
+  }
+
   /** Queues an applied entry of a registered region. */
   add(registration: Registration, write: AppliedWrite): void {
     if (registration.isCongested) return;
-    this.#sendQueue.push({ registration, write });
+    this.#sendQueue.push({ registration, write, readFromLocks: registration.readFromLocks });
     this.#sendQueueBytes += write.sizeBytes;
     registration.waitingBytes += write.sizeBytes;
     if (this.#sendQueueBytes > this.#host.waitingBytes) this.#dropMostCongestedRegion();
@@ -163,9 +181,12 @@ export class StoreStream {
         registration.holder = state.holder;
         this.enqueue({ kind: 'held-up', requestId, transaction: state.holder });
       }
-      if (state.ts <= registration.resolvedTs) continue;
-      registration.resolvedTs = state.ts;
-      appendTo(byTs, state.ts, requestId);
+      let { ts } = state;
+      for (const { locked } of registration.lockScans.values())
+        if (locked.commitTs <= ts) ts = (locked.commitTs - 1n) as Ts;
+      if (ts <= registration.resolvedTs) continue;
+      registration.resolvedTs = ts;
+      appendTo(byTs, ts, requestId);
     }
     for (const [ts, requestIds] of byTs) this.enqueue({ kind: 'resolved', requestIds, ts });
     this.#queuedResolvedEvents = byTs.size;
@@ -182,6 +203,7 @@ export class StoreStream {
     const { backlog, request } = registration;
     registration.backlog = undefined;
     if (backlog !== undefined) void backlog.return?.();
+    for (const scan of registration.lockScans.values()) this.#endLockScan(scan);
     this.registrations.delete(request.requestId);
     this.#host.ended(registration);
   }
@@ -218,9 +240,10 @@ export class StoreStream {
     while (!this.#isClosed) {
       const events = this.#sendQueue.length > 0 ? await this.#nextEvents() : [];
       if (this.#registrationsWithBacklog.length > 0) events.push(...(await this.#nextBacklogEvents()));
+      if (this.#lockScans.size > 0) events.push(...(await this.#nextLockScanEvents()));
       if (this.#isClosed) return;
       if (events.length > 0) await this.#subscriber.take(events);
-      if (this.#sendQueue.length === 0 && this.#registrationsWithBacklog.length === 0) return;
+      if (this.#sendQueue.length + this.#registrationsWithBacklog.length + this.#lockScans.size === 0) return;
       await yieldNow(this.#host.timers);
     }
   }
@@ -238,35 +261,15 @@ export class StoreStream {
       const item = this.#sendQueue[at] as QueuedItem;
       if (!('write' in item)) {
         if (item.kind === 'resolved') this.#queuedResolvedEvents--;
-        if (item.kind === 'unlocked') this.registrations.get(item.requestId)?.large?.forget(item.startTs);
         events.push(item);
         current = undefined;
         continue;
       }
-      const { registration, write } = item;
+      const { registration, write, readFromLocks } = item;
       this.#sendQueueBytes -= write.sizeBytes;
       registration.waitingBytes -= write.sizeBytes;
       if (registration.isOver) continue;
       const { requestId } = registration.request;
-      const { prewritten } = write;
-      if (prewritten !== undefined) {
-        current = undefined;
-        bytes += write.sizeBytes;
-        if (registration.large?.begin(prewritten) !== true) continue;
-        if (registration.request.withoutIndexes && prewritten.areOfIndexes) continue;
-        count += PREWRITE_COST_FACTOR * prewritten.count;
-        const wants = (key: Key): boolean => key !== prewritten.primary && registration.matchesKey(key);
-        const wanted = await prewritten.changes(this.#host.reader(), wants);
-        if (wanted.length > 0) events.push({ kind: 'prewritten', requestId, changes: wanted });
-        continue;
-      }
-      if (registration.large?.isEmpty === false) {
-        for (const transaction of registration.large.transactionsCommittedIn(write.changes)) {
-          events.push({ kind: 'decided', requestId, transaction });
-          this.#host.decided(transaction);
-          current = undefined;
-        }
-      }
       if (registration !== current) {
         changes = [];
         events.push({ kind: 'changes', requestId, changes });
@@ -274,7 +277,8 @@ export class StoreStream {
       }
       const found = registration.request.withoutIndexes ? write.changesOfRows : write.changes;
       for (const change of found) {
-        if (!registration.matchesChange(change, false) || registration.large?.wasDelivered(change) === true) continue;
+        if (!registration.matchesChange(change, false)) continue;
+        if (readFromLocks.length > 0 && isReadFromLocks(readFromLocks, change.startTs, change.key)) continue;
         changes.push(change);
         if (change.needsOldValue) unread.push(change);
       }
@@ -290,6 +294,24 @@ export class StoreStream {
     const requests = changes.map((change) => ({ change, ts: (change.commitTs - 1n) as Ts }));
     await fillOldValues(this.#host.reader(), requests);
     for (const change of changes) change.needsOldValue = false;
+  }
+
+  async #nextLockScanEvents(): Promise<readonly FeedEvent[]> {
+    const [scan] = this.#lockScans;
+    if (scan === undefined) return [];
+    const { done, value: changes } = await scan.changes.next();
+    if (!this.#lockScans.has(scan)) return [];
+    if (done !== true)
+      return changes.length > 0 ? [{ kind: 'changes', requestId: scan.registration.request.requestId, changes }] : [];
+    this.#endLockScan(scan);
+    this.#host.scannedLocks();
+    return [];
+  }
+
+  #endLockScan(scan: LockScan): void {
+    this.#lockScans.delete(scan);
+    scan.registration.lockScans.delete(scan.locked.startTs);
+    void scan.changes.return?.();
   }
 
   async #nextBacklogEvents(): Promise<readonly FeedEvent[]> {

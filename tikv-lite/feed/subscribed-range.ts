@@ -3,26 +3,19 @@
  * region's leader. The progress is kept across region changes and reconnects.
  */
 
-import {
-  type Key,
-  type KeyRange,
-  MAX_TS,
-  NO_TS,
-  type RegionId,
-  type StoreId,
-  type TemporaryFiles,
-  type Ts,
-} from '../../base/index.ts';
+import type { Timers, ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, MAX_TS, NO_TS, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
 import { clipRange, rangeContains } from '../kv/key-tree.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { DeliveredVersions, deduplicationKey } from './delivered-versions.ts';
+import { DeliveredVersions } from './delivered-versions.ts';
 import type { PendingRows } from './pending-rows.ts';
-import { PrewrittenChanges } from './prewritten-changes.ts';
-import type { PrewrittenChange } from './prewritten-versions.ts';
-import type { DecidedTransaction, FeedStream, OpenTransaction } from './region-feed.ts';
+import type { FeedStream, OpenTransaction } from './region-feed.ts';
 
 /** The buffered changes of a committed transaction in one region. */
-export type BufferedChanges = Pick<PrewrittenChanges, 'deliver' | 'close'>;
+export interface BufferedChanges {
+  deliver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void>;
+  close(): void;
+}
 
 export class SubscribedRange {
   readonly range: KeyRange;
@@ -73,8 +66,7 @@ export class SubscribedRange {
 
   /** Returns false for a change that was already delivered. */
   takes(change: CommittedChange): boolean {
-    if (change.commitTs <= this.resolvedTs || this.delivered.index?.has(deduplicationKey(change)) === true)
-      return false;
+    if (change.commitTs <= this.resolvedTs || this.delivered.has(change)) return false;
     this.delivered.add(change);
     if (this.#mayReceiveDuplicates) this.delivered.extendIndex();
     return true;
@@ -83,9 +75,8 @@ export class SubscribedRange {
   /** Returns a test for the changes of this range that have not been delivered so far. It outlasts the next `resolve`. */
   undeliveredFilter(): (change: CommittedChange) => boolean {
     const { range, resolvedTs } = this;
-    const known = this.delivered.index;
-    return (change) =>
-      change.commitTs > resolvedTs && rangeContains(range, change.key) && known?.has(deduplicationKey(change)) !== true;
+    const isDelivered = this.delivered.snapshot();
+    return (change) => change.commitTs > resolvedTs && rangeContains(range, change.key) && !isDelivered(change);
   }
 
   resolve(ts: Ts): void {
@@ -115,8 +106,6 @@ export class RegionSubscription {
   isStalled = false;
   /** The number of checks in a row that have found it stalled, since the last search for locks. */
   stalledChecks = 0;
-  /** The buffered prewrites of large transactions, by start_ts. */
-  readonly #prewritten = new Map<Ts, PrewrittenChanges>();
   /** The rows that wait for their commit, if the store is TiKV. */
   readonly pending: PendingRows | undefined;
   /** The resolved ts and the newest pending transaction at the last call of `stallingLocksMaxTs`. */
@@ -166,37 +155,8 @@ export class RegionSubscription {
     return this.parts.find(({ range }) => rangeContains(range, change.key))?.takes(change) === true;
   }
 
-  /** Returns a promise while the spill file applies backpressure. */
-  onPrewritten(changes: readonly PrewrittenChange[], files: TemporaryFiles): Promise<void> | undefined {
-    const { startTs } = changes[0] as PrewrittenChange;
-    let own = this.#prewritten.get(startTs);
-    if (own === undefined) {
-      own = new PrewrittenChanges(startTs, files);
-      this.#prewritten.set(startTs, own);
-    }
-    return own.add(changes);
-  }
-
-  onTxnDecided({ startTs, commitTs }: DecidedTransaction): void {
-    const own = this.#prewritten.get(startTs);
-    if (own !== undefined) own.commitTs = commitTs;
-  }
-
-  /** A transaction that is unlocked without a commit_ts has rolled back. */
-  onTxnUnlocked(startTs: Ts): void {
-    const own = this.#prewritten.get(startTs);
-    if (own === undefined || own.commitTs !== undefined) return;
-    own.close();
-    this.#prewritten.delete(startTs);
-  }
-
   /** Yields the buffered transactions committed at or below `ts`. The caller delivers and closes them. */
   *takeCommitted(ts: Ts): Generator<BufferedChanges> {
-    for (const [startTs, own] of this.#prewritten) {
-      if (own.commitTs === undefined || own.commitTs > ts) continue;
-      this.#prewritten.delete(startTs);
-      yield own;
-    }
     for (const own of this.pending?.takeCommitted(ts) ?? []) {
       const tests = this.parts.map((part) => part.undeliveredFilter());
       const isNew = (change: CommittedChange): boolean => tests.some((test) => test(change));
@@ -209,8 +169,6 @@ export class RegionSubscription {
 
   /** Discards undelivered prewrites, which the next registration sends again. */
   close(): void {
-    for (const own of this.#prewritten.values()) own.close();
-    this.#prewritten.clear();
     this.pending?.close();
   }
 

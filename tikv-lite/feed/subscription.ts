@@ -32,7 +32,6 @@ import {
   type FeedStall,
   type FeedSubscription,
 } from './change-feed.ts';
-import { DecidedTransactions } from './decided-transactions.ts';
 import { findResolvedTsStall } from './hold-up.ts';
 import {
   BATCH_DELAY_MS,
@@ -47,14 +46,7 @@ import {
   WARNING_INTERVAL_MS,
 } from './limits.ts';
 import { PendingRows, PrewriteMemory } from './pending-rows.ts';
-import type {
-  DecidedTransaction,
-  FeedEvent,
-  FeedRow,
-  FeedStream,
-  FeedSubscriber,
-  OpenTransaction,
-} from './region-feed.ts';
+import type { FeedEvent, FeedRow, FeedStream, FeedSubscriber, OpenTransaction } from './region-feed.ts';
 import {
   type BufferedChanges,
   joinedRange,
@@ -118,8 +110,6 @@ export class Subscription implements FeedSubscription {
   readonly #timers: Timers;
   readonly #streams = new Map<StoreId, FeedStream>();
   readonly #subscriptionsByRequestId = new Map<number, RegionSubscription>();
-  /** The committed transactions that were already forwarded to the stores. */
-  readonly #transactionOutcomes = new DecidedTransactions();
   /** The parts that are waiting to be registered. */
   readonly #unregisteredRanges = new Set<SubscribedRange>();
   #rangesToLocate: SubscribedRange[] = [];
@@ -316,7 +306,6 @@ export class Subscription implements FeedSubscription {
       range: joinedRange(parts),
       after: leastResolvedTs(parts),
       withoutIndexes: this.#request.withoutIndexes === true,
-      aheadOfCommit: this.#request.temporaryFiles !== undefined,
     });
   }
 
@@ -412,14 +401,6 @@ export class Subscription implements FeedSubscription {
           if (change.commitTs > this.#deliveredTs) this.#deliveredTs = change.commitTs;
         }
       } else if (event.kind === 'rows') this.#handleFeedRows(registered, event.rows, changes);
-      else if (event.kind === 'prewritten') {
-        const waits =
-          this.#request.temporaryFiles && registered.onPrewritten(event.changes, this.#request.temporaryFiles);
-        if (waits !== undefined) written.push(waits);
-      } else if (event.kind === 'decided') {
-        registered.onTxnDecided(event.transaction);
-        this.#broadcastTxnOutcome(event.transaction);
-      } else if (event.kind === 'unlocked') registered.onTxnUnlocked(event.startTs);
       else if (event.kind === 'initialized') {
         registered.initialized();
         scanned.push(registered);
@@ -462,13 +443,6 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  /** Forwards a commit to all stores, because those without the primary do not know it yet. */
-  #broadcastTxnOutcome(transaction: DecidedTransaction): void {
-    if (transaction.commitTs > this.#deliveredTs) this.#deliveredTs = transaction.commitTs;
-    if (this.#transactionOutcomes.note(transaction))
-      for (const stream of this.#streams.values()) stream.notifyTxnDecided(transaction);
-  }
-
   /**
    * Starts lock resolution for a transaction that holds a region back. A live one is waited for, and a dead one is
    * cleared.
@@ -485,8 +459,6 @@ export class Subscription implements FeedSubscription {
     const again = (): void => {
       this.#timers.after(RESOLVE_LOCKS_MS, () => this.#resolveLocks(registered));
     };
-    // A transaction streamed at prewrite time stops blocking once it is decided, and its owner clears the locks at half
-    // the cost.
     const isWanted = (): boolean =>
       registered.holder?.startTs === holder.startTs && this.#subscriptionsByRequestId.has(requestId);
     this.#stores.settleLocks(regionRange, holder.startTs, isWanted).then((pushed) => {

@@ -112,7 +112,6 @@ class TikvOnlyStream implements FeedStream {
       ...request,
       range: { start, end: start },
       withoutIndexes: true,
-      aheadOfCommit: false,
     });
   }
 
@@ -132,10 +131,6 @@ class TikvOnlyStream implements FeedStream {
   }
 
   notifyMinCommitTsPushed(): void {
-    this.requestResolvedTs();
-  }
-
-  notifyTxnDecided(): void {
     this.requestResolvedTs();
   }
 

@@ -69,8 +69,6 @@ export class Changes {
   sizeBytes = 0;
   /** The newest timestamp among the versions and statuses. */
   newestTs = NO_TS;
-  /** Every version and status is the newest of its key, so a greater timestamp would lead to the same operations. */
-  isNewest = true;
   readonly #allocator: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #historyCopyWrites: WriteOperation[] | undefined;
@@ -98,12 +96,6 @@ export class Changes {
     if (isPersistedLock(lock)) this.deleteRecord(lockKey(key));
   }
 
-  /** Removes a prewrite lock that is known to exist. */
-  removeWrittenLock(key: Key): void {
-    this.locks.push({ key, lock: undefined });
-    this.deleteRecord(lockKey(key));
-  }
-
   /** Makes a version the newest one, or places it where its commit_ts belongs. `newest` is the key's `d` record. */
   putVersion(key: Key, newest: Uint8Array | undefined, version: CommittedVersion): void {
     if (version.commitTs > this.newestTs) this.newestTs = version.commitTs;
@@ -123,7 +115,6 @@ export class Changes {
       const record = encodeVersion(version);
       this.#put(historyKeyOf(escaped, record), record);
       this.#addCountDelta(key, version.commitTs, undefined);
-      this.isNewest = false;
       return;
     }
     this.#historyCopyWrites ??= [];
@@ -224,7 +215,6 @@ export class Changes {
     }
     const known = newestStatusOf(newest);
     if (known === undefined || known.ts < status.ts) this.#put(dataKey(key), withTxnStatus(newest, status));
-    else this.isNewest = false;
   }
 
   /** Garbage collection scans only `h` and `s`, so it would miss a deletion that has no older version. */

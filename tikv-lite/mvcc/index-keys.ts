@@ -18,6 +18,11 @@ export function isIndexKey(key: Key, start = 0): boolean {
   );
 }
 
+/** Returns the end of all index keys of the table that an index key belongs to. */
+export function endOfIndexKeys(key: Key): Key {
+  return (key.slice(0, SEPARATOR_OFFSET + 1) + String.fromCharCode(INDEX_MARKER_BYTE + 1)) as Key;
+}
+
 /** Returns whether both keys, and so all between them, are index keys of one table. */
 export function areIndexKeys(first: Key, last: Key, start = 0): boolean {
   return isIndexKey(first, start) && last.startsWith(first.slice(0, start + SEPARATOR_OFFSET + 2));

@@ -10,7 +10,7 @@
 
 import { assert, defined, type Key, NO_TS, partOf, physicalMsOf, type Ts, writeBinary } from '../../base/index.ts';
 import { sharedAllocator } from '../kv/record-allocator.ts';
-import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
+import { isTsAbove, readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 import { readStatementOrder } from './version.ts';
 
 /** 'lock' excludes other writers and leaves a record, but changes no data. */
@@ -51,8 +51,6 @@ export interface Lock {
   readonly isPersisted?: boolean | undefined;
   /** An in-memory lock of a one-phase commit in flight. It has no transaction state of its own. */
   readonly isGuard?: boolean | undefined;
-  /** Some versions of the guard's transaction are visible already, so no read may return an older one on its keys. */
-  readonly isPartlyApplied?: boolean | undefined;
 }
 
 export interface LockedKey {
@@ -66,9 +64,7 @@ const HAS_STATEMENT_ORDER = 2;
 const LOCKED_WITH_CONFLICT = 4;
 const LOCK_HEADER_BYTES = 38;
 
-/**
- * The locks of a transaction with more keys than this are not kept in memory, and change feeds emit them immediately.
- */
+/** The locks of a transaction with more keys than this are not kept in memory. */
 export const LARGE_TRANSACTION_LOCKS = 4096;
 
 /** Returns whether this is a prewrite lock of a transaction with more than `manyLocks` keys. */
@@ -76,12 +72,19 @@ export function isOfLargeTransaction(lock: Lock, manyLocks = LARGE_TRANSACTION_L
   return lock.txnSize > manyLocks && lock.kind !== 'pessimistic' && lock.isGuard !== true && !usesAsyncCommit(lock);
 }
 
-/**
- * Like `isOfLargeTransaction` for an encoded lock, but excludes pipelined transactions, which may write a key again.
- */
-export function isLargeTransactionRecord(record: Uint8Array): boolean {
+/** Returns whether the record is a two-phase prewrite lock of the transaction whose start_ts has these halves. */
+export function isPrewriteRecordOf(record: Uint8Array, high: number, low: number): boolean {
   const isPrewrite = KINDS[record[0]!] !== 'pessimistic' && (record[1]! & ASYNC_COMMIT) === 0;
-  return isPrewrite && readUint32(record, 30) > LARGE_TRANSACTION_LOCKS && readUint32(record, 34) === 0;
+  return isPrewrite && readUint32(record, 2) === high && readUint32(record, 6) === low;
+}
+
+/** Returns whether a prewrite lock belongs to a large transaction that is not pipelined. */
+export function isLargeTransactionRecord(record: Uint8Array): boolean {
+  return readUint32(record, 30) > LARGE_TRANSACTION_LOCKS && readUint32(record, 34) === 0;
+}
+
+export function isMinCommitTsAbove(record: Uint8Array, high: number, low: number): boolean {
+  return isTsAbove(record, 18, high, low);
 }
 
 /** The TTL of the primary lock of a prepared transaction, which only an explicit commit or rollback removes. */
@@ -176,8 +179,13 @@ export function decodeLock(record: Uint8Array): Lock {
   };
 }
 
-/** Decodes only the per-key fields of a lock. The value is a view of the record. */
-export function decodeLockedChange(record: Uint8Array): Pick<Lock, 'kind' | 'value' | 'order'> {
+/** The per-key fields of a prewrite lock. The value is a view of the record. */
+export interface LockedChange extends Pick<Lock, 'kind' | 'value' | 'order'> {
+  readonly key: Key;
+  readonly record: Uint8Array;
+}
+
+export function decodeLockedChange(key: Key, record: Uint8Array): LockedChange {
   const flags = record[1]!;
   // Async-commit locks are decoded in full.
   assert((flags & ASYNC_COMMIT) === 0, 'the lock has no secondaries');
@@ -185,11 +193,7 @@ export function decodeLockedChange(record: Uint8Array): Pick<Lock, 'kind' | 'val
   const at = LOCK_HEADER_BYTES + 4 + readUint32(record, LOCK_HEADER_BYTES);
   const order = flags & HAS_STATEMENT_ORDER ? readStatementOrder(record, at) : undefined;
   const value = kind === 'put' ? partOf(record, order === undefined ? at : at + 6, record.length) : undefined;
-  return { kind, value, order };
-}
-
-export function forUpdateTsOf(record: Uint8Array): Ts {
-  return readTs(record, 10);
+  return { key, record, kind, value, order };
 }
 
 /** A pessimistic lock as `pessimisticLock` takes it. */

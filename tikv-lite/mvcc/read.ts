@@ -64,7 +64,7 @@ export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: BypassedLocks):
   if (lock.kind === 'lock' || lock.kind === 'pessimistic') return false;
   if (lock.startTs > ts || lock.minCommitTs > ts) return false;
   if (bypass?.ignored.has(lock.startTs) === true) return false;
-  return lock.isPartlyApplied === true || !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
+  return !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
 }
 
 /** The `d` records of keys, without blocking on a slow disk. */

@@ -117,6 +117,11 @@ export class MvccReader {
     if (isPromise(this.#pendingFetch)) throw new PendingPage(this.#pendingFetch);
   }
 
+  /** Returns whether nothing was ever committed or rolled back on any key from `first` to `last`. */
+  isEmptyBetween(first: Key, last: Key): boolean {
+    return this.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
+  }
+
   status(key: Key, startTs: Ts): TransactionStatus | undefined {
     const bytes = this.#kv.get(statusKey(key, startTs));
     return bytes === undefined ? undefined : decodeStatus(bytes);

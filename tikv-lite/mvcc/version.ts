@@ -27,10 +27,8 @@ const KIND_PUT = 1;
 export const COMMIT_TS_OFFSET = 1;
 const START_TS_OFFSET = 9;
 const VERSION_HEADER_BYTES = 17;
-/** The offset of the newest status in a data record that has one. */
-export const NEWEST_STATUS_OFFSET = VERSION_HEADER_BYTES;
 /** The offset of the commit_ts in a status record. */
-export const STATUS_COMMIT_TS_OFFSET = 1;
+const STATUS_COMMIT_TS_OFFSET = 1;
 const STATUS_BYTES = 8;
 const STATEMENT_ORDER_BYTES = 6;
 const VERSION_KINDS: readonly VersionKind[] = ['none', 'put', 'delete'];
@@ -204,11 +202,6 @@ export function encodeStatus(status: TransactionStatus): Uint8Array {
 export function decodeStatus(bytes: Uint8Array): TransactionStatus {
   assert(bytes.length === 9, 'length of a status record');
   return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, STATUS_COMMIT_TS_OFFSET) };
-}
-
-/** Returns whether the status record that begins at `at` is that of a lock-only commit. */
-export function isLockStatusAt(bytes: Uint8Array, at: number): boolean {
-  return STATUS_KINDS[bytes[at]!] === 'lock';
 }
 
 /** Returns the offset of the value in a record that begins with `flags`. */

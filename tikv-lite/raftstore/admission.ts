@@ -5,7 +5,7 @@
 
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
-import type { ProposedCommand } from './command-codec.ts';
+import type { RegionCommand } from './command-codec.ts';
 import type { FlowControl, ProposalLoad, ProposalRejection } from './flow-control.ts';
 import type { LargeEntrySupport } from './large-entries.ts';
 import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_BACKOFF_MS, TICK_MS } from './limits.ts';
@@ -19,7 +19,7 @@ const CATALOG_KEY_PATTERN = /^[a-z]m/;
  * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
  * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
  */
-function freesSpace(command: ProposedCommand, engine: KvEngineState): boolean {
+function freesSpace(command: RegionCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
   return command.kind === 'write' && command.operations.every(({ key }) => CATALOG_KEY_PATTERN.test(key));
 }
@@ -49,7 +49,7 @@ export class ProposalAdmission {
     region: Region,
     entryBytes: number,
     load: ProposalLoad,
-    command: ProposedCommand,
+    command: RegionCommand,
   ): ProposalRejection | undefined {
     const { failure } = this.#dependencies.loop;
     if (failure !== undefined) return { kind: 'store-failed', message: failure };

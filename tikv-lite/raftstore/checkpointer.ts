@@ -97,7 +97,7 @@ export class Checkpointer {
   }
 
   async #writeCheckpoint(): Promise<void> {
-    const captured = await this.#dependencies.loop.gradualWrites.whenApplied(() => this.captureReplicas());
+    const captured = this.captureReplicas();
     await this.#flushEngine();
     await new Promise<void>((written, failed) => {
       const items = (): readonly LogItem[] => {

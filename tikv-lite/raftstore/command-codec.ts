@@ -9,10 +9,10 @@
 import {
   ByteReader,
   ByteWriter,
-  bufferOver,
   type Key,
   type KeyRange,
   lengthPrefixedSize,
+  partOf,
   uvarintLength,
   writeBinary,
   writeUvarint,
@@ -20,7 +20,7 @@ import {
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, OPERATION_PUT, readSortedBatches } from '../kv/sorted-batch.ts';
-import { DATA_FAMILY } from '../mvcc/keys.ts';
+import { DATA_FAMILY, LOCK_FAMILY } from '../mvcc/keys.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -29,17 +29,11 @@ import {
   readAdminCommand,
 } from './admin-codec.ts';
 import { readRange, writeRange } from './region-codec.ts';
-import type { EntryParts } from './region-kv.ts';
 
 export type RegionCommand =
   | { readonly kind: 'write'; readonly epochVersion: number; readonly operations: readonly WriteOperation[] }
   | { readonly kind: 'destroy-range'; readonly epochVersion: number; readonly range: KeyRange }
   | AdminCommand;
-
-/** A command as its proposer has it. In the log, a gradual write is an ordinary write. */
-export type ProposedCommand =
-  | RegionCommand
-  | { readonly kind: 'gradual-write'; readonly epochVersion: number; readonly entry: EntryParts };
 
 export const FORMAT_VERSION = 1;
 const KIND_WRITE = 1;
@@ -47,7 +41,7 @@ const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
 /** With fewer operations, decoding them as sorted batches does not pay off. */
 const MIN_SORTED_OPERATIONS = 128;
-/** The engine may keep a reference to a longer value. It copies shorter ones. */
+/** The engine may keep a reference to a longer value, which would pin the whole entry. It copies shorter ones. */
 const MAX_SHARED_VALUE_BYTES = 2048;
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
@@ -86,53 +80,6 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   return buffer;
 }
 
-/** Returns a reader at the operation count of an encoded write. */
-function writeBodyReader(write: Buffer): ByteReader {
-  const reader = new ByteReader(write).skip(2);
-  reader.uvarintNumber();
-  return reader;
-}
-
-/** Joins results of `encodeWrite` into one entry. */
-export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buffer {
-  if (writes.length === 1) return writes[0]!;
-  let count = 0;
-  const bodies = writes.map((write) => {
-    const reader = writeBodyReader(write);
-    count += reader.uvarintNumber();
-    return write.subarray(reader.position);
-  });
-  const header = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_WRITE).uvarint(epochVersion).uvarint(count);
-  return Buffer.concat([header.writtenView, ...bodies]);
-}
-
-/** Calls `visit` with the offsets of the key and the value of each put in a result of `encodeWrite`. */
-export function forEachPut(write: Buffer, visit: (keyAt: number, valueAt: number) => void): void {
-  const reader = writeBodyReader(write);
-  for (let left = reader.uvarintNumber(); left > 0; left--) {
-    const kind = reader.u8();
-    const keyBytes = reader.uvarintNumber();
-    const keyAt = reader.position;
-    reader.skip(keyBytes);
-    if (kind !== OPERATION_PUT) continue;
-    const valueBytes = reader.uvarintNumber();
-    visit(keyAt, reader.position);
-    reader.skip(valueBytes);
-  }
-}
-
-/**
- * Decodes a result of `encodeWrite`. Values are views of it, unless the engine could keep them and thereby pin much more
- * memory than they need.
- */
-export function operationsOf(write: Buffer): WriteOperation[] {
-  const { buffer, byteOffset } = write;
-  return decodeOperations(writeBodyReader(write), write, (at, length) => {
-    const view = bufferOver(buffer, byteOffset + at, length);
-    return length <= MAX_SHARED_VALUE_BYTES || 2 * length > write.length ? view : Buffer.from(view);
-  });
-}
-
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
   const writer = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_DESTROY_RANGE).uvarint(epochVersion);
   writeRange(writer, range);
@@ -153,7 +100,7 @@ export function isCommitMerge({ type, data }: Entry): boolean {
   return data[1] === COMMIT_MERGE_CODE && type === 'EntryNormal';
 }
 
-/** Values are copies, so that a retained value does not pin the whole entry. Throws on an unknown version or kind. */
+/** Throws on an unknown version or kind. */
 export function decodeCommand(data: Uint8Array): RegionCommand {
   const reader = new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.byteLength));
   const version = reader.u8();
@@ -162,10 +109,8 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   const kind = reader.u8();
   const epochVersion = reader.uvarintNumber();
   switch (kind) {
-    case KIND_WRITE: {
-      const copy = (at: number, length: number): Buffer => Buffer.from(data.subarray(at, at + length));
-      return { kind: 'write', epochVersion, operations: decodeOperations(reader, data, copy) };
-    }
+    case KIND_WRITE:
+      return { kind: 'write', epochVersion, operations: decodeOperations(reader, data) };
     case KIND_DESTROY_RANGE:
       return { kind: 'destroy-range', epochVersion, range: readRange(reader) };
     default: {
@@ -178,17 +123,14 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
 
 /**
  * An entry that only puts ascending keys into the data column family holds first versions with one commit_ts, because
- * replacing a version or a lock touches other families. It is decoded as sorted batches, which are cheaper to apply.
+ * replacing a version or a lock touches other families. It is decoded as sorted batches, which are cheaper to apply,
+ * and so are the prewrites of a large transaction.
  */
-function decodeOperations(
-  reader: ByteReader,
-  data: Uint8Array,
-  valueAt: (at: number, length: number) => Buffer,
-): WriteOperation[] {
+function decodeOperations(reader: ByteReader, data: Uint8Array): WriteOperation[] {
   const count = reader.uvarintNumber();
   if (count >= MIN_SORTED_OPERATIONS) {
     const encoded = Buffer.from(data.buffer, data.byteOffset + reader.position, reader.remaining);
-    const batches = readSortedBatches(encoded, count, DATA_FAMILY);
+    const batches = readSortedBatches(encoded, count, DATA_FAMILY) ?? readSortedBatches(encoded, count, LOCK_FAMILY);
     if (batches !== undefined) return batches;
   }
   const operations: WriteOperation[] = [];
@@ -200,7 +142,9 @@ function decodeOperations(
       continue;
     }
     const length = reader.uvarintNumber();
-    operations.push({ kind: 'put', key, value: valueAt(reader.skip(length).position - length, length) });
+    const view = partOf(data, reader.position, reader.skip(length).position);
+    const isShared = count >= MIN_SORTED_OPERATIONS && length <= MAX_SHARED_VALUE_BYTES;
+    operations.push({ kind: 'put', key, value: isShared ? view : Buffer.from(view) });
   }
   return operations;
 }

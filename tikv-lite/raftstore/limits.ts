@@ -24,8 +24,6 @@ export const MIN_BUSY_BACKOFF_MS = 20;
 export const MAX_BUSY_BACKOFF_MS = 5000;
 /** Committed entries applied in one go. */
 export const MAX_APPLY_BYTES = 1 << 20;
-/** The parts of a gradual write that are applied in one event-loop iteration, which takes a few milliseconds. */
-export const APPLY_BYTES_PER_ITERATION = 192 << 10;
 /** Entries in one append message to a follower. */
 export const MAX_MESSAGE_BYTES = 1 << 20;
 /** Entries of one region's leader that no quorum has yet; one more proposal is refused with 'server-is-busy'. */

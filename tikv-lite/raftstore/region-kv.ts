@@ -63,16 +63,6 @@ export interface RegionKv {
    */
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void>;
 
-  /** Returns the size limit of `proposeGradually`, which is 0 if the region has other replicas. */
-  maxGradualBytes?(): number;
-
-  /**
-   * Like `propose`, for an entry that is too large to be applied in one step. It is atomic in a crash, but its parts
-   * become visible one after the other. Until `onApplied` runs, the caller must keep readers and writers away from its
-   * keys.
-   */
-  proposeGradually?(entry: EntryParts, onApplied: () => void): Promise<void>;
-
   /** Backpressure for commands with many keys: returns a promise to await while the engine lags. It never rejects. */
   waitForBulkCapacity?(): Promise<void> | undefined;
 
@@ -84,14 +74,6 @@ export interface RegionKv {
 
   /** Removes a range of engine keys on all replicas. It is not atomic, so it is only for unreachable data. */
   destroyRange(range: KeyRange): Promise<void>;
-}
-
-/** The operations of one Raft entry, in parts that do not share keys. */
-export interface EntryParts {
-  /** At least one. Each is the result of `encodeWrite` for the region's current epoch version. */
-  readonly parts: readonly Buffer[];
-  /** Runs in the step in which a part becomes visible, like `onApplied`. The parts are applied in order. */
-  readonly onPartApplied: (index: number) => void;
 }
 
 /** The interface of a replica for follower reads and stale reads. */
@@ -175,7 +157,7 @@ export interface RegionObserver {
   checkpoint?(name: string, isLast: boolean): WriteOperation | undefined;
   /**
    * Called in log order for every applied write once it is visible, on leaders and followers and during replay. `entry`
-   * is its encoded form. Each part of a gradual write is reported as an entry, possibly after later entries.
+   * is its encoded form.
    */
   applied?(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void;
   /** Called before the first `read()` succeeds in a term of leadership. */

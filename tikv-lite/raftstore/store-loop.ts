@@ -15,7 +15,6 @@ import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
-import { GradualWrites } from './gradual-writes.ts';
 import { afterGroupCommitDelay, ProposalGate } from './group-commit.ts';
 import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
@@ -64,7 +63,6 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class StoreLoop {
   readonly room: WriteBackpressure;
-  readonly gradualWrites: GradualWrites;
   readonly #host: LoopHost;
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<Peer>;
@@ -96,7 +94,6 @@ export class StoreLoop {
   constructor(host: LoopHost) {
     this.#host = host;
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
-    this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.runOrFailStore(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#groupCommitGate = new ProposalGate({
       clock: host.env.clock,
@@ -157,9 +154,7 @@ export class StoreLoop {
 
   /** The engine holds what is applied. */
   get isSettled(): boolean {
-    return (
-      this.#suspendedReadies === undefined && this.#runningRangeDeletions.size === 0 && !this.gradualWrites.arePending
-    );
+    return this.#suspendedReadies === undefined && this.#runningRangeDeletions.size === 0;
   }
 
   /** Adds a replica to the loop. */

@@ -28,7 +28,6 @@ import { Checkpointer } from './checkpointer.ts';
 import { ConsistencyChecker } from './consistency/consistency-checker.ts';
 import { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import { FlowControl, type ProposalLoad } from './flow-control.ts';
-import type { GradualWrites } from './gradual-writes.ts';
 import { Inbox } from './inbox.ts';
 import type { LargeEntrySupport } from './large-entries.ts';
 import { MAX_EVACUATED_LEADERS } from './limits.ts';
@@ -274,7 +273,7 @@ export class Store implements StoreContext, PeerHost<Peer> {
     this.consistency.close();
     this.loop.schedule();
     while (this.loop.failure === undefined && this.#isBusy()) await this.loop.nextIdle();
-    await this.gradualWrites.whenApplied(() => this.checkpointer.waitUntilIdle());
+    await this.checkpointer.waitUntilIdle();
     if (this.loop.failure === undefined && this.engine.state === 'open') await this.checkpointer.runAtShutdown();
     this.sender.close();
     this.loop.close();
@@ -285,10 +284,6 @@ export class Store implements StoreContext, PeerHost<Peer> {
 
   #isBusy(): boolean {
     return this.loop.hasWork || [...this.peers.all()].some((peer) => peer.hasUnanswered);
-  }
-
-  get gradualWrites(): GradualWrites {
-    return this.loop.gradualWrites;
   }
 
   wake(peer: Peer): void {

@@ -1,8 +1,7 @@
 /**
  * The gRPC service cdcpb.ChangeData, the store's CDC endpoint. A stream may register many regions; a request id may
  * cover several regions, and a region may have several request ids. All commits are sent as COMMITTED rows, whatever
- * their commit protocol. Uncommitted prewrites are sent only to subscribers that set `ahead_of_commit`. In the
- * TiKV-only mode, the rows are those that TiKV sends.
+ * their commit protocol. In the TiKV-only mode, the rows are those that TiKV sends.
  */
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';
@@ -96,14 +95,12 @@ class FeedConnection implements FeedSubscriber {
     const pushed = txnStatus.flatMap(({ startTs, minCommitTs }): PushedTransaction[] =>
       minCommitTs > NO_TS ? [{ startTs: startTs as Ts, minCommitTs: minCommitTs as Ts }] : [],
     );
-    for (const { startTs, commitTs } of txnStatus)
-      if (commitTs > NO_TS) this.#feed.notifyTxnDecided({ startTs: startTs as Ts, commitTs: commitTs as Ts });
     if (pushed.length > 0) this.#feed.notifyMinCommitTsPushed(pushed);
     else if (hurry) this.#feed.requestResolvedTs();
   }
 
   #register(request: cdcpb.ChangeDataRequest, name: string): void {
-    const { regionId, startKey, endKey, regionEpoch, checkpointTs, extraOp, withoutIndexes, aheadOfCommit } = request;
+    const { regionId, startKey, endKey, regionEpoch, checkpointTs, extraOp, withoutIndexes } = request;
     const requestId = ++this.#lastRequestId;
     const region = Number(regionId) as RegionId;
     const withOldValues = extraOp === kvrpcpb.ExtraOp.ReadOldValue;
@@ -116,7 +113,6 @@ class FeedConnection implements FeedSubscriber {
       range: userRangeOf(rangeFromProto(startKey, endKey)),
       after: checkpointTs as Ts,
       withoutIndexes,
-      aheadOfCommit,
     });
   }
 

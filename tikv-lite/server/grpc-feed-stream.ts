@@ -5,24 +5,18 @@
  * request id, and would be ambiguous while two parts of one region are registered.
  */
 
-import { NO_TS, PeriodicTask, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
+import { PeriodicTask, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
 import { cdcpb, type GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfCluster } from '../feed/cluster-feed.ts';
 import { MAX_PREWRITE_MEMORY_BYTES } from '../feed/limits.ts';
-import type {
-  DecidedTransaction,
-  FeedEvent,
-  FeedRegistration,
-  FeedStream,
-  FeedSubscriber,
-} from '../feed/region-feed.ts';
+import type { FeedEvent, FeedRegistration, FeedStream, FeedSubscriber } from '../feed/region-feed.ts';
 import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { rangeToProto } from './convert/basics.ts';
-import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
+import { errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
 import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 import type { StoreNode } from './store-node.ts';
 
@@ -94,7 +88,7 @@ class GrpcFeedStream implements FeedStream {
   }
 
   register(request: FeedRegistration): void {
-    const { regionId, epochVersion, range, after, withoutIndexes, aheadOfCommit } = request;
+    const { regionId, epochVersion, range, after, withoutIndexes } = request;
     let wireId = (this.#lastWireIds.get(regionId) ?? 0n) + 1n;
     while (this.#registrations.has(registrationKey(wireId, regionId))) wireId++;
     this.#registrations.set(registrationKey(wireId, regionId), { request, wireId });
@@ -107,7 +101,6 @@ class GrpcFeedStream implements FeedStream {
       requestId: wireId,
       request: { $case: 'register', value: {} },
       withoutIndexes,
-      aheadOfCommit,
     });
   }
 
@@ -127,10 +120,6 @@ class GrpcFeedStream implements FeedStream {
 
   notifyMinCommitTsPushed(transactions: readonly PushedTransaction[]): void {
     this.#notifyTxnStatus(transactions.map((transaction) => cdcpb.TxnStatus.create(transaction)));
-  }
-
-  notifyTxnDecided(transaction: DecidedTransaction): void {
-    this.#notifyTxnStatus([cdcpb.TxnStatus.create(transaction)]);
   }
 
   #notifyTxnStatus(txnStatus: cdcpb.TxnStatus[], { hurry = true } = {}): void {
@@ -206,12 +195,6 @@ class GrpcFeedStream implements FeedStream {
         converted.push({ kind: 'failed', ...own, error: errorFromProto(event.value, request.regionId) });
       } else if (event.$case === 'longTxn') {
         converted.push({ kind: 'held-up', ...own, transaction: transactionFromProto(event.value) });
-      } else if (event.$case === 'prewritten') {
-        converted.push({ kind: 'prewritten', ...own, changes: event.value.entries.map(changeFromProto) });
-      } else if (event.$case === 'txnStatus') {
-        const [startTs, commitTs] = [event.value.startTs as Ts, event.value.commitTs as Ts];
-        if (commitTs === NO_TS) converted.push({ kind: 'unlocked', ...own, startTs });
-        else converted.push({ kind: 'decided', ...own, transaction: { startTs, commitTs } });
       } else if (event.$case === 'resolvedTs') {
         converted.push({ kind: 'resolved', requestIds: [request.requestId], ts: event.value as Ts });
       } else converted.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));

@@ -52,7 +52,7 @@ export async function engineOfPairs(pages: AsyncIterable<readonly KvPair[]>, ts:
 /** Copies the store's applied data into memory. Unapplied proposals are omitted, since they were never acknowledged. */
 export async function copyInMemory({ node, pd }: Pick<StandaloneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
   const { store } = node;
-  const data = await store.gradualWrites.whenApplied(() => store.engine.snapshot());
+  const data = store.engine.snapshot();
   const copy = new MemoryEngine();
   try {
     await copyData(data, copy);

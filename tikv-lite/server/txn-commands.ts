@@ -187,6 +187,9 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
       const fates = txnInfos.length > 0 ? txnInfos : [{ txn: startVersion, status: commitVersion }];
       for (const { txn, status } of fates) {
         const outcome = { startTs: txn as Ts, commitTs: status as Ts };
+        const cleaned = await kv.handle(context, 'resolveLock', [{ keys: [], ...outcome }]);
+        if (cleaned.kind === 'failed') return errorOf(cleaned);
+        // That leaves the pessimistic locks, which TiKV resolves too.
         for await (const locks of lockPages(kv, regionRange(store, context), context, outcome.startTs)) {
           const done = await kv.handle(context, 'resolveLock', [{ keys: locks.map(({ key }) => key), ...outcome }]);
           if (done.kind === 'failed') return errorOf(done);

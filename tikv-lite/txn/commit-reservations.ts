@@ -98,7 +98,7 @@ export class CommitReservations {
       }
     };
     try {
-      return await writes.runBatch(ticket, ticket.keys, step);
+      return await writes.runKeepingLatches(ticket, step);
     } catch (error) {
       this.#release(reservation);
       throw error;

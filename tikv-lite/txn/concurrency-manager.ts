@@ -26,17 +26,17 @@ export class ConcurrencyManager {
   readonly pushed = new PushedTransactions();
   /** Measures how long requests have waited. Optional. */
   readonly clock: Clock | undefined;
-  /** Settles when the last large one-phase commit has ended. */
-  #largeCommitQueue: Promise<unknown> = Promise.resolve();
+  /** Settles when the last step of a lock cleanup has ended. */
+  #lockCleanupQueue: Promise<unknown> = Promise.resolve();
 
   constructor(clock?: Clock) {
     this.clock = clock;
   }
 
-  /** Runs large one-phase commits in order of arrival, because each holds its whole Raft entry in memory. */
-  oneLargeCommitAtATime<T>(commit: () => ValueOrPromise<T>): Promise<T> {
-    const result = this.#largeCommitQueue.then(commit);
-    this.#largeCommitQueue = Promise.allSettled([result]);
+  /** Runs the steps of all regions' lock cleanups in order of arrival, which bounds their memory and their Raft entries in flight. */
+  oneLockCleanupAtATime<T>(step: () => ValueOrPromise<T>): Promise<T> {
+    const result = this.#lockCleanupQueue.then(step);
+    this.#lockCleanupQueue = Promise.allSettled([result]);
     return result;
   }
 }

@@ -7,12 +7,12 @@ import type { MaxTs } from '../mvcc/max-ts.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { CommitReservations } from './commit-reservations.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
-import { LargeCommits } from './large-commits.ts';
 import { Latches } from './latches.ts';
 import { LeaderLocks } from './leader-locks.ts';
 import { LeaderPrewrites } from './leader-prewrites.ts';
 import { LeaderRangeLocks } from './leader-range-locks.ts';
 import { LeaderWrites } from './leader-writes.ts';
+import { LockCleanups } from './lock-cleanups.ts';
 import { LockTable } from './lock-table.ts';
 import { LockWaits } from './lock-waits.ts';
 import { RangeLockTable } from './range-lock-table.ts';
@@ -51,7 +51,7 @@ export class LeaderContext {
   // These are created before the fields above are set, so their constructors may only keep the context.
   readonly writes = new LeaderWrites(this);
   readonly prewrites = new LeaderPrewrites(this);
-  readonly largeCommits = new LargeCommits(this);
+  readonly cleanups = new LockCleanups(this);
   readonly reservations = new CommitReservations(this);
   readonly pessimistic = new LeaderLocks(this);
   readonly rangeLocks = new LeaderRangeLocks(this);

@@ -19,10 +19,6 @@ const MANY_MUTATIONS = 256;
 
 export class LeaderPrewrites {
   readonly #context: LeaderContext;
-  /**
-   * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
-   */
-  readonly unguarded = new Map<Ts, Ts>();
   /** For each prewrite of a large transaction in flight, the function that ends its entry in the lock table. */
   readonly #largePrewriteCleanups = new WeakMap<Changes, () => void>();
 
@@ -48,7 +44,7 @@ export class LeaderPrewrites {
   #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
     if (promisesCommitTs && !this.#context.lifecycle.isMaxTsSynced) return { kind: 'max-timestamp-not-synced' };
-    const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
+    const isLong = request.tryOnePc && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
       const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#context.maxTs) : request;
@@ -96,7 +92,7 @@ export class LeaderPrewrites {
         this.#largePrewriteCleanups.set(result.changes, this.#context.locks.trackLargePrewrite({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
       this.#context.locks.addOnePhaseLock(keys, result.guard);
-    } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
+    }
     return result;
   }
 
@@ -117,7 +113,6 @@ export class LeaderPrewrites {
     // Locks stay if the outcome is unknown, but guards never do. A lock of an earlier flush is restored unless its key
     // has moved to another region.
     const undo = (isUndetermined: boolean): void => {
-      this.unguarded.delete(request.startTs);
       this.#largePrewriteCleanups.get(result.changes)?.();
       const { kv, locks } = this.#context;
       if (isGuarded) locks.removeOnePhaseLock(keysOf(request), request.startTs);
@@ -127,15 +122,14 @@ export class LeaderPrewrites {
       }
     };
     const onApplied = (): void => {
-      this.unguarded.delete(request.startTs);
       if (isGuarded) this.#context.locks.removeOnePhaseLock(keysOf(request), request.startTs);
-      if (result.kind === 'one-pc') this.committedInOnePhase(request, result.commitTs);
+      if (result.kind === 'one-pc') this.#committedInOnePhase(request, result.commitTs);
       else this.#largePrewriteCleanups.get(result.changes)?.();
     };
     return chain(this.#context.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
   }
 
-  committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
+  #committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
     if (forUpdateTs !== NO_TS) this.#context.concurrency.committed.add(startTs);
     this.#context.rangeLocks.onTxnDecided(startTs, commitTs);
   }

@@ -290,5 +290,5 @@ function isResolved<T>(value: ValueOrPromise<T>): value is T {
 
 /** Until a one-phase commit becomes visible, it is not acknowledged, and the latest version is the one before it. */
 function blocksLatestRead(key: Key, lock: Lock): boolean {
-  return (lock.isGuard !== true || lock.isPartlyApplied === true) && blocksRead(lock, key, MAX_TS, undefined);
+  return lock.isGuard !== true && blocksRead(lock, key, MAX_TS, undefined);
 }

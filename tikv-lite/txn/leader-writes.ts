@@ -9,14 +9,14 @@
  * is then notified, and decides which requests it can still serve.
  */
 
-import { assert, chain, isPromise, type Key, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import { chain, isPromise, type Key, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { BULK_COMMAND_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
-import { type EntryParts, RegionError } from '../raftstore/region-kv.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
 import { type CommitTarget, mayDefer } from './deferred-commits.ts';
 import { GcSchedule } from './garbage-due.ts';
 import type { LatchTicket } from './latches.ts';
@@ -41,7 +41,7 @@ const OK: OkOrFailed = { kind: 'ok' };
 const OVERSIZE = { kind: 'oversize' } as const;
 
 /** If the outcome has changes, they are written before the command responds. */
-type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockResult | typeof OVERSIZE;
+type CommandOutcome = { readonly changes: Changes | undefined } | Failed | PessimisticLockResult | typeof OVERSIZE;
 
 /** A command that handles its keys independently, so that it can run on any part of them. */
 type KeysCommand = (reader: MvccReader, keys: readonly Key[]) => CommandResult;
@@ -53,9 +53,6 @@ export interface WriteHooks {
   /** Called if the proposal failed or its outcome is unknown. */
   readonly undo: (isUndetermined: boolean) => void;
 }
-
-/** What the region's statistics record of a write. */
-type WriteSummary = Pick<Changes, 'newestTs' | 'growths'>;
 
 interface WriteOptions {
   /** No client waits for the write (`deferred-commits.ts`). */
@@ -109,7 +106,7 @@ export class LeaderWrites implements CommitTarget {
    * ticket if it rejects.
    */
   run<R>(ticket: LatchTicket, command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    const result = this.runBatch(ticket, ticket.keys, command);
+    const result = this.runKeepingLatches(ticket, command);
     if (!isPromise(result)) return result;
     return result.catch((error: unknown) => {
       this.release(ticket);
@@ -127,8 +124,8 @@ export class LeaderWrites implements CommitTarget {
     command: (reader: MvccReader) => R,
   ): Promise<R> {
     try {
-      const newest = await this.#readInSlices(ticket, await this.runBatch(ticket, ticket.keys, keysToRead));
-      return await this.runBatch(ticket, ticket.keys, command, newest);
+      const newest = await this.#readInSlices(ticket, await this.runKeepingLatches(ticket, keysToRead));
+      return await this.runKeepingLatches(ticket, command, newest);
     } catch (error) {
       this.release(ticket);
       throw error;
@@ -147,10 +144,9 @@ export class LeaderWrites implements CommitTarget {
     return found;
   }
 
-  /** Like `run`, for a command on some of the ticket's keys. It never releases the ticket. */
-  runBatch<R>(
+  /** Like `run`, but never releases the ticket. */
+  runKeepingLatches<R>(
     ticket: LatchTicket,
-    keys: readonly Key[],
     command: (reader: MvccReader) => R,
     newest?: NewestRecords,
   ): ValueOrPromise<R> {
@@ -159,7 +155,7 @@ export class LeaderWrites implements CommitTarget {
       this.#checkEpoch(ticket);
       return read();
     };
-    return runCommand(readNow, locks, command, keys, newest);
+    return runCommand(readNow, locks, command, ticket.keys, newest);
   }
 
   /** Runs a command and writes its changes, if it has any, before it responds. */
@@ -259,21 +255,6 @@ export class LeaderWrites implements CommitTarget {
     await kv.propose(operations, onApplied);
   }
 
-  /** Like `write`, for an entry that is applied in parts. The caller updates the lock table. */
-  writeGradually(entry: EntryParts, summary: WriteSummary, ticket: LatchTicket, hooks: WriteHooks): Promise<void> {
-    const { kv } = this.#context;
-    if (ticket.epochVersion !== kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
-    this.#onWriteProposed(summary, ticket);
-    const propose = async (): Promise<void> => {
-      assert(kv.proposeGradually !== undefined, 'the region accepts gradual writes');
-      await kv.proposeGradually(entry, () => {
-        hooks.onApplied();
-        this.#onWriteApplied(summary);
-      });
-    };
-    return this.#awaitProposal(propose(), ticket, hooks);
-  }
-
   /** Fails a write whose keys may have moved to another region. */
   #rejectStaleEpoch(ticket: LatchTicket, hooks: WriteHooks | undefined): Promise<never> {
     hooks?.undo(false);
@@ -281,12 +262,12 @@ export class LeaderWrites implements CommitTarget {
     return Promise.reject(epochNotMatch(this.#context.kv));
   }
 
-  #onWriteProposed({ newestTs }: WriteSummary, ticket: LatchTicket): void {
+  #onWriteProposed({ newestTs }: Changes, ticket: LatchTicket): void {
     this.#inFlight++;
     this.newest.note(ticket.keys, newestTs);
   }
 
-  #onWriteApplied({ newestTs, growths }: WriteSummary): void {
+  #onWriteApplied({ newestTs, growths }: Changes): void {
     this.garbage.recordWrite(newestTs);
     this.counts.applied(growths);
   }

@@ -87,14 +87,8 @@ export class LockTable implements LockView {
 
   applyStored({ model, mutations }: LockGroup): void {
     assert(this.stored.isLargeTransactionLock(model), 'the locks are of a large transaction');
-    const pessimistic = this.#pessimistic;
-    for (let i = 0; i < mutations.length; i++) pessimistic.delete(mutations[i]!.key);
+    if (this.#pessimistic.size > 0) this.#pessimistic.deleteOwn(mutations, model.startTs);
     this.stored.noteAll(model, mutations[0]!.key, mutations.at(-1)!.key, mutations.length);
-  }
-
-  /** Removes the pessimistic locks of latched keys that a one-phase commit has written. */
-  releasePessimistic(keys: readonly Key[], startTs: Ts): void {
-    if (this.#pessimistic.size > 0) this.#pessimistic.deleteOwn(keys, startTs);
   }
 
   get hasWritten(): boolean {

@@ -6,6 +6,7 @@
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import type { Lock } from '../mvcc/lock.ts';
 import type { LeaderContext } from './leader-context.ts';
+import type { DecidedLocks } from './stored-locks.ts';
 
 type PendingCommit = { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts };
 
@@ -47,10 +48,7 @@ export class PendingCommits {
     if (!this.#context.lifecycle.hasValidLocks) return NO_TS;
     this.#context.concurrency.maxTs.advance(freshTs);
     const oldest = this.#earliestPendingCommit(except);
-    let resolved = oldest !== undefined && oldest.earliestTs <= freshTs ? ((oldest.earliestTs - 1n) as Ts) : freshTs;
-    for (const commitTs of this.#context.prewrites.unguarded.values())
-      if (commitTs <= resolved) resolved = (commitTs - 1n) as Ts;
-    return resolved;
+    return oldest !== undefined && oldest.earliestTs <= freshTs ? ((oldest.earliestTs - 1n) as Ts) : freshTs;
   }
 
   /** The transaction that keeps `resolvedTs` down, if one does. */
@@ -58,9 +56,13 @@ export class PendingCommits {
     return this.#earliestPendingCommit(except)?.lock;
   }
 
-  /** The start_ts of the transactions whose locks are stored only in the `l` family. */
-  get largeTransactions(): readonly Ts[] {
-    return Array.from(this.#context.locks.stored.transactions(), ({ startTs }) => startTs);
+  /** The large transactions whose outcome is known, and whose locks are being cleaned up. */
+  get decidedLocks(): readonly DecidedLocks[] {
+    return this.#context.locks.stored.decidedIn(this.#context.range);
+  }
+
+  hasStoredLocks(startTs: Ts): boolean {
+    return this.#context.locks.stored.has(startTs);
   }
 
   /** Returns the lock that could commit first, and its earliest commit timestamp. */
@@ -72,8 +74,10 @@ export class PendingCommits {
       const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;
       if (oldest === undefined || earliestTs < oldest.earliestTs) oldest = { lock, earliestTs };
     };
-    for (const transaction of this.#context.locks.stored.transactions())
-      if (except?.has(transaction.startTs) !== true) consider(transaction, NO_TS);
+    for (const transaction of this.#context.locks.stored.transactions()) {
+      const { startTs, commitTs } = transaction;
+      if (commitTs !== NO_TS && except?.has(startTs) !== true) consider(transaction, commitTs ?? NO_TS);
+    }
     for (const [, lock] of this.#context.locks.writtenEntries()) consider(lock, lock.minCommitTs);
     return oldest;
   }

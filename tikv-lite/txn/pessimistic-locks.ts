@@ -43,9 +43,9 @@ export class PessimisticLocks {
   }
 
   /** Deletes the locks on keys on which no other transaction than `startTs` has one. */
-  deleteOwn(keys: readonly Key[], startTs: Ts): void {
+  deleteOwn(writes: readonly { readonly key: Key }[], startTs: Ts): void {
     let deleted = 0;
-    for (const key of keys) if (this.#byKey.delete(key)) deleted++;
+    for (const { key } of writes) if (this.#byKey.delete(key)) deleted++;
     this.#removeFromHolder(startTs, deleted);
   }
 

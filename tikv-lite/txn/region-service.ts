@@ -107,21 +107,6 @@ export type RecordCount =
   | { readonly kind: 'known'; readonly records: number }
   | { readonly kind: 'wanted'; readonly tell: (records: number) => void };
 
-export interface LargeCommitBatch {
-  /** The keys of the mutations, apart from those that are only checked for absence. */
-  readonly keys: readonly Key[];
-  /** Builds the one-phase prewrite of this batch. An error that it throws ends the commit, which has written nothing. */
-  request(minCommitTs: Ts): PrewriteRequest;
-}
-
-export interface LargeCommitRequest {
-  /** In key order. */
-  readonly batches: readonly LargeCommitBatch[];
-  /** The size of all keys and values. */
-  readonly contentBytes: number;
-  readonly longestValue: number;
-}
-
 /**
  * Cheaper ways to do what the commands of `RegionService` also do. They have no network messages. A read returns undefined when the
  * caller has to use the ordinary command.
@@ -146,11 +131,6 @@ export interface RegionFastPaths {
   ): ValueOrPromise<PackedScanPage | undefined>;
   /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
   ingestEven(pairs: FixedWidthPairs): Promise<boolean>;
-  /**
-   * Commits a transaction in one phase that is too large for one prewrite, and returns the commit_ts. Returns undefined
-   * if it has written nothing and the caller has to use two-phase commit.
-   */
-  commitLarge(request: LargeCommitRequest): Promise<Ts | undefined>;
 }
 
 export interface RegionService extends RegionReads {

@@ -15,12 +15,14 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  nextKey,
   reportIfBug,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { endOf, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { TransactionOutcome } from '../mvcc/commands/resolve-lock.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock, type LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead, remainingRange } from '../mvcc/read.ts';
@@ -37,9 +39,25 @@ interface LockSpan {
   additions: number;
   /** The approximate number of locks. When it runs out, the `l` family is scanned. */
   count: number;
+  /** The transaction's outcome, once a client has reported it. NO_TS means that it is rolled back. */
+  commitTs: Ts | undefined;
+}
+
+/** The remaining locks of a decided transaction, all of which lie in `range`. */
+export interface DecidedLocks extends TransactionOutcome {
+  readonly range: KeyRange;
+}
+
+/** One pass in key order that removes the locks of a transaction. */
+export interface LockRemoval {
+  readonly range: KeyRange;
+  /** Reports progress, with undefined at the end of the range. Later scans skip the tombstones of the removed locks. */
+  removedBelow(key: Key | undefined): void;
 }
 
 export class StoredLocks {
+  /** Increases when locks of a decided transaction may have changed, other than by a `LockRemoval`. */
+  changeCount = 0;
   readonly #spans = new Map<Ts, LockSpan>();
   readonly #largeTransactionThreshold: number;
   #isShrinkingSpans = false;
@@ -69,9 +87,18 @@ export class StoredLocks {
   noteAll({ startTs, primary }: Lock, first: Key, last: Key, count: number): void {
     const stretch = this.#spans.get(startTs);
     if (stretch === undefined) {
-      this.#spans.set(startTs, { startTs, primary, first, last, additions: 0, count: Math.max(1, count) });
+      this.#spans.set(startTs, {
+        startTs,
+        primary,
+        first,
+        last,
+        additions: 0,
+        count: Math.max(1, count),
+        commitTs: undefined,
+      });
       return;
     }
+    if (stretch.commitTs !== undefined) this.changeCount++;
     stretch.additions++;
     stretch.count += count;
     if (first < stretch.first) stretch.first = first;
@@ -83,19 +110,42 @@ export class StoredLocks {
     let isDue = false;
     for (const stretch of this.#spans.values()) {
       if (key < stretch.first || key > stretch.last) continue;
+      this.changeCount++;
       stretch.count--;
       isDue ||= stretch.count <= 1;
     }
     return isDue;
   }
 
-  /**
-   * Records that the transaction has no locks below `key`. Removed locks leave LevelDB tombstones, which would slow
-   * down a scan that started earlier.
-   */
-  advanceSpanStart(startTs: Ts, key: Key): void {
-    const stretch = this.#spans.get(startTs);
-    if (stretch !== undefined && key > stretch.first && key <= stretch.last) stretch.first = key;
+  has(startTs: Ts): boolean {
+    return this.#spans.has(startTs);
+  }
+
+  decide(startTs: Ts, commitTs: Ts): void {
+    const span = this.#spans.get(startTs);
+    if (span !== undefined) span.commitTs ??= commitTs;
+  }
+
+  decidedIn(region: KeyRange): readonly DecidedLocks[] {
+    const decided: DecidedLocks[] = [];
+    for (const span of this.#spans.values()) {
+      const { startTs, commitTs } = span;
+      if (commitTs !== undefined) decided.push({ startTs, commitTs, range: rangeOf(span, region) });
+    }
+    return decided;
+  }
+
+  /** Returns undefined if the transaction has no locks left. */
+  beginRemoval(startTs: Ts, region: KeyRange): LockRemoval | undefined {
+    const span = this.#spans.get(startTs);
+    if (span === undefined) return undefined;
+    const { additions } = span;
+    const removedBelow = (key: Key | undefined): void => {
+      if (this.#spans.get(startTs) !== span || span.additions !== additions) return;
+      if (key === undefined || key > span.last) this.#spans.delete(startTs);
+      else if (key > span.first) span.first = key;
+    };
+    return { range: rangeOf(span, region), removedBelow };
   }
 
   mayContain(key: Key): boolean {
@@ -171,7 +221,7 @@ export class StoredLocks {
   }
 
   /** One entry for each transaction. */
-  transactions(): Iterable<{ readonly startTs: Ts; readonly primary: Key }> {
+  transactions(): Iterable<Readonly<Pick<LockSpan, 'startTs' | 'primary' | 'commitTs'>>> {
     return this.#spans.values();
   }
 
@@ -195,14 +245,7 @@ export class StoredLocks {
 
   async #shrinkLockSpan(stretch: LockSpan, read: () => KvReader, within: KeyRange): Promise<void> {
     const { startTs, additions } = stretch;
-    const behind = `${stretch.last}\0` as Key;
-    const end = behind < endOf(within) ? behind : within.end;
-    const next = await findLockRecord(
-      read,
-      { start: stretch.first, end },
-      false,
-      (_, lock) => lock.startTs === startTs,
-    );
+    const next = await findLockRecord(read, rangeOf(stretch, within), false, (_, lock) => lock.startTs === startTs);
     if (this.#spans.get(startTs) !== stretch) return;
     if (stretch.additions !== additions) this.#needsAnotherShrink = true;
     else if (next === undefined) this.#spans.delete(startTs);
@@ -219,8 +262,13 @@ export class StoredLocks {
   }
 
   clear(): void {
+    this.changeCount++;
     this.#spans.clear();
   }
+}
+
+function rangeOf({ first, last }: LockSpan, region: KeyRange): KeyRange {
+  return clipRange({ start: first, end: nextKey(last) }, region);
 }
 
 /** Returns the first lock record in scan order for which `matches` is true. */

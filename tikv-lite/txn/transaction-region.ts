@@ -24,7 +24,6 @@ import {
 import { type FixedWidthPairs, recordRange } from '../../engine/index.ts';
 import { runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
-import { rangeAfterPage } from '../kv/key-tree.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommandResult, type CommitRequest, commit, type TransactionKeys } from '../mvcc/commands/commit.ts';
@@ -58,7 +57,6 @@ import type {
   Failed,
   GcCursor,
   GcSlice,
-  LargeCommitRequest,
   OkOrFailed,
   PessimisticLockReply,
   PrewriteReply,
@@ -71,8 +69,6 @@ import type {
   ReserveCommitRequest,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
-
-const LOCKS_PER_PAGE = 256;
 
 export class TransactionRegion extends LeaderReads implements RegionService, RegionFastPaths {
   readonly lifecycle: RegionLifecycle;
@@ -137,7 +133,6 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   commit(request: CommitRequest): ValueOrPromise<OkOrFailed> {
-    if (request.from !== undefined) this.#context.locks.stored.advanceSpanStart(request.startTs, request.from);
     if (request.isSecondary === true) this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
     const run = (reader: MvccReader, keys: readonly Key[]): CommandResult => commit(reader, { ...request, keys });
     const done = this.#context.writes.inChunks(request.keys, run, { isDeferrable: request.isSecondary });
@@ -154,21 +149,12 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   }
 
   resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed> {
-    if (request.keys.length === 0) return this.#resolveAllLocks(request);
-    if (request.from !== undefined) this.#context.locks.stored.advanceSpanStart(request.startTs, request.from);
     this.rangeLocks.onTxnDecided(request.startTs, request.commitTs);
-    return this.#context.writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
-  }
-
-  async #resolveAllLocks({ startTs, commitTs }: ResolveLockRequest): Promise<OkOrFailed> {
-    for (let rest: KeyRange | undefined = this.range; rest !== undefined; ) {
-      const locks: readonly LockInfo[] = await this.scanLocks(rest, LOCKS_PER_PAGE, startTs, startTs, true);
-      if (locks.length === 0) break;
-      const done = await this.resolveLock({ keys: locks.map(({ key }) => key), startTs, commitTs });
-      if (done.kind === 'failed') return done;
-      rest = rangeAfterPage(rest, locks, LOCKS_PER_PAGE);
+    if (request.keys.length === 0) {
+      if (request.commitTs !== NO_TS) this.#context.concurrency.committed.add(request.startTs);
+      return this.#context.cleanups.resolve(request);
     }
-    return { kind: 'ok' };
+    return this.#context.writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
   cleanup(request: CleanupRequest): ValueOrPromise<OkOrFailed> {
@@ -268,10 +254,6 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
     return this.#context.writes.runWithRangeLatch(pairs.first, pairs.last, (reader) => ingestFixedWidth(reader, pairs));
-  }
-
-  commitLarge(request: LargeCommitRequest): Promise<Ts | undefined> {
-    return this.#context.largeCommits.commit(request);
   }
 
   // Housekeeping.

@@ -69,10 +69,6 @@ class Connection implements FeedStream, FeedSubscriber {
     this.#toStore((stream) => stream.notifyMinCommitTsPushed(transactions));
   }
 
-  notifyTxnDecided(transaction: Parameters<FeedStream['notifyTxnDecided']>[0]): void {
-    this.#toStore((stream) => stream.notifyTxnDecided(transaction));
-  }
-
   close(): void {
     this.#isOpen = false;
     if (this.#isSameLife) this.#stream?.close();

@@ -76,7 +76,6 @@ export class WireFeeds {
       deregister: (requestId) => later(() => stream?.deregister(requestId)),
       requestResolvedTs: () => later(() => stream?.requestResolvedTs()),
       notifyMinCommitTsPushed: (transactions) => later(() => stream?.notifyMinCommitTsPushed(transactions)),
-      notifyTxnDecided: (transaction) => later(() => stream?.notifyTxnDecided(transaction)),
       close: () => {
         isOpen = false;
         this.#connections.delete(connection);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, NO_TS, pause, SeededRandom, type Ts } from '../../../base/index.ts';
+import { keyOf, NO_TS, pause, SeededRandom, type Ts, withResolvers } from '../../../base/index.ts';
 import { Folding } from './folding.ts';
 import { contentsAt, LoneHost } from './lone-host.ts';
 
@@ -288,9 +288,8 @@ class LargeTransaction {
 
 test('a large transaction is delivered once its primary is committed, before its secondaries are', async () => {
   const host = await hostWith(8);
-  const files = host.temporaryFiles();
   await host.write({ row1: 'a', row2: 'b', row3: 'c' });
-  const folding = new Folding(host.lone.feed, NO_TS, 'row', files);
+  const folding = new Folding(host.lone.feed, NO_TS);
   await reachNow(host, folding);
   const keys = ['row1', 'row2', 'row3', 'row4'];
   const large = await LargeTransaction.begin(host, keys);
@@ -301,40 +300,37 @@ test('a large transaction is delivered once its primary is committed, before its
   await host.write({ row5: 'e' });
   await reachNow(host, folding);
   assert.deepEqual(folding.contents(), { row1: 'a', row2: 'b', row3: 'c', row5: 'e' });
-  assert.equal(files.fileCount, 1);
+  const { promise: resumed, resolve: resume } = withResolvers();
+  void host.lone.node.host.concurrency.oneLockCleanupAtATime(() => resumed);
   const commitTs = await host.storage.currentTs();
   await large.commit(['row1'], commitTs);
   await reachNow(host, folding);
   assert.deepEqual(folding.contents(), { row1: 'A', row2: 'B', row4: 'D', row5: 'e' });
-  assert.equal(host.lone.node.host.regions[0]!.pending.largeTransactions.length, 1);
-  const late = new Folding(host.lone.feed, commitTs, 'row', files);
-  const late2 = new Folding(host.lone.feed, NO_TS, 'row', files);
+  assert.equal(host.lone.node.host.regions[0]!.pending.decidedLocks.length, 1);
+  const late = new Folding(host.lone.feed, commitTs);
+  const late2 = new Folding(host.lone.feed, NO_TS);
   await reachNow(host, late);
   await large.commit(keys, commitTs);
+  resume();
   await host.write({ row2: 'later' });
   for (const one of [folding, late, late2]) await reachNow(host, one);
   assert.deepEqual(folding.contents(), { row1: 'A', row2: 'later', row4: 'D', row5: 'e' });
   assert.deepEqual(late2.contents(), folding.contents());
   assert.deepEqual(late.contents(), { row2: 'later' });
-  assert.equal(files.fileCount, 0);
   await host.close();
 });
 
-test('a large transaction that rolls back delivers no changes and leaves no temporary file', async () => {
+test('a large transaction that rolls back delivers no changes', async () => {
   const host = await hostWith(9);
-  const files = host.temporaryFiles();
-  const folding = new Folding(host.lone.feed, NO_TS, 'row', files);
+  const folding = new Folding(host.lone.feed, NO_TS);
   await reachNow(host, folding);
   const large = await LargeTransaction.begin(host, ['row1', 'row2']);
   await large.prewrite('row1', 'A');
   await large.prewrite('row2', 'B');
   await host.settle(pause(host.machine.timers, 100));
-  assert.equal(files.fileCount, 1);
   await large.rollBack();
   await host.write({ row2: 'b' });
   await reachNow(host, folding);
   assert.deepEqual(folding.contents(), { row2: 'b' });
-  await host.settle(pause(host.machine.timers, 10_000));
-  assert.equal(files.fileCount, 0);
   await host.close();
 });

@@ -27,7 +27,6 @@ test('a subscriber that reconnects during a large transaction yields first, and 
       close: ignore,
       requestResolvedTs: ignore,
       notifyMinCommitTsPushed: ignore,
-      notifyTxnDecided: ignore,
     }),
     gcSafePoint: () => NO_TS,
     settleLocks: async () => [],

@@ -80,7 +80,6 @@ class ScriptedTikv {
           close: () => undefined,
           requestResolvedTs: notify,
           notifyMinCommitTsPushed: notify,
-          notifyTxnDecided: notify,
         };
       },
       gcSafePoint: () => NO_TS,

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
+import { type Key, NO_TS, type TableId, type Ts } from '../../../base/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
-import { findLargeTransactionLock, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
-import type { KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import { lockedChanges } from '../../../tikv-lite/feed/large-transactions.ts';
+import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
-import { LARGE_TRANSACTION_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
+import { familyRange, LOCK_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
+import { decodeLock, LARGE_TRANSACTION_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
 import { KeySpace, ts } from './key-space.ts';
 
 const keyAt = (n: number): Key => `k${String(n).padStart(4, '0')}` as Key;
@@ -59,8 +60,13 @@ function written(space: KeySpace, given: readonly Mutation[]): readonly WriteOpe
   return result.changes.operations;
 }
 
-function told(operations: readonly WriteOperation[]): PrewrittenKeys {
-  return new PrewrittenKeys(operations, findLargeTransactionLock(operations)!);
+async function changesIn(space: KeySpace, withoutIndexes: boolean) {
+  const range = { start: '' as Key };
+  const [first] = await space.engine.scan(familyRange(LOCK_FAMILY, range), 1, false);
+  const locked = { startTs: decodeLock(first!.value).startTs, commitTs: 200n as Ts, range };
+  const changes = [];
+  for await (const page of lockedChanges(space.engine, locked, { range, withoutIndexes })) changes.push(...page);
+  return changes;
 }
 
 test('a large prewrite writes its locks as one sorted batch, with the same records as individual prewrites', () => {
@@ -78,13 +84,13 @@ test('a large prewrite fails if another transaction has locked one of its keys',
   assert.equal(attempt(space, mutations).kind, 'failed');
 });
 
-test('a sorted batch of locks yields the same CDC events as individual locks, with the old values', async () => {
+test('the change feed reads a committed transaction from its locks, with the old values', async () => {
   const space = lockedSpace();
   const operations = written(space, mutations);
   space.locks.clear();
   space.put(keyAt(104), 300, 301);
-  const changes = await told(operations).changes(space.engine, () => true);
-  assert.deepEqual(changes, await told(toKeyOperations(operations)).changes(space.engine, () => true));
+  await space.engine.write(operations, { sync: false });
+  const changes = await changesIn(space, false);
   assert.deepEqual(
     changes.map(({ key, order, oldValue }) => [key, order, oldValue?.toString()]),
     mutations
@@ -93,29 +99,15 @@ test('a sorted batch of locks yields the same CDC events as individual locks, wi
   );
 });
 
-test('a batch of locks that starts and ends with index keys but contains rows is not treated as index-only', () => {
+test('a subscriber without indexes gets the locked rows between two indexes', async () => {
   const entries = (table: number, kind: string): Mutation[] =>
     mutations.map(({ key }) => ({ op: 'delete', key: (tablePrefix(table as TableId) + kind + key) as Key }));
-  assert.equal(told(written(new KeySpace(), entries(1, '_i'))).areOfIndexes, true);
-  const mixed = [...entries(1, '_i'), ...entries(1, '_r'), ...entries(2, '_i')];
-  assert.equal(told(written(new KeySpace(), mixed)).areOfIndexes, false);
-});
-
-test('the CDC before-images for a batch of locks are read in one scan if its keys have since been overwritten', async () => {
-  const space = lockedSpace();
-  const operations = written(space, mutations.toReversed());
-  const expected = await told(operations).changes(space.engine, () => true);
-  space.locks.clear();
-  for (const { key } of mutations) space.put(key, 300, 301);
-  const { engine } = space;
-  let scans = 0;
-  const counting: KvReader = {
-    get: (key) => engine.get(key),
-    scan(...args) {
-      scans++;
-      return engine.scan(...args);
-    },
-  };
-  assert.deepEqual(await told(operations).changes(counting, () => true), expected);
-  assert.equal(scans, 1);
+  const space = new KeySpace();
+  await space.engine.write(written(space, [...entries(1, '_i'), ...entries(1, '_r'), ...entries(2, '_i')]), {
+    sync: false,
+  });
+  assert.deepEqual(
+    (await changesIn(space, true)).map(({ key }) => key),
+    entries(1, '_r').map(({ key }) => key),
+  );
 });

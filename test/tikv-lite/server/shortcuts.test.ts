@@ -8,7 +8,6 @@ import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.t
 import { MemoryEngine, MemoryStore, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
-import { LargeCommits } from '../../../tikv-lite/txn/large-commits.ts';
 import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
@@ -37,11 +36,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
   const { engine } = node.store;
-  const prewrites = t.mock.method(TransactionRegion.prototype, 'prewrite').mock;
-  const commits = t.mock.method(TransactionRegion.prototype, 'commit').mock;
   const locks = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
-  // Declining lets the large transaction go on to two-phase commit, which has a shortcut of its own.
-  const largeCommits = t.mock.method(LargeCommits.prototype, 'commit', () => Promise.resolve(undefined)).mock;
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areWritesOlderThan').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
@@ -73,11 +68,8 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
     tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
     rangeProbe: wroteSortedBatch,
-    uncheckedNewKeys: prewrites.calls.some((call) => call.arguments[0].areKeysNew),
     uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
     knownValues: locks.calls.filter((call) => call.arguments[0].returnValues).length === 1,
-    largeOnePhaseCommit: largeCommits.callCount() > 0,
-    unreadLocks: commits.calls.some((call) => call.arguments[0].known !== undefined),
     ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,
   };
 }

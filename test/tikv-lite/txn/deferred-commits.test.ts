@@ -56,7 +56,7 @@ test('the commit records of three transactions share one Raft entry, and the cha
     onStreamLost: assert.ifError,
   });
   const place = { regionId: peer.regionId, epochVersion: peer.epoch.version, range: peer.regionRange };
-  stream.register({ ...place, requestId: 1, after: starts[2]!, withoutIndexes: false, aheadOfCommit: false });
+  stream.register({ ...place, requestId: 1, after: starts[2]!, withoutIndexes: false });
   await world.run(200);
   assert.deepEqual(
     changes.map(({ startTs, oldValue, value }) => [startTs, text(oldValue), text(value)]),

@@ -1,28 +1,36 @@
-/** One-phase commits of large transactions on a standalone store, with other work at each of their stages. */
+/** Commits of large transactions on a standalone store, with other work at each of their stages. */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type Key, keyOf, NO_TS, type PeerId, type RegionId, type Ts } from '../../../base/index.ts';
+import {
+  chain,
+  type Key,
+  keyOf,
+  NO_TS,
+  type PeerId,
+  type RegionId,
+  type Ts,
+  withResolvers,
+} from '../../../base/index.ts';
 import type { Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
-import { dataKey, statusKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { dataKey, lockKey, statusKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, decodeStatus, newestStatusOf } from '../../../tikv-lite/mvcc/version.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
-import { copyInMemory } from '../../../tikv-lite/server/memory-copies.ts';
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { Folding } from '../feed/folding.ts';
 import { contentsAt, LoneHost } from '../feed/lone-host.ts';
 
-/** With their locks, these rows are too many for one prewrite request. */
-const ROWS = 2100;
+/** These rows make a transaction large. */
+const ROWS = 4200;
 const OLD = 'old'.repeat(60);
 const NEW = 'new'.repeat(60);
 const NAMES = Array.from({ length: ROWS }, (_, i) => `row${String(i).padStart(5, '0')}`);
 const KEYS = NAMES.map(keyOf);
 const [FIRST, LAST] = [KEYS[0]!, KEYS.at(-1)!];
 
-type Stage = 'encoding' | 'proposed' | 'partly applied';
-const STAGES: readonly Stage[] = ['encoding', 'proposed', 'partly applied'];
+const STAGES = ['partly prewritten', 'decided', 'partly cleaned up'] as const;
+type Stage = (typeof STAGES)[number];
 
 function allRows(value: string): Record<string, string> {
   return Object.fromEntries(NAMES.map((name) => [name, value]));
@@ -70,17 +78,10 @@ class Host extends LoneHost {
 
   /** Starts the commit, and stops the world when it has reached the stage. */
   async commitUntil(txn: Transaction, stage: Stage): Promise<{ readonly committed: Promise<Ts> }> {
-    let hasReadRows = false;
-    const get = this.memory.get.bind(this.memory);
-    this.memory.get = (key) => {
-      hasReadRows ||= key === dataKey(FIRST);
-      return get(key);
-    };
     const committed = Promise.resolve(txn.commit()).then(({ commitTs }) => commitTs);
     const isReached = (): boolean => {
-      if (stage === 'encoding') return hasReadRows;
-      if (stage === 'proposed') return this.store.statistics.proposals.bytes > ROWS * NEW.length;
-      return this.isNew(FIRST) && !this.isNew(LAST);
+      if (stage === 'partly prewritten') return this.memory.get(lockKey(FIRST)) !== undefined;
+      return this.isNew(stage === 'decided' ? FIRST : KEYS[100]!) && !this.isNew(LAST);
     };
     assert.ok(await this.world.run(10_000, isReached), `the commit reaches the stage '${stage}'`);
     return { committed };
@@ -107,47 +108,82 @@ class Host extends LoneHost {
   }
 }
 
-test('a large update commits as one Raft entry with the old and new version of each row, and reads each row once', async (t) => {
-  const host = await Host.withRows();
-  let reads = 0;
-  const get = host.memory.get.bind(host.memory);
-  host.memory.get = (key) => {
-    reads++;
-    return get(key);
-  };
-  const txn = await host.update();
-  const writes = t.mock.method(host.memory, 'write').mock;
-  const { appliedEntries } = host.store.statistics;
-  await host.commit(txn);
-  assert.equal(host.store.statistics.appliedEntries - appliedEntries, 1);
-  const batches = writes.calls.map((call) => call.arguments[0].filter(({ key }) => /^[a-z]/.test(key)));
-  assert.deepEqual(
-    batches
-      .flat()
-      .map(({ key }) => key[0])
-      .join(''),
-    'hd'.repeat(ROWS),
-  );
-  assert.ok(Math.max(...batches.map(({ length }) => length)) <= 1024, 'each engine write is short');
-  assert.ok(reads <= ROWS * 1.01, `${reads} reads`);
-  assert.equal(host.storage.state.locks, 0);
-  assert.deepEqual(await host.contents(), allRows(NEW));
-});
-
-for (const [rows, bytes] of [
-  [1, 17 << 20],
-  [50, 100 << 10],
-] as const) {
-  test(`a commit of ${rows} values of ${bytes} bytes writes each value once and no lock records`, async (t) => {
+for (const rows of [ROWS, 3 * ROWS]) {
+  test(`a commit of ${rows} rows reads each lock once, and its second phase is one request`, async (t) => {
     const host = new Host(1);
     await host.open();
-    const counts = host.countWrites(t);
-    const values = Object.fromEntries(NAMES.slice(0, rows).map((name) => [name, name.padEnd(bytes, '.')]));
-    await host.write(values, 'pessimistic');
-    assert.deepEqual(counts(), { d: rows });
-    assert.ok(Object.entries(await host.contents()).every(([name, value]) => values[name] === value));
+    const keys = Array.from({ length: rows }, (_, i) => keyOf(`row${String(i).padStart(5, '0')}`));
+    const reads = { points: 0, scanned: 0 };
+    const [get, scan] = [host.memory.get.bind(host.memory), host.memory.scan.bind(host.memory)];
+    host.memory.get = (key) => {
+      reads.points++;
+      return get(key);
+    };
+    host.memory.scan = (range, limit, reverse) => {
+      const page = scan(range, limit, reverse);
+      void chain(page, ({ length }) => (reads.scanned += length));
+      return page;
+    };
+    const cleanups = t.mock.method(TransactionRegion.prototype, 'resolveLock').mock;
+    for (const statement of ['insert', 'update', 'delete']) {
+      const txn = await host.begin();
+      await host.lock(txn, keys);
+      for (const key of keys) {
+        if (statement === 'delete') txn.delete(key);
+        else txn.put(key, Buffer.from(NEW));
+      }
+      Object.assign(reads, { points: 0, scanned: 0 });
+      cleanups.resetCalls();
+      const writes = host.countWrites(t);
+      const { appliedEntries } = host.store.statistics;
+      await host.commit(txn);
+      assert.deepEqual(writes(), { l: 2 * rows, d: rows, ...(statement === 'insert' ? {} : { h: rows }) });
+      const perRow = [reads.points, reads.scanned].map((count) => Math.round((10 * count) / rows) / 10);
+      assert.deepEqual(perRow, [statement === 'insert' ? 0 : 1, 1], statement);
+      assert.equal(cleanups.callCount(), 1);
+      assert.ok(host.store.statistics.appliedEntries - appliedEntries < rows / 150);
+      assert.equal(host.storage.state.locks, 0);
+    }
   });
 }
+
+test('further requests join the cleanup of a region, and a row that a writer has resolved is not committed again', async (t) => {
+  const host = await Host.withRows();
+  const txn = await host.update();
+  const writes = host.countWrites(t);
+  const { committed } = await host.commitUntil(txn, 'decided');
+  const outcome = { startTs: txn.startTs, commitTs: commitTsOf(host.memory.get(dataKey(FIRST))!) };
+  const [region] = host.lone.node.host.regions;
+  const requests = [[], [KEYS[5]!, KEYS[900]!], [], [LAST]].map(async (keys) =>
+    region!.resolveLock({ ...outcome, keys }),
+  );
+  await host.settle(Promise.all([committed, ...requests]));
+  assert.deepEqual(writes(), { l: 2 * ROWS, h: ROWS, d: ROWS });
+  assert.deepEqual(await contentsAt(host, (outcome.commitTs - 1n) as Ts), allRows(OLD));
+});
+
+test('readers and subscribers get a committed transaction while its cleanup stands still', async () => {
+  const host = await Host.withRows();
+  const folding = new Folding(host.lone.feed);
+  const { promise: resumed, resolve: resume } = withResolvers();
+  void host.lone.node.host.concurrency.oneLockCleanupAtATime(() => resumed);
+  await host.commit(await host.update());
+  await host.write({ [KEYS[7]!]: 'later' }, 'pessimistic');
+  const expected = { ...allRows(NEW), [KEYS[7]!]: 'later' };
+  const subscribers = [folding, new Folding(host.lone.feed)];
+  for (const isCleanedUp of [false, true]) {
+    for (const subscriber of subscribers) {
+      await host.settle(subscriber.subscription.waitForResolvedTs(await host.storage.currentTs()));
+      assert.deepEqual(subscriber.contents(), expected);
+      assert.equal(subscriber.told.length, 2 * ROWS + 1);
+    }
+    assert.deepEqual(await host.contents(), expected);
+    assert.equal(host.isNew(LAST), isCleanedUp);
+    resume();
+    await host.world.run(5000);
+  }
+  assert.equal(host.storage.state.locks, 0);
+});
 
 test('a key that the transaction has already locked is not locked or read again', async (t) => {
   const host = new Host(1);
@@ -182,7 +218,7 @@ test('a key that the transaction has already locked is not locked or read again'
   assert.equal(requests.callCount(), before, 'a value that was read before the lock is known too');
 });
 
-test('all records of a large commit get a commit_ts above the reads made while it was being encoded', async () => {
+test('all records of a large commit get a commit_ts above the reads made while it was being prewritten', async () => {
   const host = await Host.withRows();
   const txn = await host.begin();
   const [deleted, onlyLocked] = [KEYS[1]!, KEYS[2]!];
@@ -193,9 +229,9 @@ test('all records of a large commit get a commit_ts above the reads made while i
   for (const key of [deleted, missingDeleted]) txn.delete(key);
   for (const key of inserted) txn.insert(key, Buffer.from(NEW));
   const oldTs = commitTsOf(host.memory.get(dataKey(onlyLocked))!);
-  const { committed } = await host.commitUntil(txn, 'encoding');
+  const { committed } = await host.commitUntil(txn, 'partly prewritten');
   const readTs = await host.storage.currentTs();
-  assert.equal(text(host.storage.snapshot(readTs).get(FIRST) as Uint8Array), OLD, 'the read does not wait');
+  assert.equal(text(await host.settle(Promise.resolve(host.storage.snapshot(readTs).get(FIRST)))), OLD);
   const commitTs = await host.settle(committed);
   assert.ok(commitTs > readTs);
   const record = (key: Key): Uint8Array => host.memory.get(dataKey(key))!;
@@ -209,37 +245,26 @@ test('all records of a large commit get a commit_ts above the reads made while i
   assert.deepEqual(await contentsAt(host, (commitTs - 1n) as Ts), allRows(OLD));
 });
 
-test('no read sees a partial result while a large commit is being applied', async () => {
+test('no read sees a partial result while the locks of a large commit are being cleaned up', async () => {
   const host = await Host.withRows();
   const { storage } = host;
-  const txn = await host.begin();
-  // The primary key is applied last, and a read of the latest version may otherwise pass the lock of a primary.
-  await host.lock(txn, KEYS.toReversed());
-  for (const key of KEYS) txn.put(key, Buffer.from(NEW));
+  const txn = await host.update();
   const before = storage.snapshot(await storage.currentTs());
-  const { committed } = await host.commitUntil(txn, 'partly applied');
-  assert.deepEqual([text(before.get(FIRST) as Uint8Array), text(before.get(LAST) as Uint8Array)], [OLD, OLD]);
+  const { committed } = await host.commitUntil(txn, 'partly cleaned up');
   const now = storage.snapshot(await storage.currentTs());
-  const reads = [now.get(LAST), storage.getLatest(LAST), storage.getLatest(KEYS.at(-2)!)];
+  const reads = [
+    before.get(FIRST),
+    before.get(LAST),
+    now.get(LAST),
+    storage.getLatest(LAST),
+    storage.getLatest(KEYS.at(-2)!),
+  ];
   const values = await host.settle(Promise.all(reads.map((read) => Promise.resolve(read))));
   assert.deepEqual(
     values.map((value) => text(value)),
-    [NEW, NEW, NEW],
+    [OLD, OLD, NEW, NEW, NEW],
   );
   await host.settle(committed);
-});
-
-test('a small write is applied without waiting for an earlier large commit that is still being applied', async () => {
-  const host = await Host.withRows();
-  const { committed } = await host.commitUntil(await host.update(), 'proposed');
-  const [region] = host.store.regions;
-  const { appliedIndex } = region!;
-  let seen: readonly unknown[] = [];
-  const small = region!.propose([{ kind: 'put', key: keyOf('other'), value: Buffer.of(1) }], () => {
-    seen = [region!.appliedIndex - appliedIndex, host.isNew(LAST)];
-  });
-  await host.settle(Promise.all([committed, small]));
-  assert.deepEqual(seen, [2, false]);
 });
 
 for (const stage of STAGES) {
@@ -250,12 +275,13 @@ for (const stage of STAGES) {
     void host.memory.flush();
     host.crash();
     await host.open();
-    const isCommitted = stage === 'partly applied';
-    assert.equal(host.storage.state.locks, 0);
+    const isCommitted = stage !== 'partly prewritten';
     assert.deepEqual(await host.contents(), allRows(isCommitted ? NEW : OLD));
     const folding = new Folding(host.lone.feed, after);
     await host.settle(folding.subscription.waitForResolvedTs(await host.storage.currentTs()));
     assert.deepEqual(folding.contents(), isCommitted ? allRows(NEW) : {});
+    await host.world.run(60_000);
+    assert.equal(host.storage.state.locks, 0);
   });
 
   test(`CDC subscribers get each change once, with its old value, before the resolved ts passes it: ${stage}`, async () => {
@@ -276,50 +302,34 @@ for (const stage of STAGES) {
 
   test(`a large commit stays atomic when its region splits: ${stage}`, async () => {
     const host = await Host.withRows();
+    const folding = new Folding(host.lone.feed);
     const { committed } = await host.commitUntil(await host.update(), stage);
     const split = { splitKey: regionKeyOf(KEYS.at(-9)!), newRegionId: 40 as RegionId, newPeerIds: [41 as PeerId] };
     await host.settle(host.store.regions[0]!.admin.split([split]));
-    assert.equal(host.isNew(FIRST), host.isNew(LAST));
-    await host.settle(committed);
+    await host.settle(folding.subscription.waitForResolvedTs(await host.settle(committed)));
+    assert.equal(folding.told.length, 2 * ROWS);
     assert.deepEqual(await host.contents(), allRows(NEW));
     assert.equal(host.storage.state.locks, 0);
   });
 }
 
-test('a checkpoint and a copy of the store wait for the rest of a partly applied commit', async (t) => {
+test('a store that is closed during a cleanup keeps all of it', async () => {
   const host = await Host.withRows();
-  await host.commitUntil(await host.update(), 'partly applied');
-  const wasComplete: boolean[] = [];
-  const capture = host.store.checkpointer.captureReplicas.bind(host.store.checkpointer);
-  t.mock.method(host.store.checkpointer, 'captureReplicas', () => {
-    wasComplete.push(host.isNew(LAST));
-    return capture();
-  });
-  const [copy] = await host.settle(Promise.all([copyInMemory(host.lone), host.store.checkpointer.run()]));
-  assert.deepEqual(wasComplete, [true]);
-  assert.ok(text(copy.get(dataKey(LAST)))!.endsWith(NEW));
-  host.crash();
-  await host.open();
-  assert.deepEqual(await host.contents(), allRows(NEW));
-});
-
-test('a store that is closed during a partly applied commit keeps all of it', async () => {
-  const host = await Host.withRows();
-  const { committed } = await host.commitUntil(await host.update(), 'partly applied');
+  const { committed } = await host.commitUntil(await host.update(), 'partly cleaned up');
   await host.settle(Promise.all([host.lone.close(), committed]));
   await host.open();
   assert.deepEqual(await host.contents(), allRows(NEW));
 });
 
-test('a large commit waits for a range lock that was taken while its Raft entry was being encoded', async () => {
+test('a large commit waits for a range lock that was taken before its prewrite', async () => {
   const host = await Host.withRows();
   const txn = await host.update({ features: host.store.features });
   txn.put(keyOf('row!'), Buffer.from(NEW));
   const reader = await host.begin({ features: host.store.features });
-  const { committed } = await host.commitUntil(txn, 'encoding');
   const gap = { range: { start: keyOf('row'), end: FIRST }, mode: 'gap' } as const;
   const { startTs } = reader;
   await reader.ranges!.lock([gap], { readTs: startTs, statementTs: startTs, waitTimeoutMs: 0, isInstant: false });
+  const committed = Promise.resolve(txn.commit());
   await host.world.run(300);
   assert.ok(!host.isNew(FIRST));
   await reader.rollback();
@@ -327,9 +337,9 @@ test('a large commit waits for a range lock that was taken while its Raft entry 
   assert.deepEqual(await host.contents(), { 'row!': NEW, ...allRows(NEW) });
 });
 
-test('a large commit interrupted while encoding its Raft entry changes nothing and releases its locks', async () => {
+test('a large commit interrupted during its prewrite changes nothing and releases its locks', async () => {
   const host = await Host.withRows();
-  const { committed } = await host.commitUntil(await host.update(), 'encoding');
+  const { committed } = await host.commitUntil(await host.update(), 'partly prewritten');
   host.isKilled = true;
   await assert.rejects(host.settle(committed), /killed/);
   await host.world.run(100);
@@ -352,13 +362,13 @@ test('a large commit checks the schema again if its timestamp is past the time f
     allowedUntil: ((await host.storage.currentTs()) + (1000n << 18n)) as Ts,
     allow: () => Promise.reject(new Error('the schema has changed')),
   };
-  const { committed } = await host.commitUntil(await host.update({ commitBound }), 'encoding');
+  const { committed } = await host.commitUntil(await host.update({ commitBound }), 'partly prewritten');
   commitBound.allowedUntil = await host.storage.currentTs();
   await assert.rejects(host.settle(committed), /the schema has changed/);
   assert.deepEqual(await host.contents(), allRows(OLD));
 });
 
-test('a transaction whose Raft entry would be too large uses two phases', async (t) => {
+test('a transaction of few, large values uses two phases', async (t) => {
   const host = new Host(1);
   await host.open();
   const values = (fill: string) => Object.fromEntries(NAMES.slice(0, 14).map((name) => [name, fill.repeat(1 << 20)]));

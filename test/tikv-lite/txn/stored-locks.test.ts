@@ -38,13 +38,15 @@ test('a region stops tracking a transaction after shrinking to a key range with 
 test('the tracked lock range of a transaction shrinks as its locks are removed in key order', () => {
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
-  locks.advanceSpanStart(lock.startTs, keyOf('d'));
+  locks.beginRemoval(lock.startTs, { start: keyOf('') })?.removedBelow(keyOf('d'));
   assert.deepEqual(
     ['a', 'd', 'f'].map((key) => locks.mayContain(keyOf(key))),
     [false, true, true],
   );
-  for (const key of ['b', 'z']) locks.advanceSpanStart(lock.startTs, keyOf(key));
-  assert.ok(locks.mayContain(keyOf('d')), 'neither back nor beyond the end');
+  const removal = locks.beginRemoval(lock.startTs, { start: keyOf('') });
+  locks.note(keyOf('b'), lock, undefined);
+  removal?.removedBelow(undefined);
+  assert.ok(locks.mayContain(keyOf('b')), 'a lock that arrives during the pass stays tracked');
 });
 
 test('a lock scan reads only the key ranges of the requested transactions', async () => {
@@ -52,7 +54,7 @@ test('a lock scan reads only the key ranges of the requested transactions', asyn
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
   locks.note(keyOf('x'), { ...lock, startTs: 6n as Ts }, undefined);
-  locks.advanceSpanStart(lock.startTs, keyOf('d'));
+  locks.beginRemoval(lock.startTs, { start: keyOf('') })?.removedBelow(keyOf('d'));
   const asked: KeyRange[] = [];
   const reader: KvReader = {
     get: (key) => engine.get(key),

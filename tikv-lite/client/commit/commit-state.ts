@@ -3,7 +3,7 @@
 import { type Key, MEGABYTE, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
-import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
+import { LARGE_TRANSACTION_LOCKS, NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
@@ -55,7 +55,7 @@ interface PrewriteRequestOptions {
 }
 
 /** A transaction with more keys is committed in batches. */
-export const FEW_COMMITTED_KEYS = 4096;
+export const FEW_COMMITTED_KEYS: number = LARGE_TRANSACTION_LOCKS;
 const OPTIMISTIC_TTL_MS = 3000;
 const LOCK_TTL_PER_SQRT_MIB_MS = 6000;
 
@@ -155,7 +155,6 @@ export class CommitState {
       tryOnePc: mode.tryOnePc,
       reads: mode.reads,
       isRetryRequest: this.#isRetry,
-      areKeysNew: this.committing.writesNewKeys && !this.#isRetry && this.context.router.trustsHints === true,
     };
   }
 

@@ -29,17 +29,23 @@ export function commitTransaction(committing: CommittingTransaction): ValueOrPro
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few) return commitInChunks(committing);
   const mutations = mutationsOf(committing);
   if (mutations.length === 0) return { commitTs: startTs };
-  if (committing.writesNewKeys && mayIngest(committing, mutations)) return ingestNewKeys(committing, mutations);
-  return commitMutations(committing, mutations);
+  return commitOrIngest(committing, mutations);
+}
+
+function commitOrIngest(
+  committing: CommittingTransaction,
+  mutations: readonly Mutation[],
+): ValueOrPromise<CommitResult> {
+  const ingests = committing.writesNewKeys && mayIngest(committing, mutations);
+  return ingests ? ingestNewKeys(committing, mutations) : commitMutations(committing, mutations);
 }
 
 function commitMutations(committing: CommittingTransaction, mutations: Mutations): ValueOrPromise<CommitResult> {
   return new OnePhaseCommit(new CommitState(committing, mutations)).run();
 }
 
-/** In one process, a commit of new keys is as cheap as ingesting them. */
 function mayIngest({ context, buffer }: CommittingTransaction, mutations: readonly Mutation[]): boolean {
-  if (!context.router.isRemote || !context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
+  if (!context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
   return mutations.every(({ op }) => op === 'put' || op === 'insert');
 }
 
@@ -56,7 +62,10 @@ async function ingestNewKeys(committing: CommittingTransaction, mutations: reado
 async function commitInChunks(committing: CommittingTransaction): Promise<CommitResult> {
   const mutations = await sortMutations(committing);
   if (committing.writesNewKeys) return commitNewKeys(committing, mutations);
-  return commitMutations(committing, mutations);
+  if (mutations.length > FEW_COMMITTED_KEYS || committing.buffer.packed !== undefined)
+    return commitMutations(committing, mutations);
+  // Keys that are both written and locked were counted twice.
+  return commitMutations(committing, mutations.slice(0, mutations.length));
 }
 
 /** See `Transaction.prepare`. */
@@ -95,7 +104,7 @@ async function commitNewKeys(committing: CommittingTransaction, mutations: Large
     const piece = mutations.slice(at, end);
     at = end;
     const sizeBytes = sizeOfMutations({ mutations: piece });
-    if (piece.length > 0) ({ commitTs } = await commitMutations({ ...committing, sizeBytes }, piece));
+    if (piece.length > 0) ({ commitTs } = await commitOrIngest({ ...committing, sizeBytes }, piece));
     await yieldNow(committing.context.timers);
   }
   return { commitTs };

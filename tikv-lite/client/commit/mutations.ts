@@ -61,17 +61,6 @@ export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint
   return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
 }
 
-/** Presents the sorted mutations of a transaction with few keys, but much data, like those of a large one. */
-export function asLargeMutationList(mutations: readonly Mutation[]): LargeMutationList {
-  return {
-    length: mutations.length,
-    slice: (from, to) => mutations.slice(from, to),
-    keys: (from, to) => lockingKeys(mutations.slice(from, to)),
-    endOfPiece: (from, maxKeys, maxBytes) =>
-      endOfChunk(from, Math.min(mutations.length, from + maxKeys), maxBytes, (at) => mutations[at]!.value?.length ?? 0),
-  };
-}
-
 /** Returns the end of the values from `from` on that fit into `maxBytes`. At least one is included. */
 function endOfChunk(from: number, limit: number, maxBytes: number, lengthAt: (at: number) => number): number {
   let end = from;

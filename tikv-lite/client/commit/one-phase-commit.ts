@@ -1,36 +1,21 @@
 /**
  * One-phase commit, which writes the versions of a transaction with one Raft entry and no locks. One region must hold
- * all its keys. A small transaction needs one prewrite request. A large one is passed in batches to a region of this
- * process (`../../txn/large-commits.ts`). Every other transaction, and every one that the region declines, uses two phases.
+ * all its keys. Every other transaction, and every one that the region declines, uses two phases.
  */
 
-import { isPromise, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../../base/index.ts';
-import { rangeContains } from '../../kv/key-tree.ts';
+import { isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
-import {
-  type LargeCommitBatch,
-  MAX_RESERVED_KEYS,
-  type PrewriteReply,
-  type RegionService,
-} from '../../txn/region-service.ts';
-import { backOffAfterError, isRetryable, regionFailure, requestMayHaveExecuted } from '../failures.ts';
+import { MAX_RESERVED_KEYS, type PrewriteReply, type RegionService } from '../../txn/region-service.ts';
+import { backOffAfterError, isRetryable, regionFailure } from '../failures.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
 import type { CommitResult, CommitState } from './commit-state.ts';
-import { asLargeMutationList, type LargeMutationList } from './mutations.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
 
 /** The limit on the data of one request. Above it, the region would write locks anyway. */
 export const ONE_PC_MAX_BYTES = 4 << 20;
-/** The limit on the keys of a large transaction, which the region latches in one step. */
-const MAX_LARGE_COMMIT_KEYS = 98_304;
-/** The size of a batch, which the region encodes in one event-loop iteration. */
-const BATCH_KEYS = 256;
-const BATCH_BYTES = 128 << 10;
-/** The number of batches whose keys are listed between two yields. */
-const BATCHES_PER_YIELD = 32;
 
 export class OnePhaseCommit {
   readonly #state: CommitState;
@@ -48,7 +33,10 @@ export class OnePhaseCommit {
     const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys, references } = committing;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES || buffer.longestValue > MAX_REMOTE_VALUE_BYTES)
-      return this.#commitLargeTransaction();
+      return this.#state.requireValueSizes().then(
+        () => this.#twoPhase.run(),
+        (error: unknown) => this.#twoPhase.abort(regionFailure(error)),
+      );
     // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
     if (references !== undefined || (sharesKeys === true && context.router.isRemote)) return this.#twoPhase.run();
     const located = context.router.locate(few[0]!.key);
@@ -167,59 +155,5 @@ export class OnePhaseCommit {
       return this.#twoPhase.abort(error);
     }
     return this.run();
-  }
-
-  async #commitLargeTransaction(): Promise<CommitResult> {
-    const state = this.#state;
-    let commitTs: Ts | undefined;
-    try {
-      await state.requireValueSizes();
-      commitTs = await this.#tryLargeCommit();
-    } catch (error) {
-      state.noteFailure(error, true);
-      // Two-phase commit repeats its requests until the region serves, and needs less room in the Raft log.
-      const mayGoOn = error instanceof RegionError && !requestMayHaveExecuted(error);
-      if (!mayGoOn) return this.#twoPhase.abort(regionFailure(error));
-    }
-    if (commitTs === undefined) return this.#twoPhase.run();
-    state.committing.buffer.release();
-    return { commitTs };
-  }
-
-  /** Returns undefined if nothing was written. */
-  async #tryLargeCommit(): Promise<Ts | undefined> {
-    const { context, committing, primary, few } = this.#state;
-    const { buffer, ranges, references, writesNewKeys } = committing;
-    const mutations = this.#state.many ?? asLargeMutationList(few!);
-    const needsValidation = references !== undefined || ranges?.needsValidation === true;
-    if (context.router.trustsHints !== true || needsValidation || writesNewKeys) return undefined;
-    if (mutations.length > MAX_LARGE_COMMIT_KEYS) return undefined;
-    const batches = await this.#batchesOf(mutations);
-    const region = await context.router.locate(primary);
-    const isOutside = ({ keys }: LargeCommitBatch): boolean =>
-      keys.length > 0 && !(rangeContains(region.range, keys[0]!) && rangeContains(region.range, keys.at(-1)!));
-    if (batches.some(isOutside)) return undefined;
-    const { contentBytes, longestValue } = buffer;
-    const commitTs = await region.shortcuts?.commitLarge({ batches, contentBytes, longestValue });
-    if (commitTs !== undefined) ranges?.onRegionCommitted(region.range);
-    return commitTs;
-  }
-
-  async #batchesOf(mutations: LargeMutationList): Promise<readonly LargeCommitBatch[]> {
-    const state = this.#state;
-    const batches: LargeCommitBatch[] = [];
-    for (let at = 0; at < mutations.length; ) {
-      const [from, end] = [at, mutations.endOfPiece(at, BATCH_KEYS, BATCH_BYTES)];
-      at = end;
-      batches.push({
-        keys: mutations.keys(from, end),
-        request: (minCommitTs) => {
-          state.checkInterrupted();
-          return state.request(mutations.slice(from, end), { tryOnePc: true, minCommitTs });
-        },
-      });
-      if (batches.length % BATCHES_PER_YIELD === 0) await yieldNow(state.context.timers);
-    }
-    return batches;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Two-phase commit and async commit, and the rollback of a commit that has failed. The keys that remain after the
- * outcome is decided are committed in the background. A large transaction is prewritten and committed in batches,
- * yielding between them so that other sessions are not delayed.
+ * outcome is decided are committed in the background. A large transaction is prewritten in batches, yielding between
+ * them so that other sessions are not delayed. Each of its regions is then told the outcome, and cleans up by itself.
  *
  * If a request that can decide the outcome gets no response, the store may have executed it or may still do so. The
  * client then reports failure only after it has written a rollback record on the primary key, which rules out a commit.
@@ -18,7 +18,6 @@ import {
   type Ts,
   withTimeout,
 } from '../../../base/index.ts';
-import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
@@ -30,26 +29,24 @@ import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
 import { dropLocks } from '../locks/release-locks.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
 import { endOfBatch, forEachRegion, inKeyBatches, inParallel, runYielding, withRegionOf } from '../region-groups.ts';
+import { resolveLocksIn } from '../resolve-regions.ts';
 import { type PreparedLocks, TransactionError } from '../storage.ts';
 import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
-import { type LargeMutationList, lockingKeys } from './mutations.ts';
+import { lockingKeys } from './mutations.ts';
 
 /** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
 const ASYNC_COMMIT_MAX_KEYS = 256;
 const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
 /**
- * The size of one prewrite request (one log entry locally, client-go's size over the network) and the number of
- * concurrent requests. A large local commit yields between requests and builds the next ones while the previous one is
- * written.
+ * The size of one prewrite request, the number of requests that are sent together, and the number of such chunks that a
+ * large transaction has in flight. TiKV gets requests of client-go's size.
  */
-const LOCAL_BATCH_LIMITS = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
-const REMOTE_BATCH_LIMITS = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
-/** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
-const LOCAL_SORTED_BATCH_LIMITS = { ...LOCAL_BATCH_LIMITS, keys: 512 };
+const BATCH_LIMITS = { keys: 512, bytes: 128 * 1024, atOnce: 16, chunkRequests: 1, chunks: 8 };
+const TIKV_BATCH_LIMITS = { keys: 1024, bytes: 16 * 1024, atOnce: 16, chunkRequests: 16, chunks: 1 };
 
 /**
- * In a single process, a large transaction waits this long for its remaining keys to be committed. That work saturates
- * the event loop, and until it ends, the session's next reads would have to resolve locks in competition with it.
+ * A large transaction waits this long for the cleanup of its locks. This is backpressure for a client that sends one large
+ * transaction after another.
  */
 const SECONDARIES_WAIT_MS = 3000;
 
@@ -66,14 +63,6 @@ interface PrewriteMode {
   readonly reads?: readonly RangeRead[] | undefined;
 }
 
-/** A slice of the mutations of a large transaction. */
-interface MutationChunk {
-  readonly start: number;
-  readonly end: number;
-  /** All slices below this key are finished. */
-  readonly from: Key | undefined;
-}
-
 interface RegionBatch {
   readonly region: RegionService;
   readonly mutations: readonly Mutation[];
@@ -81,12 +70,11 @@ interface RegionBatch {
 
 export class TwoPhaseCommit implements HeartBeatSender {
   readonly #state: CommitState;
-  readonly #batchLimits: typeof LOCAL_BATCH_LIMITS;
-  /** The keys that may be locked by now. A large transaction counts them in `#sentMutationCount` instead. */
+  readonly #batchLimits: typeof BATCH_LIMITS;
+  /** The keys that a small transaction may have locked by now. */
   #prewritten: Key[] = [];
-  #sentMutationCount = 0;
-  /** The regions in which a small transaction has prewritten keys. */
-  readonly #prewrittenRegions: KeyRange[] = [];
+  /** The regions to which prewrites were sent. */
+  readonly #prewrittenRegions = new Set<KeyRange>();
   #isPrimaryCommitted = false;
   #hasLocks = false;
   #rejectedCommitTsCount = 0;
@@ -95,8 +83,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
 
   constructor(state: CommitState) {
     this.#state = state;
-    const localLimits = state.many === undefined ? LOCAL_BATCH_LIMITS : LOCAL_SORTED_BATCH_LIMITS;
-    this.#batchLimits = state.context.router.isRemote ? REMOTE_BATCH_LIMITS : localLimits;
+    this.#batchLimits = state.context.isTikv ? TIKV_BATCH_LIMITS : BATCH_LIMITS;
   }
 
   async run(): Promise<CommitResult> {
@@ -130,7 +117,6 @@ export class TwoPhaseCommit implements HeartBeatSender {
   async #commitInBatches(): Promise<CommitResult> {
     let minCommitTs: Ts | undefined;
     this.#prewritten = [];
-    this.#sentMutationCount = 0;
     try {
       const fits = this.#fitsAsyncCommit();
       const validates = this.#state.committing.ranges?.needsValidation === true;
@@ -146,11 +132,12 @@ export class TwoPhaseCommit implements HeartBeatSender {
       return { commitTs: this.#state.committing.startTs };
     }
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
-    const { background, router, timers } = this.#state.context;
+    const { background, timers } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
-    this.#state.committing.ranges?.deferReleaseToCommits(this.#prewrittenRegions, finished);
+    if (this.#state.many === undefined)
+      this.#state.committing.ranges?.deferReleaseToCommits([...this.#prewrittenRegions], finished);
     await background.run(() => finished);
-    if (this.#state.many !== undefined && !router.isRemote) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
+    if (this.#state.many !== undefined) await withTimeout(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
   }
 
@@ -164,20 +151,16 @@ export class TwoPhaseCommit implements HeartBeatSender {
   async #prewriteChunks(mode: PrewriteMode): Promise<Ts | undefined> {
     if (this.#state.few !== undefined) return this.#prewriteAll(this.#state.few, mode, this.#prewritten);
     const many = this.#state.many!;
-    await runYielding(this.#state.context.timers, this.#batchLimits.pieces, () => {
-      if (this.#sentMutationCount === many.length) return undefined;
+    const { keys, bytes, chunkRequests, chunks } = this.#batchLimits;
+    let sent = 0;
+    await runYielding(this.#state.context.timers, chunks, () => {
+      if (sent === many.length) return undefined;
       this.#state.checkInterrupted();
-      const from = this.#sentMutationCount;
-      this.#sentMutationCount = this.#endOfChunk(many, from, LOCAL_SORTED_BATCH_LIMITS.keys);
-      return this.#prewriteAll(many.slice(from, this.#sentMutationCount), mode).then(() => undefined);
+      const from = sent;
+      sent = many.endOfPiece(from, keys * chunkRequests, bytes * chunkRequests);
+      return this.#prewriteAll(many.slice(from, sent), mode).then(() => undefined);
     });
     return undefined;
-  }
-
-  #endOfChunk(many: LargeMutationList, from: number, localKeys: number): number {
-    const { keys, bytes, atOnce } = this.#batchLimits;
-    if (this.#state.context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
-    return many.endOfPiece(from, localKeys, bytes);
   }
 
   /** Appends to `begun` the keys that may be locked from now on. */
@@ -187,7 +170,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     await inParallel(await this.#batches(mutations), this.#batchLimits.atOnce, async (batch) => {
       this.#hasLocks ||= batch.mutations.some(({ op }) => op !== 'check-not-exists');
       begun?.push(...lockingKeys(batch.mutations));
-      if (begun !== undefined) this.#prewrittenRegions.push(batch.region.range);
+      this.#prewrittenRegions.add(batch.region.range);
       const promised = await this.#prewriteBatch(batch, { ...mode, isAsync });
       if (promised === undefined) isAsync = false;
       else if (promised > commitTs) commitTs = promised;
@@ -297,51 +280,22 @@ export class TwoPhaseCommit implements HeartBeatSender {
     if (ranges?.combinesRequests === true) ranges.onRegionCommitted(range);
   }
 
-  /** Commits the remaining keys. A large transaction commits its primary again, which is harmless. */
+  /** Commits the remaining keys. */
   #commitAll(commitTs: Ts): Promise<void> {
-    const { startTs } = this.#state.committing;
-    const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
-    const { many, context } = this.#state;
-    // A large transaction commits batch after batch, so a delay would add up.
-    const isSecondary = many === undefined && context.router.isRemote && !context.isTikv;
-    const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
-      forEachRegion(this.#state.context, keys, backOff, (region, group) =>
-        chain(region.commit({ keys: group, startTs, commitTs, isSecondary, ...told }), (done) => {
+    const { many, context, committing, primary } = this.#state;
+    const { startTs } = committing;
+    committing.buffer.release();
+    if (many !== undefined) return resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs });
+    const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
+    const isSecondary = context.router.isRemote && !context.isTikv;
+    const left = this.#keys().filter((key) => !this.#isPrimaryCommitted || key !== primary);
+    return inKeyBatches(context, left, (keys) =>
+      forEachRegion(context, keys, backOff, (region, group) =>
+        chain(region.commit({ keys: group, startTs, commitTs, isSecondary }), (done) => {
           if (done.kind === 'ok') this.#markRegionCommitted(region);
         }),
-      );
-    const isLeft = (key: Key): boolean => !this.#isPrimaryCommitted || key !== this.#state.primary;
-    if (many === undefined) return this.#releaseBufferAfter(inKeyBatches(context, this.#keys().filter(isLeft), commit));
-    const { garbage, router } = this.#state.context;
-    const commitPiece = ({ start, end, from }: MutationChunk): Promise<void> => {
-      if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
-      // In a single process, pass the mutations again so that the store need not read them from the locks.
-      const mutations = many.slice(start, end);
-      const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
-      return commit(lockingKeys(mutations), { known, from });
-    };
-    return this.#releaseBufferAfter(this.#forEachChunk(many, commitPiece));
-  }
-
-  /** Releases the write buffer when `work` ends. */
-  #releaseBufferAfter(work: Promise<void>): Promise<void> {
-    return work.finally(() => this.#state.committing.buffer.release());
-  }
-
-  /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
-  #forEachChunk(many: LargeMutationList, work: (piece: MutationChunk) => Promise<void>): Promise<void> {
-    /** The start offsets of the slices in progress. */
-    const open = new Set<number>();
-    let at = 0;
-    return runYielding(this.#state.context.timers, this.#batchLimits.pieces, () => {
-      if (at >= this.#sentMutationCount) return undefined;
-      const start = at;
-      open.add(start);
-      const [oldest = start] = open;
-      const [from] = many.keys(oldest, oldest + 1);
-      at = this.#endOfChunk(many, start, LOCAL_BATCH_LIMITS.keys);
-      return work({ start, end: Math.min(at, this.#sentMutationCount), from }).then(() => void open.delete(start));
-    });
+      ),
+    );
   }
 
   heartBeat(): Promise<void> {
@@ -389,23 +343,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
     const rollBack = (piece: readonly Key[]): Promise<void> =>
       forEachRegion(this.#state.context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs }));
-    const many = this.#state.many;
-    await this.#releaseBufferAfter(
-      many === undefined
-        ? inKeyBatches(this.#state.context, this.#prewritten, rollBack)
-        : rollBack([this.#state.primary]).then(() => this.#removeLocks(many, backOff)),
-    );
-    await unlock(this.#state.committing, backOff);
-  }
-
-  /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
-  #removeLocks(many: LargeMutationList, backOff: BackOff): Promise<void> {
-    const { startTs } = this.#state.committing;
-    return this.#forEachChunk(many, ({ start, end, from }) =>
-      forEachRegion(this.#state.context, many.keys(start, end), backOff, (region, keys) =>
-        region.resolveLock({ keys, startTs, commitTs: NO_TS, from }),
-      ),
-    );
+    const { context, committing, many, primary } = this.#state;
+    committing.buffer.release();
+    await inKeyBatches(context, many === undefined ? this.#prewritten : [primary], rollBack);
+    await unlock(committing, backOff);
+    if (many !== undefined) await resolveLocksIn(context, [...this.#prewrittenRegions], { startTs, commitTs: NO_TS });
   }
 
   #fitsAsyncCommit(): boolean {

@@ -8,8 +8,6 @@ import { Changes } from '../changes.ts';
 import type { KeyError } from '../key-error.ts';
 import type { Lock } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
-import { isVersion, newestTsOf, startTsOf } from '../version.ts';
-import type { Mutation } from './prewrite.ts';
 
 export interface TransactionKeys {
   readonly keys: readonly Key[];
@@ -20,13 +18,6 @@ export interface CommitRequest extends TransactionKeys {
   readonly commitTs: Ts;
   /** The transaction is committed already, and its client does not wait for this request. */
   readonly isSecondary?: boolean | undefined;
-  /**
-   * The transaction's mutations, so that its locks need not be read. Only within one process, when the transaction is
-   * committed and no later commit has been garbage-collected.
-   */
-  readonly known?: ReadonlyMap<Key, Mutation> | undefined;
-  /** The transaction has no locks below this key any more. Only within one process. */
-  readonly from?: Key | undefined;
 }
 
 export type CommandResult =
@@ -38,33 +29,10 @@ export function commit(reader: MvccReader, request: CommitRequest): CommandResul
   if (commitTs <= startTs) return { kind: 'failed', error: { kind: 'invalid-txn-tso', startTs, commitTs } };
   const changes = new Changes(request.keys.length);
   for (const key of request.keys) {
-    const mutation = request.known?.get(key);
-    if (mutation !== undefined && commitFromMutation(reader, changes, mutation, startTs, commitTs)) continue;
     const error = commitKey(reader, changes, key, startTs, commitTs);
     if (error !== undefined) return { kind: 'failed', error };
   }
   return { kind: 'ok', changes };
-}
-
-/** Commits a key from its known mutation. Returns false if the lock has to be read after all. */
-function commitFromMutation(
-  reader: MvccReader,
-  changes: Changes,
-  { key, op, value, order }: Mutation,
-  startTs: Ts,
-  commitTs: Ts,
-): boolean {
-  if (op === 'lock' || op === 'check-not-exists') return false;
-  const newest = reader.newest(key);
-  if (newest !== undefined) {
-    // A lock resolver has already committed the key.
-    if (isVersion(newest) && startTsOf(newest) === startTs) return true;
-    if (newestTsOf(newest) >= commitTs) return false;
-  }
-  if (op === 'delete') changes.putVersion(key, newest, { kind: 'delete', startTs, commitTs, order });
-  else changes.putVersion(key, newest, { kind: 'put', startTs, commitTs, value, order });
-  changes.removeWrittenLock(key);
-  return true;
 }
 
 /** Adds the commit of one key to `changes`, or returns the error that prevents it. */

@@ -7,7 +7,6 @@
 import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import type { FixedWidthPairs } from '../../../engine/index.ts';
 import { Changes } from '../changes.ts';
-import { dataKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
 import { commitTsOf, isPut, isVersion, valueBytesOf } from '../version.ts';
 
@@ -30,7 +29,7 @@ export interface IngestResult {
 export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestRequest): IngestResult {
   const changes = new Changes(pairs.length);
   const left: Key[] = [];
-  const isEmpty = isEmptyBetween(reader, pairs[0]!.key, pairs[pairs.length - 1]!.key);
+  const isEmpty = reader.isEmptyBetween(pairs[0]!.key, pairs[pairs.length - 1]!.key);
   if (isEmpty && (!areDistinct || pairs.every(({ key }) => reader.lock(key) === undefined))) {
     changes.putFirstVersions(pairs, NO_TS, NO_TS);
     return { changes, left };
@@ -48,15 +47,10 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
 
 /** Returns undefined if any key exists within their range. */
 export function ingestFixedWidth(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
-  if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
+  if (!reader.isEmptyBetween(pairs.first, pairs.last)) return undefined;
   const changes = new Changes();
   changes.putIngestedEntries(pairs);
   return changes;
-}
-
-/** The pairs of an index arrive sorted, so one probe usually shows that their range is empty. */
-function isEmptyBetween(reader: MvccReader, first: Key, last: Key): boolean {
-  return reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
 }
 
 function hasValue(newest: Uint8Array, value: Uint8Array): boolean {

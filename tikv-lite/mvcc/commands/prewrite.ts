@@ -15,7 +15,6 @@ import { assertNever, type Key, maxOfTs, NO_TS, type Ts } from '../../../base/in
 import { Changes } from '../changes.ts';
 import { isIndexKey } from '../index-keys.ts';
 import type { KeyError, WriteConflictReason } from '../key-error.ts';
-import { dataKey } from '../keys.ts';
 import { LARGE_TRANSACTION_LOCKS, type Lock, lockInfo, lockKindOf, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { RangeRead } from '../range-lock.ts';
@@ -52,11 +51,6 @@ export interface PrewriteRequest {
   readonly skipConstraintCheck?: boolean;
   /** The client may have sent it before, or the store knows that the transaction is committed. */
   readonly isRetryRequest?: boolean;
-  /**
-   * The client knows that none of the keys was ever written and that no other transaction uses them. Only within one
-   * process.
-   */
-  readonly areKeysNew?: boolean;
   /** Turns off the range probe that proves many keys absent with one read. The store sets it; it is not sent. */
   readonly readsEveryKey?: boolean;
   readonly assertionLevel?: 'off' | 'fast' | 'strict';
@@ -121,18 +115,18 @@ class Prewrite {
 
   keysLookedAt(): readonly Key[] {
     this.#detectNewKeys();
-    const { mutations, areKeysNew } = this.#request;
-    return areKeysNew === true ? [] : mutations.slice(0, this.#firstNewKeyIndex).map(({ key }) => key);
+    const { mutations } = this.#request;
+    return mutations.slice(0, this.#firstNewKeyIndex).map(({ key }) => key);
   }
 
   run(): PrewriteResult {
-    const { mutations, areKeysNew } = this.#request;
+    const { mutations } = this.#request;
     this.#detectNewKeys();
     const checked: MutationCheckResult[] = [];
     const locked: KeyError[] = [];
     let assertionFailure: KeyError | undefined;
     for (const mutation of mutations) {
-      const outcome = this.#checkMutation(mutation, areKeysNew === true || checked.length >= this.#firstNewKeyIndex);
+      const outcome = this.#checkMutation(mutation, checked.length >= this.#firstNewKeyIndex);
       checked.push(outcome);
       if (outcome.kind !== 'failed') continue;
       const { error } = outcome;
@@ -156,15 +150,14 @@ class Prewrite {
    * Every key with a version or a status has a `d` record.
    */
   #detectNewKeys(): void {
-    const { mutations, areKeysNew } = this.#request;
+    const { mutations } = this.#request;
     if (mutations.length <= RANGE_PROBE_THRESHOLD || this.#request.readsEveryKey === true) return;
     const { key: last, action } = mutations.at(-1)!;
     if (this.#isPessimistic && action !== 'constraint-check') return;
     const kind = last.length > KEY_PREFIX_LENGTH ? last.slice(0, KEY_PREFIX_LENGTH) : '';
     let first = mutations.length - 1;
     while (first > 0 && mutations[first - 1]!.key < mutations[first]!.key && mutations[first - 1]!.key >= kind) first--;
-    const range = { start: dataKey(mutations[first]!.key), end: `${dataKey(last)}\0` as Key };
-    if (areKeysNew === true || this.#reader.page(range, 1).length === 0) this.#firstNewKeyIndex = first;
+    if (this.#reader.isEmptyBetween(mutations[first]!.key, last)) this.#firstNewKeyIndex = first;
   }
 
   /** Falls back to two-phase commit, if max_commit_ts is exceeded or an earlier attempt left locks. */
@@ -470,7 +463,6 @@ class Prewrite {
       if (outcome.own !== undefined) changes.removeLock(key, outcome.own);
     }
     if (singles < mutations.length) changes.putFirstVersions(mutations.slice(singles), startTs, commitTs);
-    if (this.#request.areKeysNew === true) return { kind: 'one-pc', commitTs, changes, guard: undefined };
     const guard: Lock = {
       kind: 'put',
       primary,

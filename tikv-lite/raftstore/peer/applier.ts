@@ -12,12 +12,11 @@ import { asConfChangeV2, decodeConfChange, type Entry, type EntryId, type RawNod
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, CommitMergeCommand, ComputeHashCommand, SplitCommand } from '../admin-codec.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
-import { decodeCommand, isCommitMerge, operationsOf } from '../command-codec.ts';
+import { decodeCommand, isCommitMerge } from '../command-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { regionAfterConfChange } from '../membership.ts';
 import { type MergeState, regionAfterMerge, regionAfterPrepare, regionAfterRollback } from '../merging.ts';
 import { applyStateWrite, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
-import type { EntryParts } from '../region-kv.ts';
 import { regionsAfterSplit, splitRejectionReason } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import type { LeaderLease } from './leader-lease.ts';
@@ -156,7 +155,6 @@ export class Applier<R extends ApplyingReplica> {
       return;
     }
     if (entry.type !== 'EntryNormal') {
-      this.#host.gradualWrites.finish(batch);
       this.#applyConfChange(entry, proposal, batch);
       return;
     }
@@ -173,11 +171,7 @@ export class Applier<R extends ApplyingReplica> {
           proposal?.resolve();
         });
         return;
-      case 'gradual-write':
-        this.#applyEntryInParts(command.entry, defined(proposal, 'only a proposal has parts'));
-        return;
       case 'destroy-range':
-        this.#host.gradualWrites.finish(batch);
         batch.destroyedRanges.push({
           range: command.range,
           done: (error) => {
@@ -187,7 +181,6 @@ export class Applier<R extends ApplyingReplica> {
         });
         return;
       default:
-        this.#host.gradualWrites.finish(batch);
         if (this.#isOutdatedMerge(command))
           batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
         else this.#applyAdmin(command, entry, proposal, batch);
@@ -279,18 +272,6 @@ export class Applier<R extends ApplyingReplica> {
     batch.effects.push(() => {
       for (const observer of this.#host.observers) observer.applied?.(this.#peer.regionId, operations, data);
       onApplied();
-    });
-  }
-
-  #applyEntryInParts({ parts, onPartApplied }: EntryParts, { onApplied, resolve }: Proposal): void {
-    let applied = 0;
-    this.#host.gradualWrites.add({
-      parts: [...parts],
-      apply: (part, batch) => this.#applyWrite(operationsOf(part), part, batch, () => onPartApplied(applied++)),
-      done: () => {
-        onApplied?.();
-        resolve();
-      },
     });
   }
 

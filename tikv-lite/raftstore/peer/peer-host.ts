@@ -7,7 +7,6 @@ import type { KvReader } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
 import type { ProposalAdmission } from '../admission.ts';
 import type { FlowControl } from '../flow-control.ts';
-import type { GradualWrites } from '../gradual-writes.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
@@ -60,7 +59,6 @@ export interface PeerHost<P> {
     /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
     block(peer: P): void;
   };
-  readonly gradualWrites: Pick<GradualWrites, 'add' | 'finish'>;
   /** Schedules the peer for the next round of the store loop. */
   wake(peer: P): void;
   monotonicMs(): number;

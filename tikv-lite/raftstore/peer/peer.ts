@@ -15,7 +15,7 @@ import type { RegionCheckpoint } from '../checkpoint.ts';
 import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS, TICK_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confStateOf } from '../membership.ts';
-import type { EntryParts, RegionAdmin } from '../region-kv.ts';
+import type { RegionAdmin } from '../region-kv.ts';
 import { Applier } from './applier.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import { ForceLeader } from './force-leader.ts';
@@ -194,22 +194,10 @@ export class Peer implements RegionAdmin, PeerView {
   }
 
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
-    if (this.#host.tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
-    return this.#traceProposal(operations.length, () => this.proposals.write(operations, onApplied));
-  }
-
-  maxGradualBytes(): number {
-    return this.published.isOnlyReplica ? this.#host.admission.maxEntryBytes() : 0;
-  }
-
-  proposeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
-    return this.#traceProposal(entry.parts.length, () => this.proposals.writeGradually(entry, onApplied));
-  }
-
-  #traceProposal(operations: number, propose: () => Promise<void>): Promise<void> {
     const { tracer } = this.#host;
-    if (tracer?.carried() === undefined) return propose();
-    const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations });
+    if (tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
+    const propose = (): Promise<void> => this.proposals.write(operations, onApplied);
+    const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations.length });
     return Promise.resolve(tracer.span('raft.propose', { attributes }, propose));
   }
 

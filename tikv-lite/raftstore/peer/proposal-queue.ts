@@ -1,6 +1,6 @@
 /** A FIFO queue of one region's pending proposals, which also tracks their total size. */
 
-import type { ProposedCommand } from '../command-codec.ts';
+import type { RegionCommand } from '../command-codec.ts';
 import type { ProposalLoadCounter } from '../flow-control.ts';
 import type { RegionError } from '../region-kv.ts';
 
@@ -11,7 +11,7 @@ export interface Proposal {
   index: number;
   term: number;
   /** Completed when it is passed to Raft, with fields that are only known then. */
-  command: ProposedCommand;
+  command: RegionCommand;
   readonly onApplied: (() => void) | undefined;
   readonly resolve: () => void;
   readonly reject: (error: RegionError) => void;

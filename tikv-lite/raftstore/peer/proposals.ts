@@ -15,21 +15,17 @@ import type { Region } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, ChangePeersCommand, PrepareMergeCommand } from '../admin-codec.ts';
-import { encodeAdmin, encodeDestroyRange, encodeWrite, joinWrites, type ProposedCommand } from '../command-codec.ts';
+import { encodeAdmin, encodeDestroyRange, encodeWrite, type RegionCommand } from '../command-codec.ts';
 import { ProposalLoadCounter } from '../flow-control.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confChangeOf, hasQuorum, regionAfterConfChange } from '../membership.ts';
 import { mergeMinIndexOf } from '../merging.ts';
-import type { EntryParts, RegionError, RegionErrorKind } from '../region-kv.ts';
+import type { RegionError, RegionErrorKind } from '../region-kv.ts';
 import type { LeaderLease } from './leader-lease.ts';
 import type { PeerHost } from './peer-host.ts';
 import type { PeerView } from './peer-view.ts';
 import { type Proposal, ProposalQueue } from './proposal-queue.ts';
-
-function isWrite({ kind }: ProposedCommand): boolean {
-  return kind === 'write' || kind === 'gradual-write';
-}
 
 export class Proposals<R extends PeerView> {
   readonly #replica: R;
@@ -88,13 +84,6 @@ export class Proposals<R extends PeerView> {
     return this.#enqueue(data, { kind: 'write', epochVersion, operations }, onApplied);
   }
 
-  /** See `RegionKv.proposeGradually`. */
-  writeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
-    const epochVersion = this.#replica.epoch.version;
-    const data = joinWrites(epochVersion, entry.parts);
-    return this.#enqueue(data, { kind: 'gradual-write', epochVersion, entry }, onApplied);
-  }
-
   destroyRange(range: KeyRange): Promise<void> {
     const epochVersion = this.#replica.epoch.version;
     const data = encodeDestroyRange(epochVersion, range);
@@ -110,7 +99,7 @@ export class Proposals<R extends PeerView> {
     return outcome;
   }
 
-  #enqueue(data: Uint8Array, command: ProposedCommand, onApplied: (() => void) | undefined): Promise<void> {
+  #enqueue(data: Uint8Array, command: RegionCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
     const refusal = this.#host.admission.refusal(replica.region, data.length, this.#inFlight, command);
     if (refusal !== undefined)
@@ -140,7 +129,7 @@ export class Proposals<R extends PeerView> {
       }
       next.index = this.#node.lastIndex;
       next.term = this.#node.term;
-      if (!isWrite(next.command)) this.#lease.regionChangeProposed(next.index);
+      if (next.command.kind !== 'write') this.#lease.regionChangeProposed(next.index);
       this.#submittedProposals.push(next);
     }
   }
@@ -154,7 +143,8 @@ export class Proposals<R extends PeerView> {
     if (replica.applier.isBlocked)
       return replica.errors.regionError('server-is-busy', 'the raft log is still being replayed');
     if (command.kind === 'prepare-merge') return this.#proposePrepareMerge(proposal, command);
-    if (!isWrite(command) && command.epochVersion !== replica.epoch.version) return replica.errors.epochNotMatch();
+    if (command.kind !== 'write' && command.epochVersion !== replica.epoch.version)
+      return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
       const refusal = this.#validateMembershipChange(command);
       if (refusal !== undefined) return refusal;

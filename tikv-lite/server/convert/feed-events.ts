@@ -1,9 +1,8 @@
 /** Converts change feed events to and from cdcpb messages. */
 
-import { appendTo, type Key, keyFromBytes, keyToBytes, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
+import { appendTo, type Key, keyFromBytes, keyToBytes, type RegionId, type Ts } from '../../../base/index.ts';
 import { cdcpb, errorpb } from '../../../base/rpc/index.ts';
 import type { CommittedChange } from '../../feed/change-feed.ts';
-import type { PrewrittenChange } from '../../feed/prewritten-versions.ts';
 import type { FeedEvent, FeedRow, OpenTransaction } from '../../feed/region-feed.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import { NO_BYTES } from './basics.ts';
@@ -28,14 +27,13 @@ const ROW_OVERHEAD = 64;
 
 const INITIALIZED_ROW = cdcpb.Event_Row.create({ type: INITIALIZED, opType: UNKNOWN });
 
-function rowToProto(change: CommittedChange | PrewrittenChange, withOldValues: boolean): cdcpb.Event_Row {
-  const { key, startTs, value, oldValue, order } = change;
-  const commitTs = 'commitTs' in change ? change.commitTs : NO_TS;
+function rowToProto(change: CommittedChange, withOldValues: boolean): cdcpb.Event_Row {
+  const { key, startTs, commitTs, value, oldValue, order } = change;
   const hasOldValue = withOldValues && oldValue !== undefined;
   return {
     startTs,
     commitTs,
-    type: commitTs === NO_TS ? PREWRITE : COMMITTED,
+    type: COMMITTED,
     opType: value === undefined ? DELETE : PUT,
     key: keyToBytes(key),
     value: value ?? NO_BYTES,
@@ -75,7 +73,7 @@ function tikvRowFromProto(row: cdcpb.Event_Row): readonly FeedRow[] {
 }
 
 /** A row with a value of its own, or none. */
-export function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
+function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
   return {
     key: keyFromBytes(row.key),
     startTs: row.startTs as Ts,
@@ -107,11 +105,10 @@ export function* feedEventsToProto(
     }
     const name = nameOf(event.requestId);
     if (name === undefined) continue;
-    if (event.kind !== 'changes' && event.kind !== 'prewritten' && event.kind !== 'rows') {
+    if (event.kind !== 'changes' && event.kind !== 'rows') {
       pending.push(newRegionEvent(name, eventPayloadToProto(event)));
       continue;
     }
-    const $case = event.kind === 'prewritten' ? 'prewritten' : 'entries';
     let entries: cdcpb.Event_Row[] = [];
     const rows =
       event.kind === 'rows'
@@ -121,11 +118,11 @@ export function* feedEventsToProto(
       entries.push(row);
       sizeBytes += ROW_OVERHEAD + row.key.length + row.value.length + row.oldValue.length;
       if (sizeBytes < TARGET_MESSAGE_BYTES) continue;
-      pending.push(newRegionEvent(name, { $case, value: { entries } }));
+      pending.push(newRegionEvent(name, { $case: 'entries', value: { entries } }));
       entries = [];
       yield message();
     }
-    if (entries.length > 0) pending.push(newRegionEvent(name, { $case, value: { entries } }));
+    if (entries.length > 0) pending.push(newRegionEvent(name, { $case: 'entries', value: { entries } }));
   }
   if (pending.length > 0) yield message();
 }
@@ -135,7 +132,7 @@ function newRegionEvent({ wireId, regionId }: WireRegistration, event: cdcpb.Eve
 }
 
 function eventPayloadToProto(
-  event: Exclude<FeedEvent, { kind: 'changes' | 'prewritten' | 'rows' | 'resolved' }>,
+  event: Exclude<FeedEvent, { kind: 'changes' | 'rows' | 'resolved' }>,
 ): cdcpb.Event['event'] {
   switch (event.kind) {
     case 'initialized':
@@ -145,10 +142,6 @@ function eventPayloadToProto(
       const txnInfo = transaction && { startTs: transaction.startTs, primary: keyToBytes(transaction.primary) };
       return { $case: 'longTxn', value: { txnInfo: txnInfo === undefined ? [] : [txnInfo] } };
     }
-    case 'decided':
-      return { $case: 'txnStatus', value: cdcpb.TxnStatus.create(event.transaction) };
-    case 'unlocked':
-      return { $case: 'txnStatus', value: cdcpb.TxnStatus.create({ startTs: event.startTs }) };
     case 'failed':
       return { $case: 'error', value: errorToProto(event.error) };
   }
