@@ -180,6 +180,7 @@ export {
 export { isMuchSlower, medianLatency, SLOW_DISK_DEBOUNCE_MS, SyncLatency } from './slow-disk.ts';
 export { SoftMap } from './soft-map.ts';
 export { compareStrings, cooperativeSort } from './sort/cooperative-sort.ts';
+export type { OpenRun } from './sort/external-sort.ts';
 export { ExternalSort } from './sort/external-sort.ts';
 export {
   arrayOrder,

@@ -28,6 +28,14 @@ export interface ExternalSortOptions<B extends Rows, F extends SpillFile> {
   readonly yieldPoint?: YieldPoint;
 }
 
+/** A run whose rows arrive in order over time, possibly while other runs are added and read. */
+export interface OpenRun<B> {
+  /** Returns a promise while too much data waits for the disk. */
+  append(batch: B): Promise<void> | undefined;
+  /** Makes the run a part of the next merge. */
+  finish(): void;
+}
+
 export class ExternalSort<B extends Rows, F extends SpillFile> {
   readonly #options: ExternalSortOptions<B, F>;
   readonly #files = new Set<F>();
@@ -44,6 +52,18 @@ export class ExternalSort<B extends Rows, F extends SpillFile> {
   /** Writes sorted rows to disk. No other method may be called until it has finished. */
   async addRun(rows: BatchSource<B>): Promise<void> {
     this.#runs.push(await this.#writeSortedRun(rows));
+  }
+
+  openRun(): OpenRun<B> {
+    const file = this.#fileForRun();
+    const blocks: SpillBlock[] = [];
+    return {
+      append: (batch) => {
+        this.#options.write(file, batch, blocks);
+        return file.whenWritten();
+      },
+      finish: () => void this.#runs.push(this.#readerOf(file, blocks)),
+    };
   }
 
   /** Returns a loaded merge of all rows that have not been read yet. It replaces any merge that was returned earlier. */
@@ -76,17 +96,28 @@ export class ExternalSort<B extends Rows, F extends SpillFile> {
     return Math.max(2, Math.floor((MAX_FAN_IN * SPILL_BLOCK_BYTES) / this.#largestBlockBytes));
   }
 
-  async #writeSortedRun(rows: BatchSource<B>): Promise<BatchSource<B>> {
-    const { isContinuous, createFile, write, decode, yieldPoint } = this.#options;
+  #fileForRun(): F {
+    const { isContinuous, createFile } = this.#options;
     const [shared] = isContinuous ? [] : this.#files;
     const file = shared ?? createFile();
     this.#files.add(file);
+    return file;
+  }
+
+  async #writeSortedRun(rows: BatchSource<B>): Promise<BatchSource<B>> {
+    const { write, yieldPoint } = this.#options;
+    const file = this.#fileForRun();
     const blocks: SpillBlock[] = [];
     for (let batch = await rows.next(); batch !== null; batch = await rows.next()) {
       write(file, batch, blocks);
       await file.whenWritten();
       await yieldPoint?.();
     }
+    return this.#readerOf(file, blocks);
+  }
+
+  #readerOf(file: F, blocks: readonly SpillBlock[]): BatchSource<B> {
+    const { isContinuous, decode } = this.#options;
     for (const { memoryBytes } of blocks) this.#largestBlockBytes = Math.max(this.#largestBlockBytes, memoryBytes);
     const reader = new SpillReader(file, blocks);
     const end = () => (isContinuous ? this.#delete(file).then(() => null) : null);

@@ -3,22 +3,25 @@
  * and can add more while it reads the records in order.
  */
 
+import { viewOf } from '../codec/bytes.ts';
 import { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile } from '../spill/spill-file.ts';
 import type { TemporaryFiles } from '../spill/temporary-files.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
-import { ExternalSort } from './external-sort.ts';
+import { ExternalSort, type OpenRun } from './external-sort.ts';
 import { arrayOrder, type KWayMerge } from './k-way-merge.ts';
 
 export interface RecordOrder<T> {
   compare(left: T, right: T): number;
-  encode(record: T): Buffer;
-  decode(bytes: Uint8Array): T;
+  encodedSize(record: T): number;
+  /** Writes the record at `at`. `view` covers the same bytes. */
+  encode(record: T, bytes: Buffer, view: DataView, at: number): void;
+  decode(bytes: Uint8Array, view: DataView, at: number, end: number): T;
 }
 
 /** Within a block, each record is preceded by its length. */
 const LENGTH_BYTES = 4;
 /** The number of records that are written between two checks for backpressure from the disk. */
-const BATCH_RECORDS = 64;
+const BATCH_RECORDS = 256;
 
 export class SortedRuns<T> {
   readonly #sort: ExternalSort<readonly T[], SpillFile>;
@@ -29,13 +32,8 @@ export class SortedRuns<T> {
     this.#sort = new ExternalSort({
       order: arrayOrder(order.compare),
       gather: (batches, batchOf, rows, length) => Array.from({ length }, (_, i) => batches[batchOf[i]!]![rows[i]!]!),
-      write: (file, records, blocks) =>
-        writeRecords(
-          file,
-          records.map((record) => order.encode(record)),
-          blocks,
-        ),
-      decode: (block) => Array.from(recordsIn(block), (bytes) => order.decode(bytes)),
+      write: (file, records, blocks) => writeRecords(order, file, records, blocks),
+      decode: (block) => readRecords(order, block),
       createFile: () => new SpillFile(files),
       isContinuous,
     });
@@ -64,6 +62,11 @@ export class SortedRuns<T> {
     return this.#sort.addRun({ next });
   }
 
+  /** A finished run becomes visible with the next `add`. */
+  openRun(): OpenRun<readonly T[]> {
+    return this.#sort.openRun();
+  }
+
   /** Removes `head`, which must exist. */
   shift(): ValueOrPromise<void> {
     return this.#merge?.advance();
@@ -75,25 +78,28 @@ export class SortedRuns<T> {
   }
 }
 
-function writeRecords(file: SpillFile, records: readonly Buffer[], blocks: SpillBlock[]): void {
-  let parts: Buffer[] = [];
-  let size = 0;
-  for (const [i, record] of records.entries()) {
-    const length = Buffer.allocUnsafe(LENGTH_BYTES);
-    length.writeUInt32BE(record.length);
-    parts.push(length, record);
-    size += LENGTH_BYTES + record.length;
-    if (size < SPILL_BLOCK_BYTES && i + 1 < records.length) continue;
-    blocks.push(file.append(Buffer.concat(parts, size)));
-    [parts, size] = [[], 0];
+function writeRecords<T>(order: RecordOrder<T>, file: SpillFile, records: readonly T[], blocks: SpillBlock[]): void {
+  for (let first = 0, end = 0; first < records.length; first = end) {
+    let size = 0;
+    while (end < records.length && size < SPILL_BLOCK_BYTES) size += LENGTH_BYTES + order.encodedSize(records[end++]!);
+    const bytes = Buffer.allocUnsafeSlow(size);
+    const view = viewOf(bytes);
+    for (let i = first, at = 0; i < end; i++) {
+      const length = order.encodedSize(records[i]!);
+      view.setUint32(at, length);
+      order.encode(records[i]!, bytes, view, at + LENGTH_BYTES);
+      at += LENGTH_BYTES + length;
+    }
+    blocks.push(file.append(bytes));
   }
 }
 
-function* recordsIn(block: Uint8Array): Generator<Uint8Array> {
-  const bytes = Buffer.from(block.buffer, block.byteOffset, block.length);
-  for (let at = 0; at < bytes.length; ) {
-    const end = at + LENGTH_BYTES + bytes.readUInt32BE(at);
-    yield bytes.subarray(at + LENGTH_BYTES, end);
-    at = end;
+function readRecords<T>(order: RecordOrder<T>, block: Uint8Array): readonly T[] {
+  const view = viewOf(block);
+  const records: T[] = [];
+  for (let at = 0, end = 0; at < block.length; at = end) {
+    end = at + LENGTH_BYTES + view.getUint32(at);
+    records.push(order.decode(block, view, at + LENGTH_BYTES, end));
   }
+  return records;
 }

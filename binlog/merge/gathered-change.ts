@@ -3,7 +3,15 @@
  * are sorted and how they are encoded in spill files.
  */
 
-import { type Key, SortedRuns, type TemporaryFiles, type Ts } from '../../base/index.ts';
+import {
+  type Key,
+  partOf,
+  readBinary,
+  SortedRuns,
+  type TemporaryFiles,
+  type Ts,
+  writeBinary,
+} from '../../base/index.ts';
 import { metadataPositionOfKey } from '../../sql/index.ts';
 import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 
@@ -70,41 +78,41 @@ const HAS_OLD_VALUE = 2;
 const IS_METADATA_RECORD = 4;
 const IS_WRITE_ORDER_RECORD = 8;
 
+function encodedSize({ key, value, oldValue }: BufferedChange): number {
+  return HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
+}
+
 /** commit_ts(8) start_ts(8) order(8) flags(1) key length(4) value length(4) key value old value */
-function encodeBufferedChange(change: BufferedChange): Buffer {
+function encodeBufferedChange(change: BufferedChange, bytes: Buffer, view: DataView, at: number): void {
   const { key, value, oldValue } = change;
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
-  bytes.writeBigUInt64BE(change.commitTs, 0);
-  bytes.writeBigUInt64BE(change.startTs, 8);
-  bytes.writeDoubleBE(change.order, 16);
-  bytes[24] =
+  view.setBigUint64(at, change.commitTs);
+  view.setBigUint64(at + 8, change.startTs);
+  view.setFloat64(at + 16, change.order);
+  bytes[at + 24] =
     (value === undefined ? 0 : HAS_VALUE) |
     (oldValue === undefined ? 0 : HAS_OLD_VALUE) |
     (change.isNote ? IS_METADATA_RECORD : 0) |
     (change.isOrderRecord ? IS_WRITE_ORDER_RECORD : 0);
-  bytes.writeUInt32BE(key.length, 25);
-  bytes.writeUInt32BE(value?.length ?? 0, 29);
-  let at = HEADER_BYTES + bytes.write(key, HEADER_BYTES, 'latin1');
-  if (value !== undefined) bytes.set(value, at);
-  at += value?.length ?? 0;
-  if (oldValue !== undefined) bytes.set(oldValue, at);
-  return bytes;
+  view.setUint32(at + 25, key.length);
+  view.setUint32(at + 29, value?.length ?? 0);
+  const keyEnd = at + HEADER_BYTES + writeBinary(bytes, at + HEADER_BYTES, key);
+  if (value !== undefined) bytes.set(value, keyEnd);
+  if (oldValue !== undefined) bytes.set(oldValue, keyEnd + (value?.length ?? 0));
 }
 
-function decodeBufferedChange(record: Uint8Array): BufferedChange {
-  const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
-  const flags = bytes[24]!;
-  const keyEnd = HEADER_BYTES + bytes.readUInt32BE(25);
-  const valueEnd = keyEnd + bytes.readUInt32BE(29);
+function decodeBufferedChange(bytes: Uint8Array, view: DataView, at: number, end: number): BufferedChange {
+  const flags = bytes[at + 24]!;
+  const keyEnd = at + HEADER_BYTES + view.getUint32(at + 25);
+  const valueEnd = keyEnd + view.getUint32(at + 29);
   return {
-    commitTs: bytes.readBigUInt64BE(0) as Ts,
-    startTs: bytes.readBigUInt64BE(8) as Ts,
-    order: bytes.readDoubleBE(16),
+    commitTs: view.getBigUint64(at) as Ts,
+    startTs: view.getBigUint64(at + 8) as Ts,
+    order: view.getFloat64(at + 16),
     isNote: (flags & IS_METADATA_RECORD) !== 0,
     isOrderRecord: (flags & IS_WRITE_ORDER_RECORD) !== 0,
-    key: bytes.toString('latin1', HEADER_BYTES, keyEnd) as Key,
-    value: flags & HAS_VALUE ? bytes.subarray(keyEnd, valueEnd) : undefined,
-    oldValue: flags & HAS_OLD_VALUE ? bytes.subarray(valueEnd) : undefined,
+    key: readBinary(bytes, at + HEADER_BYTES, keyEnd) as Key,
+    value: flags & HAS_VALUE ? partOf(bytes, keyEnd, valueEnd) : undefined,
+    oldValue: flags & HAS_OLD_VALUE ? partOf(bytes, valueEnd, end) : undefined,
   };
 }
 
@@ -113,5 +121,5 @@ export function createSortedChangeRuns(
   files: TemporaryFiles,
   compare: typeof compareChanges,
 ): SortedRuns<BufferedChange> {
-  return new SortedRuns(files, { compare, encode: encodeBufferedChange, decode: decodeBufferedChange });
+  return new SortedRuns(files, { compare, encodedSize, encode: encodeBufferedChange, decode: decodeBufferedChange });
 }

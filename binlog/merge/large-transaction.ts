@@ -1,6 +1,6 @@
 /** Reads a transaction that does not fit in memory from spill files, in statement order. */
 
-import type { Key, TemporaryFiles, ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type Key, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   type BufferedChange,
@@ -32,7 +32,8 @@ export function largeTransaction(name: TransactionTimestamps, { source, close }:
   const next = async (): Promise<readonly TransactionItem[]> => {
     const items: TransactionItem[] = [];
     while (items.length < ITEMS_PER_PAGE) {
-      const change = await source();
+      const read = source();
+      const change = isPromise(read) ? await read : read;
       if (change === undefined) break;
       const item = toTransactionItem(decodeChange(change), undefined);
       if (item !== undefined) items.push(item);

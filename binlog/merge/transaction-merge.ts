@@ -6,7 +6,17 @@
  * region delays many small ones.
  */
 
-import { GcFriendlyMap, Heap, reportIfBug, type SortedRuns, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  GcFriendlyMap,
+  Heap,
+  isPromise,
+  type OpenRun,
+  reportIfBug,
+  type SortedRuns,
+  SPILL_BLOCK_BYTES,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { isRowImageKey } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -21,6 +31,7 @@ import {
 } from './gathered-change.ts';
 import { expandChanges } from './images.ts';
 import {
+  type ChangeSource,
   expandLargeTransaction,
   largeTransaction,
   type SortedChanges,
@@ -29,11 +40,22 @@ import {
 } from './large-transaction.ts';
 import { inRecordedOrder, inRecordedOrderOnDisk } from './recorded-order.ts';
 
+/** With this many changes in memory, a transaction streams the following ones to disk as far as they arrive in order. */
+const STREAMING_THRESHOLD = 8192;
+
+/** Most large transactions change their rows in key order. Their changes need no sort, and so need not stay in the heap. */
+interface StreamedChanges {
+  readonly run: OpenRun<readonly BufferedChange[]>;
+  readonly unwritten: BufferedChange[];
+  last: BufferedChange;
+}
+
 /** The changes of a transaction that are buffered in memory. */
 export interface PendingTransaction extends TransactionTimestamps {
   readonly changes: BufferedChange[];
   hasImages: boolean;
   hasOrderRecords: boolean;
+  streamed: StreamedChanges | undefined;
 }
 
 export class TransactionMerge {
@@ -56,16 +78,26 @@ export class TransactionMerge {
 
   /** Buffers changes. If it returns a promise, a spill is running, and the caller must wait before adding more. */
   add(changes: readonly CommittedChange[]): ValueOrPromise<void> {
+    let extended: StreamedChanges[] | undefined;
     for (const committed of changes) {
       const change = toBufferedChange(committed);
       if (change === undefined) continue;
       const transaction = this.#transactionOf(change);
-      transaction.changes.push(change);
       if (change.isNote && isRowImageKey(change.key)) transaction.hasImages = true;
       if (change.isOrderRecord) transaction.hasOrderRecords = true;
+      const { streamed } = transaction;
+      if (streamed !== undefined && compareInTransaction(streamed.last, change) < 0) {
+        streamed.last = change;
+        if (streamed.unwritten.push(change) === 1) extended = [...(extended ?? []), streamed];
+        continue;
+      }
       this.#bufferedBytes += sizeOf(change);
+      if (transaction.changes.push(change) === STREAMING_THRESHOLD)
+        transaction.streamed = { run: this.#runs.openRun(), unwritten: [], last: change };
     }
-    return this.#bufferedBytes > this.#options.maxBytes ? this.#spill() : undefined;
+    const written = extended?.flatMap(({ run, unwritten }) => run.append(unwritten.splice(0)) ?? []) ?? [];
+    if (this.#bufferedBytes > this.#options.maxBytes) written.push(this.#spill());
+    return written.length === 0 ? undefined : Promise.all(written).then(() => undefined);
   }
 
   /**
@@ -79,6 +111,7 @@ export class TransactionMerge {
     if (head !== undefined && (first === undefined || compareTransactions(head, first) <= 0))
       return head.commitTs > ts ? undefined : this.#readSpilledTransaction(head);
     if (first === undefined || first.commitTs > ts) return undefined;
+    if (first.streamed !== undefined) return this.#readSpilledTransaction(first);
     const changes = this.#dequeueFirstTransaction(first);
     return new SmallTransaction(first, first.hasOrderRecords ? inRecordedOrder(changes) : changes, first.hasImages);
   }
@@ -97,6 +130,7 @@ export class TransactionMerge {
       changes: [],
       hasImages: false,
       hasOrderRecords: false,
+      streamed: undefined,
     };
     this.#pendingTransactions.set(startTs, transaction);
     this.#queue.add(transaction);
@@ -113,6 +147,8 @@ export class TransactionMerge {
 
   /** Like `#dequeueFirstTransaction`, for changes that are about to be spilled. */
   #takeForSpill(transaction: PendingTransaction): BufferedChange[] {
+    const { streamed } = transaction;
+    if (streamed !== undefined) void this.#enqueueDiskWork(() => streamed.run.finish());
     if (transaction.hasImages) this.#transactionsWithRowImages.add(transaction.startTs);
     if (transaction.hasOrderRecords) this.#transactionsWithWriteOrder.add(transaction.startTs);
     return this.#dequeueFirstTransaction(transaction);
@@ -137,6 +173,26 @@ export class TransactionMerge {
     return done;
   }
 
+  #spilledChangesOf(startTs: Ts): ChangeSource {
+    let page: BufferedChange[] = [];
+    let at = 0;
+    const readPage = async (): Promise<BufferedChange | undefined> => {
+      [page, at] = [[], 0];
+      for (
+        let { head } = this.#runs, bytes = 0;
+        head?.startTs === startTs && bytes < SPILL_BLOCK_BYTES;
+        { head } = this.#runs
+      ) {
+        page.push(head);
+        bytes += sizeOf(head);
+        const shifted = this.#runs.shift();
+        if (isPromise(shifted)) await shifted;
+      }
+      return page[at++];
+    };
+    return () => (at < page.length ? page[at++] : this.#enqueueDiskWork(readPage));
+  }
+
   /** Reads a transaction that is partly or wholly on disk. Any part still in memory is spilled first. */
   async #readSpilledTransaction({ startTs, commitTs }: TransactionTimestamps): Promise<CommittedTransaction> {
     const { first: rest } = this.#queue;
@@ -146,20 +202,14 @@ export class TransactionMerge {
     }
     const hasImages = this.#transactionsWithRowImages.delete(startTs);
     const hasOrderRecords = this.#transactionsWithWriteOrder.delete(startTs);
-    const nextChange = (): Promise<BufferedChange | undefined> =>
-      this.#enqueueDiskWork(async () => {
-        const { head } = this.#runs;
-        if (head?.startTs !== startTs) return undefined;
-        await this.#runs.shift();
-        return head;
-      });
+    const nextChange = this.#spilledChangesOf(startTs);
     const spill = { files: this.#options.files, maxBytes: this.#options.maxBytes / 4 };
     const known: BufferedChange[] = [];
     let bytes = 0;
     for (let change = await nextChange(); change !== undefined; change = await nextChange()) {
       known.push(change);
       bytes += sizeOf(change);
-      if (bytes <= spill.maxBytes) continue;
+      if (bytes <= spill.maxBytes && (hasImages || hasOrderRecords || known.length < ITEMS_PER_PAGE)) continue;
       const first = known.values();
       let sorted: SortedChanges = { source: () => first.next().value ?? nextChange(), close: () => undefined };
       if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, spill);

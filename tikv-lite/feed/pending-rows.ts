@@ -14,13 +14,16 @@ import {
   defined,
   type Key,
   NO_TS,
+  partOf,
   type RecordOrder,
+  readBinary,
   reportIfBug,
   SortedRuns,
   type TemporaryFiles,
   type Timers,
   type Ts,
   type ValueOrPromise,
+  writeBinary,
   yieldNow,
 } from '../../base/index.ts';
 import type { CommittedChange } from './change-feed.ts';
@@ -303,25 +306,26 @@ const SPILL_HEADER_BYTES = 16;
 
 const PREWRITE_KEY_ORDER: RecordOrder<Prewrite> = {
   compare: ({ key: left }, { key: right }) => (left < right ? -1 : Number(left > right)),
-  encode({ key, value, oldValue, generation }) {
-    const head = Buffer.allocUnsafe(SPILL_HEADER_BYTES + key.length);
-    head.writeDoubleBE(generation, 0);
-    head.writeUInt32BE(key.length, 8);
-    head.writeUInt32BE(value === undefined ? 0 : value.length + 1, 12);
-    head.write(key, SPILL_HEADER_BYTES, 'latin1');
-    return Buffer.concat([head, value, oldValue].filter((part) => part !== undefined));
+  encodedSize: ({ key, value, oldValue }) =>
+    SPILL_HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0),
+  encode({ key, value, oldValue, generation }, bytes, view, at) {
+    view.setFloat64(at, generation);
+    view.setUint32(at + 8, key.length);
+    view.setUint32(at + 12, value === undefined ? 0 : value.length + 1);
+    const keyEnd = at + SPILL_HEADER_BYTES + writeBinary(bytes, at + SPILL_HEADER_BYTES, key);
+    if (value !== undefined) bytes.set(value, keyEnd);
+    if (oldValue !== undefined) bytes.set(oldValue, keyEnd + (value?.length ?? 0));
   },
-  decode(record) {
-    const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
-    const keyEnd = SPILL_HEADER_BYTES + bytes.readUInt32BE(8);
-    const valueLength = bytes.readUInt32BE(12);
+  decode(bytes, view, at, end) {
+    const keyEnd = at + SPILL_HEADER_BYTES + view.getUint32(at + 8);
+    const valueLength = view.getUint32(at + 12);
     const valueEnd = keyEnd + Math.max(0, valueLength - 1);
     return {
-      generation: bytes.readDoubleBE(0),
-      key: bytes.toString('latin1', SPILL_HEADER_BYTES, keyEnd) as Key,
-      value: valueLength === 0 ? undefined : bytes.subarray(keyEnd, valueEnd),
+      generation: view.getFloat64(at),
+      key: readBinary(bytes, at + SPILL_HEADER_BYTES, keyEnd) as Key,
+      value: valueLength === 0 ? undefined : partOf(bytes, keyEnd, valueEnd),
       // TiKV does not distinguish an empty old value from a missing one.
-      oldValue: valueEnd === bytes.length ? undefined : bytes.subarray(valueEnd),
+      oldValue: valueEnd === end ? undefined : partOf(bytes, valueEnd, end),
     };
   },
 };
