@@ -7,6 +7,7 @@ import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromi
 import { rangeContains } from '../kv/key-tree.ts';
 import type {
   EngineMemory,
+  FlushOptions,
   KvCache,
   KvEngine,
   KvEngineState,
@@ -89,6 +90,10 @@ export class CachedEngine implements KvEngine, KvCache {
 
   get pendingBytes(): number {
     return this.#inner.pendingBytes;
+  }
+
+  get transientBytes(): number | undefined {
+    return this.#inner.transientBytes;
   }
 
   get memory(): EngineMemory | undefined {
@@ -268,8 +273,8 @@ export class CachedEngine implements KvEngine, KvCache {
     return this.#inner.write(operations, options);
   }
 
-  flush(): Promise<void> {
-    return this.#inner.flush();
+  flush(options?: FlushOptions): Promise<void> {
+    return this.#inner.flush(options);
   }
 
   recover(): Promise<boolean> {

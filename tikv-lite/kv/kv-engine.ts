@@ -2,7 +2,8 @@
  * The interface of the ordered key-value storage engine under a store.
  *
  * A write is visible to reads as soon as `write` returns, because it is first kept in memory. Writes reach the disk in
- * call order, in atomic batches. Committed data is durable through the Raft log, so a batch needs `sync` only if the
+ * call order, in atomic batches, apart from transient keys.
+ * Committed data is durable through the Raft log, so a batch needs `sync` only if the
  * log cannot replay it, as with the store's identity and format version. The caller must call `flush` before it
  * truncates the log.
  *
@@ -29,6 +30,11 @@ export interface WriteOptions {
    * promise rejects, and `recover` writes it.
    */
   readonly keep?: boolean;
+}
+
+export interface FlushOptions {
+  /** The caller needs the data in files, not durability, so transient keys stay in memory. */
+  readonly keepsTransient?: boolean;
 }
 
 /** Reads an engine or a snapshot of it. Callers must not modify the bytes that it returns. */
@@ -95,6 +101,8 @@ export interface KvEngine extends KvReader {
   readonly state: KvEngineState;
   /** The bytes accepted by `write` that have not reached the database yet. Writers wait while this is high. */
   readonly pendingBytes: number;
+  /** The size of the short-lived keys that reach the disk only with `flush`. A later flush will probably not have to write them. */
+  readonly transientBytes?: number | undefined;
   /** Returns a consistent snapshot, for Raft snapshots and backups rather than ordinary reads. */
   snapshot(): KvSnapshot;
   /**
@@ -105,7 +113,7 @@ export interface KvEngine extends KvReader {
    */
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void>;
   /** Resolves when everything written before the call survives a power cut. Rejects with DiskError. */
-  flush(): Promise<void>;
+  flush(options?: FlushOptions): Promise<void>;
   /** Tries to leave 'refusing': true when the engine is open again and everything accepted so far is on disk. */
   recover(): Promise<boolean>;
   /** Removes a range. It is not atomic, so it is only for unreachable data. Rejects with DiskError. */

@@ -16,6 +16,8 @@ const COMPACTION_TRIGGER_BYTES = 8 << 20;
 const MAX_DESTROYED_RANGES = 1000;
 /** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
 const COMPACTION_BYTES_PER_DELETION = 1024;
+/** A stream of deletions postpones the compaction at most this many times. */
+const MAX_POSTPONEMENTS = 24;
 
 interface DeletedSpan {
   first: Key;
@@ -30,8 +32,11 @@ export class DeletionTracker {
   #samples = new Map<string, DeletionSample>();
   readonly #destroyedRanges: BoundedRange[] = [];
   #destroyedBytes = 0;
+  #recentDeletions = 0;
+  #postponements = 0;
 
   note(key: Key): void {
+    this.#recentDeletions++;
     const family = key.charAt(0);
     let sample = this.#samples.get(family);
     if (sample === undefined) {
@@ -52,6 +57,17 @@ export class DeletionTracker {
   /** Whether keys were deleted since the last `take`. */
   get hasNewDeletions(): boolean {
     return this.#samples.size > 0;
+  }
+
+  /**
+   * Returns true if many keys were deleted since the last call. Each compaction also rewrites all recent writes, so it is
+   * cheaper to compact once at the end of a bulk deletion, such as that of a large transaction's locks.
+   */
+  shouldPostpone(): boolean {
+    const isBusy = this.#recentDeletions >= COMPACTION_TRIGGER_DELETIONS && this.#postponements < MAX_POSTPONEMENTS;
+    this.#recentDeletions = 0;
+    this.#postponements = isBusy ? this.#postponements + 1 : 0;
+    return isBusy;
   }
 
   /** Returns and forgets the ranges that are worth compacting. */

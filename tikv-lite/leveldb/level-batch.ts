@@ -53,10 +53,11 @@ export class LevelBatch {
   }
 
   /** Adds the last write of each key, and returns the entry at which the next slice begins. */
-  #addSlice({ memtable, to }: QueuedBatch, from: number): number {
+  #addSlice({ memtable, to, isTransient }: QueuedBatch, from: number): number {
     let entry = from;
     for (let bytes = 0; entry < to && bytes < BYTES_PER_YIELD; entry++) {
-      if (memtable.isSuperseded(entry, to)) continue;
+      if (memtable.isSuperseded(entry, isTransient ? memtable.count : to)) continue;
+      if (isTransient && memtable.isDeletion(entry)) continue;
       const chunk = memtable.chunkOf(entry);
       const { places } = chunk;
       const at = ENTRY_OFFSETS * entry;

@@ -13,17 +13,20 @@
 import {
   type Disk,
   DiskError,
+  isPromise,
   type Key,
   type KeyRange,
   keyToBytes,
   nextKey,
   reportIfBug,
+  suppressUnhandled,
   type TimerHandle,
   yieldNow,
 } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
-import type { KvEngine, KvEngineState, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import type { FlushOptions, KvEngine, KvEngineState, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
+import { lastKeyOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { DeletionTracker } from './deleted-ranges.ts';
@@ -31,12 +34,15 @@ import type { RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
+import { TransientMemtable } from './transient-memtable.ts';
 import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends LevelReaderOptions {
   readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'list' | 'makeDirectory'>;
   /** The size at which a memtable is flushed. The engine and LevelDB each keep up to two. Default 32 MB. */
   readonly writeBufferBytes?: number | undefined;
+  /** Sorted batches of keys with this prefix are short-lived (`transient-memtable.ts`). Only `flush` makes them durable. */
+  readonly transientPrefix?: string | undefined;
   /** The result of `verifyStoredFiles`, if the caller has already called it. */
   readonly verifiedFiles?: StoredFiles | undefined;
   /** Called when a corrupt SSTable is found. */
@@ -44,6 +50,9 @@ export interface LevelEngineOptions extends LevelReaderOptions {
 }
 
 const WRITE_BUFFER_BYTES = 32 << 20;
+/** The transient memtable admits keys until it is this many times as large as the write buffer. */
+const TRANSIENT_WRITE_BUFFERS = 4;
+const KEEP_TRANSIENT: FlushOptions = { keepsTransient: true };
 /**
  * How long small unsynced writes wait to be batched with others. They are already durable in the Raft log, but until
  * LevelDB has them too, their loss from that log cannot be detected (docs/integrity.md).
@@ -154,17 +163,59 @@ export class LevelEngine extends LevelReader implements KvEngine {
     const memtable = this.memtables[0]!;
     if (this.#state !== 'open') {
       if (options.keep === true && this.#state !== 'closed' && operations.length > 0)
-        this.#queue.add(memtable, operations, false);
+        this.#queue.add(memtable, this.#withoutTransient(operations), false);
       return Promise.reject(this.#unavailableError());
     }
-    if (operations.length === 0) return Promise.resolve();
-    const batch = this.#queue.add(memtable, operations, options.sync);
+    const lasting = this.#withoutTransient(operations);
+    if (lasting.length === 0) return Promise.resolve();
+    const batch = this.#queue.add(memtable, lasting, options.sync);
     this.#scheduleNextBatch();
     return batch.done;
   }
 
-  flush(): Promise<void> {
+  /** Applies the operations that belong in the transient memtable, and returns the others. */
+  #withoutTransient(operations: readonly WriteOperation[]): readonly WriteOperation[] {
+    if (this.transient === undefined && !operations.some(({ kind }) => kind === 'run')) return operations;
+    const lasting: WriteOperation[] = [];
+    for (const operation of operations) {
+      const { transient } = this;
+      if (operation.kind !== 'run') {
+        if (transient?.overwrite(operation) !== true) lasting.push(operation);
+      } else if (this.#mayBeTransient(operation, lasting)) {
+        this.transient ??= new TransientMemtable();
+        this.transient.admit(operation);
+      } else if (transient?.mayContain(operation.key, operation.lastKey) === true)
+        lasting.push(...operation.puts().filter((put) => !transient.overwrite(put)));
+      else lasting.push(operation);
+    }
+    if (this.transient?.liveCount === 0) this.transient = undefined;
+    return lasting;
+  }
+
+  /** `earlier` are operations of the same write, which reads do not see yet. */
+  #mayBeTransient({ key, lastKey }: SortedBatch, earlier: readonly WriteOperation[]): boolean {
+    const { transientPrefix } = this.#options;
+    if (transientPrefix === undefined || !key.startsWith(transientPrefix) || this.#state !== 'open') return false;
+    if (this.transientBytes >= TRANSIENT_WRITE_BUFFERS * this.#writeBufferBytes) return false;
+    if (earlier.some((other) => other.key <= lastKey && lastKeyOf(other) >= key)) return false;
+    try {
+      const existing = suppressUnhandled(this.scan({ start: key, end: nextKey(lastKey) }, 1, false));
+      return !isPromise(existing) && existing.length === 0;
+    } catch (error) {
+      // The read has recorded any damage, and a write reports errors only through its promise.
+      reportIfBug(error);
+      return false;
+    }
+  }
+
+  #queueTransient(): void {
+    const memtable = this.freezeTransient();
+    if (memtable !== undefined) this.#queue.addTransient(memtable);
+  }
+
+  flush(options?: FlushOptions): Promise<void> {
     if (this.#state !== 'open') return Promise.reject(this.#unavailableError());
+    if (options?.keepsTransient !== true) this.#queueTransient();
     const flushed = this.#flush().finally(() => {
       this.#flushes.delete(flushed);
       this.#scheduleNextBatch();
@@ -214,7 +265,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   async destroyRange(range: KeyRange): Promise<void> {
     if (this.#state !== 'open') throw this.#unavailableError();
     // If writes and their deletions shared a memtable, both would end up in one SSTable and stay there.
-    if (this.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush();
+    if (this.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush(KEEP_TRANSIENT);
     const { start, end } = range;
     const sizeBytes = this.approximateSizeBytes(range);
     for (let from: Key | undefined = start; from !== undefined; ) {
@@ -259,7 +310,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   async #compact(ranges: readonly BoundedRange[]): Promise<void> {
     try {
       // Scans would step over the deletions in the memtable until it is flushed.
-      if (ranges.length > 0 && this.#state === 'open') await this.flush();
+      if (ranges.length > 0 && this.#state === 'open') await this.flush(KEEP_TRANSIENT);
       for (const { start, end } of ranges) {
         if (this.#state !== 'open') return;
         this.#unlinks.wake();
@@ -274,6 +325,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   override async close(): Promise<void> {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') {
+      this.#queueTransient();
       this.freeze();
       await this.#awaitQueuedWrites().catch(reportIfBug);
     }
@@ -300,7 +352,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   #scheduleNextBatch(): void {
     const { memtables } = this;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
-    if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush().catch(reportIfBug);
+    if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush(KEEP_TRANSIENT).catch(reportIfBug);
     const { nextBatch: waiting } = this.#queue;
     if (waiting === undefined) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.memtables[0];
@@ -357,7 +409,8 @@ export class LevelEngine extends LevelReader implements KvEngine {
       sizeOf: (range) => this.approximateSizeBytes(range),
       firstKeyOf: async (range) => (await this.scan(range, 1, false))[0]?.key,
     };
-    if (this.#state === 'open') await this.#compact(await this.#deletions.take(probe));
+    if (this.#state === 'open' && !this.#deletions.shouldPostpone())
+      await this.#compact(await this.#deletions.take(probe));
   }
 
   #fail(error: unknown): DiskError {

@@ -23,6 +23,7 @@ import type { Version } from './read/version.ts';
 import { LsmReadView, type ViewContext } from './read/view.ts';
 import { ReadLatency } from './read-latency.ts';
 import { DamagedTableError } from './sstable/sstable.ts';
+import type { TransientMemtable } from './transient-memtable.ts';
 
 export interface LevelReaderOptions {
   readonly directory: string;
@@ -44,6 +45,8 @@ export abstract class LevelReader {
   readonly #marker: DamageMarker;
   readonly #scrub: Scrub;
   #view: LsmReadView;
+  #memtables: readonly Memtable[] = [new Memtable()];
+  #transient: TransientMemtable | undefined;
   /** For a frozen memtable whose writes have all reached LevelDB, the newest WAL file that may have some. */
   readonly #lastWalNumbers = new WeakMap<Memtable, number>();
   readonly #runningReads = new Set<Promise<unknown>>();
@@ -61,7 +64,7 @@ export abstract class LevelReader {
     this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, onVersion, onFailure });
     this.#marker = new DamageMarker(disk, directory);
     this.#scrub = new Scrub(this.#tables, timers, onFailure);
-    this.#view = new LsmReadView(this.#context, [new Memtable()], this.#tables.current);
+    this.#view = new LsmReadView(this.#context, this.#memtables, this.#tables.current);
   }
 
   /** Called for the first damage that is found. */
@@ -100,7 +103,34 @@ export abstract class LevelReader {
 
   /** The memtable that receives writes, and then the frozen ones. */
   protected get memtables(): readonly Memtable[] {
-    return this.#view.memtables;
+    return this.#memtables;
+  }
+
+  protected get transient(): TransientMemtable | undefined {
+    return this.#transient;
+  }
+
+  protected set transient(transient: TransientMemtable | undefined) {
+    this.#transient = transient;
+    this.#setView(this.#memtables);
+  }
+
+  get transientBytes(): number {
+    return this.#transient?.memtable.sizeBytes ?? 0;
+  }
+
+  #setView(memtables: readonly Memtable[], version = this.#view.version): void {
+    this.#memtables = memtables;
+    const all = this.#transient === undefined ? memtables : [this.#transient.memtable, ...memtables];
+    this.#view = new LsmReadView(this.#context, all, version);
+  }
+
+  /** Turns the transient memtable, if there is one, into the newest frozen one, and returns it. */
+  protected freezeTransient(): Memtable | undefined {
+    const memtable = this.#transient?.memtable;
+    this.#transient = undefined;
+    if (memtable !== undefined) this.#setView([new Memtable(), memtable, ...this.#memtables]);
+    return memtable;
   }
 
   protected get memtableBytes(): number {
@@ -109,13 +139,16 @@ export abstract class LevelReader {
 
   get memory(): EngineMemory {
     const { cache, metadataBytes } = this.#tables;
-    return { blockCacheBytes: cache.sizeBytes, indexBytes: metadataBytes, memtableBytes: this.memtableBytes };
+    return {
+      blockCacheBytes: cache.sizeBytes,
+      indexBytes: metadataBytes,
+      memtableBytes: this.memtableBytes + this.transientBytes,
+    };
   }
 
   /** Starts a new memtable, and returns all others. */
   protected freeze(): readonly Memtable[] {
-    const { memtables, version } = this.#view;
-    if (memtables[0]!.count > 0) this.#view = new LsmReadView(this.#context, [new Memtable(), ...memtables], version);
+    if (this.#memtables[0]!.count > 0) this.#setView([new Memtable(), ...this.#memtables]);
     return this.memtables.slice(1);
   }
 
@@ -207,7 +240,7 @@ export abstract class LevelReader {
   #installVersion(version: Version, walNumber: number): void {
     const before = this.memtables;
     const kept = before.filter((memtable) => (this.#lastWalNumbers.get(memtable) ?? walNumber) >= walNumber);
-    this.#view = new LsmReadView(this.#context, kept, version);
+    this.#setView(kept, version);
     this.#lastWarning = undefined;
     if (kept.length < before.length) this.onMemtablesDropped();
   }

@@ -73,6 +73,7 @@ export class Memtable {
   #chunkUsedBytes = CHUNK_BYTES;
   /** For each column family, the position after its last write. Keys often arrive in ascending order. */
   readonly #insertHints: Position[] = [];
+  readonly #overwriteHint: Position = { leaf: 0, slot: 0 };
   readonly #scratchKeySlice = { view: NO_VIEW, keyStart: 0, keyEnd: 0 };
   readonly #searchPosition: Position = { leaf: 0, slot: 0 };
 
@@ -96,6 +97,21 @@ export class Memtable {
       else this.#copyOperation(operation);
     }
     if (this.#count - this.#indexedCount >= MAX_UNINDEXED_ENTRIES) this.#updateIndex();
+  }
+
+  /** Adds the operation only if its key has an entry, and returns that entry or NO_ENTRY. */
+  overwrite(operation: KeyOperation, place: KeySlice): number {
+    this.#updateIndex();
+    const position = this.#overwriteHint;
+    const { entries, count } = this.#leaves[position.leaf]!;
+    const isNext = position.slot < count && this.compare(entries[position.slot]!, place) === 0;
+    if (!isNext && !this.#search(operation.key, place, position)) return NO_ENTRY;
+    this.#copyOperation(operation);
+    return this.#supersede(position, this.#indexedCount++);
+  }
+
+  isDeletion(entry: number): boolean {
+    return this.#offsets[ENTRY_OFFSETS * entry + 2]! < 0;
   }
 
   /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
@@ -227,11 +243,17 @@ export class Memtable {
       this.#insert(position, entry);
       return;
     }
+    this.#supersede(position, entry);
+  }
+
+  /** Replaces and returns the entry at `position`, which it leaves behind that slot. */
+  #supersede(position: Position, entry: number): number {
     const { entries } = this.#leaves[position.leaf]!;
     const older = entries[position.slot]!;
     this.#links[LINKS_PER_ENTRY * entry + OLDER] = older;
     this.#links[LINKS_PER_ENTRY * older + NEWER] = entry;
     entries[position.slot++] = entry;
+    return older;
   }
 
   /** Returns whether the key is new and belongs at a position that may be outdated. */

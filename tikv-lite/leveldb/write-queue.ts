@@ -17,14 +17,16 @@ export class QueuedBatch {
   to: number;
   sizeBytes = 0;
   sync = false;
+  /** The memtable is frozen, and only its keys that are not deleted have to be written. */
+  isTransient = false;
   done!: Promise<void>;
   resolve!: () => void;
   reject!: (error: Error) => void;
 
-  constructor(memtable: Memtable) {
+  constructor(memtable: Memtable, from = memtable.count) {
     this.memtable = memtable;
-    this.from = memtable.count;
-    this.to = memtable.count;
+    this.from = from;
+    this.to = from;
     this.renewPromise();
   }
 
@@ -75,6 +77,17 @@ export class WriteQueue {
     this.#sizeBytes += memtable.sizeBytes - before;
     if (sync) batch.sync = true;
     return batch;
+  }
+
+  /** Queues a frozen transient memtable. It does not count as pending, because that much would stall all writers. */
+  addTransient(memtable: Memtable): void {
+    const step = Math.ceil((memtable.count * MAX_BATCH_BYTES) / memtable.sizeBytes);
+    for (let from = 0; from < memtable.count; from += step) {
+      const batch = new QueuedBatch(memtable, from);
+      batch.to = Math.min(memtable.count, from + step);
+      batch.isTransient = true;
+      this.#batches.push(batch);
+    }
   }
 
   send(): QueuedBatch {

@@ -31,6 +31,7 @@ import type { KvEngine } from '../kv/kv-engine.ts';
 import { openLevelEngine } from '../leveldb/level-engine.ts';
 import { type StoredFiles, truncateFile } from '../leveldb/recovery/stored-files.ts';
 import { cacheKeyInvalidatedBy } from '../mvcc/cached-versions.ts';
+import { LOCK_FAMILY } from '../mvcc/keys.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { readDivergedPeers } from './consistency/diverged-replicas.ts';
@@ -248,7 +249,18 @@ async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles |
   const { blockCacheBytes, writeBufferBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
   const onWarning = (message: string): void => options.logger?.warn(message);
-  const engineOptions = { directory, clock, timers, disk, onDamage, onWarning, blockCacheBytes, writeBufferBytes };
+  const transientPrefix = options.shortcuts === false ? undefined : LOCK_FAMILY;
+  const engineOptions = {
+    transientPrefix,
+    directory,
+    clock,
+    timers,
+    disk,
+    onDamage,
+    onWarning,
+    blockCacheBytes,
+    writeBufferBytes,
+  };
   const engine = await openLevelEngine({ ...engineOptions, verifiedFiles: files }).catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
     options.logger?.warn(

@@ -127,7 +127,7 @@ export class SplitChecker {
     const expected = flow.approximateBytes + flow.uncheckedBytes;
     let bytes = await estimateBytes(engine, region.range);
     if (splitsBySize && bytes < expected / 2 && expected > splitBytes) {
-      await engine.flush();
+      await engine.flush({ keepsTransient: true });
       bytes = await estimateBytes(engine, region.range);
     }
     const keys = await estimateKeys(engine, region.range, bytes);

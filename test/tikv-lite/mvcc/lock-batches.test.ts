@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, NO_TS, type TableId, type Ts } from '../../../base/index.ts';
+import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
 import { lockedChanges } from '../../../tikv-lite/feed/large-transactions.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
@@ -63,7 +63,7 @@ function written(space: KeySpace, given: readonly Mutation[]): readonly WriteOpe
 async function changesIn(space: KeySpace, withoutIndexes: boolean) {
   const range = { start: '' as Key };
   const [first] = await space.engine.scan(familyRange(LOCK_FAMILY, range), 1, false);
-  const locked = { startTs: decodeLock(first!.value).startTs, commitTs: 200n as Ts, range };
+  const locked = { startTs: decodeLock(first!.value).startTs, commitTs: ts(200), range };
   const changes = [];
   for await (const page of lockedChanges(space.engine, locked, { range, withoutIndexes })) changes.push(...page);
   return changes;

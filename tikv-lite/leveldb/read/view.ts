@@ -34,7 +34,6 @@ export interface ViewContext {
   readonly timers: Timers;
 }
 
-const ALL_ENTRIES = 2 ** 30 - 1;
 const MAX_EXPECTED_PAIRS = 1024;
 
 /** A lookup that has to read a block before it can continue at `level`. */
@@ -53,23 +52,28 @@ class CacheMiss {
 type LookupResult = Uint8Array | undefined | CacheMiss;
 
 export class LsmReadView {
-  /** The newest first. Only that one can receive writes. */
+  /** The newest first. */
   readonly memtables: readonly Memtable[];
   readonly version: Version;
   readonly #context: ViewContext;
-  /** The number of entries of the newest memtable that this view sees. */
-  readonly #visibleEntryCount: number;
+  /** In a snapshot, the number of entries that it sees of each memtable. */
+  readonly #visibleEntryCounts: readonly number[] | undefined;
 
-  constructor(context: ViewContext, memtables: readonly Memtable[], version: Version, visible = ALL_ENTRIES) {
+  constructor(context: ViewContext, memtables: readonly Memtable[], version: Version, visible?: readonly number[]) {
     this.#context = context;
     this.memtables = memtables;
     this.version = version;
-    this.#visibleEntryCount = visible;
+    this.#visibleEntryCounts = visible;
   }
 
   /** Returns a view that sees no later writes. The caller must hold its version. */
   frozen(): LsmReadView {
-    return new LsmReadView(this.#context, this.memtables, this.version, this.#visibleMemtableEntries(0));
+    return new LsmReadView(
+      this.#context,
+      this.memtables,
+      this.version,
+      this.memtables.map((_, age) => this.#visibleMemtableEntries(age)),
+    );
   }
 
   get(key: Key): Uint8Array | undefined {
@@ -101,7 +105,7 @@ export class LsmReadView {
   }
 
   #visibleMemtableEntries(age: number): number {
-    return Math.min(this.memtables[age]?.count ?? 0, age === 0 ? this.#visibleEntryCount : ALL_ENTRIES);
+    return this.#visibleEntryCounts?.[age] ?? this.memtables[age]!.count;
   }
 
   #lookUp(key: Key): LookupResult {
