@@ -78,7 +78,7 @@ export class TransactionEmitter {
         return;
       }
       const written = this.#append(transaction);
-      if (isPromise(written)) await written;
+      if (isPromise(written)) await written.finally(this.#dependencies.timers.scheduler.beginPriorityWork());
       const pause = task.yieldIfDue();
       if (pause !== undefined) await pause;
     }

@@ -18,6 +18,8 @@ export const TIME_SLICE_MS = 1;
 export const RECENT_REQUEST_WINDOW_MS = 5;
 /** The longest delay of a low-priority slice, so that such work also proceeds on a server that is never idle. */
 const MAX_LOW_PRIORITY_DELAY_MS = 3;
+const MAX_CLEANUP_DELAY_MS = 100;
+const CLEANUP_POLL_MS = 10;
 /** How often throttled groups are examined, which bounds the time that KILL takes to reach their tasks. */
 const THROTTLE_POLL_MS = 50;
 const MAX_SKIPPED_SLICES = 16;
@@ -35,6 +37,7 @@ export class Scheduler {
   /** Low-priority tasks wait one after the other, so that their delays add up. */
   #lowPriorityQueueTail: Promise<void> = Promise.resolve();
   #lastRequestMs = Number.NEGATIVE_INFINITY;
+  #priorityWork = new Set<object>();
   #isDispatchDue = false;
   #throttleTimer: TimerHandle | undefined;
   #wasLastTaskUngrouped = false;
@@ -59,6 +62,7 @@ export class Scheduler {
     this.#resourceGroupQueue = new FairQueue();
     this.#urgent = new UrgentWork(this.#clock, this.#timers, this.#wake);
     this.#lowPriorityQueueTail = Promise.resolve();
+    this.#priorityWork = new Set();
     this.#isDispatchDue = false;
   }
 
@@ -78,6 +82,13 @@ export class Scheduler {
       .then(() => this.waitWhileClientsAreActive(MAX_LOW_PRIORITY_DELAY_MS))
       .then(() => this.yield());
     return this.#lowPriorityQueueTail;
+  }
+
+  /** Like `yield`, for cleanup that nobody depends on. It first pauses if priority work is running. */
+  async yieldToPriorityWork(): Promise<void> {
+    for (let ms = 0; ms < MAX_CLEANUP_DELAY_MS && this.#priorityWork.size > 0; ms += CLEANUP_POLL_MS)
+      await new Promise<void>((resolve) => this.#timers.after(CLEANUP_POLL_MS, resolve));
+    await this.yield();
   }
 
   async waitWhileClientsAreActive(maxMs: number): Promise<void> {
@@ -142,6 +153,13 @@ export class Scheduler {
   /** Registers short work that a client waits for. The caller must call the returned function once, when the work ends. */
   beginUrgentWork(): () => void {
     return this.#urgent.begin();
+  }
+
+  /** Registers long work that delays all later commits in a change feed, until the returned function is called. */
+  beginPriorityWork(): () => void {
+    const end = (): void => void this.#priorityWork.delete(end);
+    this.#priorityWork.add(end);
+    return end;
   }
 
   /** Keeps this iteration free of ungrouped slices, for events of which the loop delivers only one per iteration. */

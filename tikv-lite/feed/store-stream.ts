@@ -26,6 +26,7 @@ interface LockScan {
   readonly registration: Registration;
   readonly locked: DecidedLocks;
   readonly changes: Backlog;
+  readonly endPriority: () => void;
 }
 
 export class Registration {
@@ -149,7 +150,12 @@ export class StoreStream {
   scanLocks(registration: Registration, locked: DecidedLocks, open: () => Backlog): void {
     const others = new Set(Array.from(this.#lockScans, (scan) => scan.locked.startTs));
     if (registration.isCongested || others.add(locked.startTs).size > MAX_SCANNED_TRANSACTIONS) return;
-    const scan = { registration, locked, changes: open() };
+    const scan = {
+      registration,
+      locked,
+      changes: open(),
+      endPriority: this.#host.timers.scheduler.beginPriorityWork(),
+    };
     registration.readFromLocks = [...registration.readFromLocks, locked];
     registration.lockScans.set(locked.startTs, scan);
     this.#lockScans.add(scan);
@@ -309,6 +315,7 @@ export class StoreStream {
   }
 
   #endLockScan(scan: LockScan): void {
+    scan.endPriority();
     this.#lockScans.delete(scan);
     scan.registration.lockScans.delete(scan.locked.startTs);
     void scan.changes.return?.();

@@ -14,7 +14,6 @@ import {
   suppressUnhandled,
   type Ts,
   withTimeout,
-  yieldNow,
 } from '../../base/index.ts';
 import { rangeAfterPage } from '../kv/key-tree.ts';
 import type { Changes } from '../mvcc/changes.ts';
@@ -125,7 +124,7 @@ export class LockCleanups {
     try {
       while (written.length < PAGES_PER_TURN && pages.rest !== undefined) {
         await kv.waitForBulkCapacity?.();
-        await yieldNow(timers);
+        await timers.scheduler.yieldToPriorityWork();
         // The lease may have lapsed while this cleanup waited for its turn.
         await kv.confirmLeadership?.();
         const closed = lifecycle.finalError();
