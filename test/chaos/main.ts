@@ -20,6 +20,7 @@ import { checked } from './cluster/client.ts';
 import { runCluster } from './cluster/main.ts';
 import { GlobalIndexes } from './global-indexes.ts';
 import { LargeTable, SMALL_CACHES } from './large-table.ts';
+import { runLargeTransactions } from './large-transactions.ts';
 import { Tolerance } from './tolerance.ts';
 import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
 
@@ -101,5 +102,7 @@ async function main(): Promise<number> {
   return 0;
 }
 
-process.exitCode =
-  isOnTikv || argv.includes('--cluster') || argv.includes('--nodes') ? await runCluster(argv) : await main();
+if (argv.includes('--nodes') && argv.includes('--large')) process.exitCode = await runLargeTransactions(argv);
+else
+  process.exitCode =
+    isOnTikv || argv.includes('--cluster') || argv.includes('--nodes') ? await runCluster(argv) : await main();
