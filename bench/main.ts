@@ -18,6 +18,7 @@ import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
 import { runImport } from './import/main.ts';
 import { runIntrospection } from './introspection/main.ts';
+import { runLargeWrites } from './large-writes/main.ts';
 import { runLoad } from './load/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
@@ -55,6 +56,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   import: runImport,
   introspection: runIntrospection,
   'later-reports': (argv) => runAnalytics(laterReports, argv),
+  'large-writes': runLargeWrites,
   load: runLoad,
   migrate: runMigrate,
   neighbours: runNeighbours,
