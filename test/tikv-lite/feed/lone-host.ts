@@ -43,11 +43,17 @@ export class LoneHost {
     return this.world.settle(awaited);
   }
 
+  /** Time passes only if PD has to save a new bound first. */
+  async now(): Promise<Ts> {
+    const ts = this.storage.currentTs();
+    return ts instanceof Promise ? this.settle(ts) : ts;
+  }
+
   /** Commits the values; undefined deletes. */
   async write(values: Readonly<Record<string, string | undefined>>, mode: 'optimistic' | 'pessimistic' = 'optimistic') {
-    const txn = this.storage.begin(await this.storage.currentTs(), { mode, maxMemoryBytes: 1 << 26 });
+    const txn = this.storage.begin(await this.now(), { mode, maxMemoryBytes: 1 << 26 });
     if (mode === 'pessimistic') {
-      const options = { forUpdateTs: await this.storage.currentTs(), waitTimeoutMs: 1000, returnValues: true };
+      const options = { forUpdateTs: await this.now(), waitTimeoutMs: 1000, returnValues: true };
       await this.settle(Promise.resolve(txn.lockKeys(Object.keys(values).sort().map(keyOf), options)));
     }
     for (const [key, value] of Object.entries(values)) {

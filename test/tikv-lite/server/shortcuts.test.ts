@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { type Key, NO_TS, ResourceStack, realEnv, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import { MemoryEngine, MemoryStore, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import { TransientMemtable } from '../../../tikv-lite/leveldb/transient-memtable.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
@@ -40,6 +41,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areWritesOlderThan').mock;
   const writes = t.mock.method(engine, 'write').mock;
 
+  const transient = t.mock.method(TransientMemtable.prototype, 'admit').mock;
   await insert(storage, rows(0, 200));
   const wroteSortedBatch = writes.calls.some((call) => call.arguments[0].some(({ kind }) => kind === 'run'));
   await insert(storage, rows(200, 1), true);
@@ -70,6 +72,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
     rangeProbe: wroteSortedBatch,
     uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
     knownValues: locks.calls.filter((call) => call.arguments[0].returnValues).length === 1,
+    transientLocks: transient.callCount() > 0,
     ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,
   };
 }

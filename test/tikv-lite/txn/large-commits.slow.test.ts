@@ -56,7 +56,7 @@ class Host extends LoneHost {
 
   async begin(options: Partial<TransactionOptions> = {}): Promise<Transaction> {
     const checkInterrupted = (): void => assert.ok(!this.isKilled, 'killed');
-    const startTs = await this.storage.currentTs();
+    const startTs = await this.now();
     return this.storage.begin(startTs, { mode: 'pessimistic', maxMemoryBytes: 1 << 27, checkInterrupted, ...options });
   }
 
@@ -93,7 +93,7 @@ class Host extends LoneHost {
   }
 
   async contents(): Promise<Record<string, string>> {
-    return contentsAt(this, await this.storage.currentTs());
+    return contentsAt(this, await this.now());
   }
 
   /** Returns a function that counts the engine operations since this call, by column family. */
@@ -173,7 +173,7 @@ test('readers and subscribers get a committed transaction while its cleanup stan
   const subscribers = [folding, new Folding(host.lone.feed)];
   for (const isCleanedUp of [false, true]) {
     for (const subscriber of subscribers) {
-      await host.settle(subscriber.subscription.waitForResolvedTs(await host.storage.currentTs()));
+      await host.settle(subscriber.subscription.waitForResolvedTs(await host.now()));
       assert.deepEqual(subscriber.contents(), expected);
       assert.equal(subscriber.told.length, 2 * ROWS + 1);
     }
@@ -192,7 +192,7 @@ test('a key that the transaction has already locked is not locked or read again'
   const requests = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
   const txn = await host.begin();
   const lockAndRead = async (key: Key): Promise<string | undefined> => {
-    const options = { forUpdateTs: await host.storage.currentTs(), waitTimeoutMs: 0, returnValues: true };
+    const options = { forUpdateTs: await host.now(), waitTimeoutMs: 0, returnValues: true };
     const { locked, values } = await txn.lockKeys([key], options);
     assert.deepEqual(locked, [key]);
     return text(values.get(key));
@@ -207,10 +207,10 @@ test('a key that the transaction has already locked is not locked or read again'
   assert.equal(requests.callCount(), 2);
   await txn.unlockLast!([LAST]);
   await host.write({ [LAST]: 'other' });
-  await host.lock(txn, [LAST], await host.storage.currentTs());
+  await host.lock(txn, [LAST], await host.now());
   assert.equal(await lockAndRead(LAST), 'other', 'the value is forgotten with the lock');
   await host.write({ other: OLD });
-  const [key, forUpdateTs] = [keyOf('other'), await host.storage.currentTs()];
+  const [key, forUpdateTs] = [keyOf('other'), await host.now()];
   const readValues = await txn.currentReader(forUpdateTs).batchGet([key]);
   await txn.lockKeys([key], { forUpdateTs, waitTimeoutMs: 0, readValues });
   const before = requests.callCount();
@@ -230,7 +230,7 @@ test('all records of a large commit get a commit_ts above the reads made while i
   for (const key of inserted) txn.insert(key, Buffer.from(NEW));
   const oldTs = commitTsOf(host.memory.get(dataKey(onlyLocked))!);
   const { committed } = await host.commitUntil(txn, 'partly prewritten');
-  const readTs = await host.storage.currentTs();
+  const readTs = await host.now();
   assert.equal(text(await host.settle(Promise.resolve(host.storage.snapshot(readTs).get(FIRST)))), OLD);
   const commitTs = await host.settle(committed);
   assert.ok(commitTs > readTs);
@@ -270,7 +270,7 @@ test('no read sees a partial result while the locks of a large commit are being 
 for (const stage of STAGES) {
   test(`a large commit keeps all its rows or none after a power cut at this stage: ${stage}`, async () => {
     const host = await Host.withRows();
-    const after = await host.storage.currentTs();
+    const after = await host.now();
     await host.commitUntil(await host.update(), stage);
     void host.memory.flush();
     host.crash();
@@ -278,7 +278,7 @@ for (const stage of STAGES) {
     const isCommitted = stage !== 'partly prewritten';
     assert.deepEqual(await host.contents(), allRows(isCommitted ? NEW : OLD));
     const folding = new Folding(host.lone.feed, after);
-    await host.settle(folding.subscription.waitForResolvedTs(await host.storage.currentTs()));
+    await host.settle(folding.subscription.waitForResolvedTs(await host.now()));
     assert.deepEqual(folding.contents(), isCommitted ? allRows(NEW) : {});
     await host.world.run(60_000);
     assert.equal(host.storage.state.locks, 0);
@@ -287,10 +287,10 @@ for (const stage of STAGES) {
   test(`CDC subscribers get each change once, with its old value, before the resolved ts passes it: ${stage}`, async () => {
     const host = await Host.withRows();
     const early = new Folding(host.lone.feed, NO_TS, 'row', host.temporaryFiles());
-    await host.settle(early.subscription.waitForResolvedTs(await host.storage.currentTs()));
+    await host.settle(early.subscription.waitForResolvedTs(await host.now()));
     const { committed } = await host.commitUntil(await host.update(), stage);
     const late = new Folding(host.lone.feed);
-    const freshTs = await host.storage.currentTs();
+    const freshTs = await host.now();
     const hurried = early.subscription.waitForResolvedTs(freshTs);
     const [commitTs] = await host.settle(Promise.all([committed, hurried]));
     for (const folding of [early, late]) {
@@ -359,11 +359,11 @@ test('a conflict on the last key fails an optimistic commit as a whole', async (
 test('a large commit checks the schema again if its timestamp is past the time for which the schema is known valid', async () => {
   const host = await Host.withRows();
   const commitBound = {
-    allowedUntil: ((await host.storage.currentTs()) + (1000n << 18n)) as Ts,
+    allowedUntil: ((await host.now()) + (1000n << 18n)) as Ts,
     allow: () => Promise.reject(new Error('the schema has changed')),
   };
   const { committed } = await host.commitUntil(await host.update({ commitBound }), 'partly prewritten');
-  commitBound.allowedUntil = await host.storage.currentTs();
+  commitBound.allowedUntil = await host.now();
   await assert.rejects(host.settle(committed), /the schema has changed/);
   assert.deepEqual(await host.contents(), allRows(OLD));
 });
