@@ -71,7 +71,7 @@ test('random writes of transient and lasting keys read like a map, across flushe
   const model = new Map<Key, string>();
   let stepsWithTransientKeys = 0;
   for (let step = 0; step < 400; step++) {
-    const operations = Array.from({ length: 1 + random.below(3) }).flatMap(() => {
+    const operations = Array.from({ length: 1 + random.below(3) }).flatMap((): readonly WriteOperation[] => {
       const [first, count, choice] = [random.below(40), 1 + random.below(4), random.below(5)];
       if (choice === 0) return toKeyOperations([run(first, 1, `put ${step}`)]);
       return choice < 3 ? [run(first, count, `run ${step}`)] : deletions(first, 3 * count);
