@@ -373,6 +373,7 @@ test('a transaction of few, large values uses two phases', async (t) => {
   await host.open();
   const values = (fill: string) => Object.fromEntries(NAMES.slice(0, 14).map((name) => [name, fill.repeat(1 << 20)]));
   await host.write(values('a'));
+  await host.world.run(1000);
   const counts = host.countWrites(t);
   await host.write(values('b'));
   await host.world.run(1000);
