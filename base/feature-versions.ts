@@ -88,6 +88,8 @@ export const FEATURES = {
   'stored-globals': 27,
   /** After an unsafe recovery, the binlog forks and continues under a new server UUID. */
   'history-forks': 27,
+  /** AUTO_INCREMENT values come from a sequencer, unless the table asks for ranges. */
+  'ordered-ids': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -24,6 +24,17 @@ export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
 export { ZERO_TRAFFIC } from './cluster/hot-regions.ts';
 export { isJoint } from './cluster/region-info.ts';
+export {
+  applyMoves,
+  type CounterGrant,
+  type CounterMove,
+  type CounterState,
+  counterStateAt,
+  MAX_COUNTER_VALUE,
+  type SequenceRequest,
+  type SequenceResponse,
+  Sequencer,
+} from './cluster/sequencer.ts';
 export { CLOCK_SLEW_FRACTION, TimestampState, TSO_SAVE_WINDOW_MS } from './cluster/tso.ts';
 export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';

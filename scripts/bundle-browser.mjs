@@ -28,6 +28,13 @@ const ABSENT_PACKAGES = new Map([
   ['selfsigned', 'TLS'],
 ]);
 
+/** Files that only the gateways of a cluster use, each with the class that other files import from it. */
+const CLUSTER_FILES = new Map([
+  [join(root, 'sql', 'schema', 'catalog', 'schema-sync.ts'), 'SchemaSync'],
+  [join(root, 'sql', 'session', 'cluster', 'cluster-globals.ts'), 'ClusterGlobals'],
+  [join(root, 'sql', 'session', 'cluster', 'cluster-locks.ts'), 'ClusterUserLocks'],
+]);
+
 const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
 const VIRTUAL = '\0browser:';
 
@@ -62,6 +69,8 @@ const browserEnvironment = {
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
   load(id) {
+    if (CLUSTER_FILES.has(id))
+      return `${UNAVAILABLE} export function ${CLUSTER_FILES.get(id)}() { throw unavailableInBrowser('A cluster'); }`;
     if (!id.startsWith(VIRTUAL)) return null;
     const name = id.slice(VIRTUAL.length);
     if (!ABSENT_PACKAGES.has(name)) return substituteFor(name);

@@ -45,7 +45,7 @@ function inBatches(channel: GrpcChannel, clusterId: bigint, endMs: number): Prom
   let got = 0;
   let underWay = IN_FLIGHT;
   const ask = (): void => {
-    stream.send({ header, count: BATCH, dcLocation: '' });
+    stream.send({ header, count: BATCH, dcLocation: '', sequences: [] });
   };
   return new Promise((resolve, reject) => {
     stream.onClose((error) => (error === undefined ? undefined : reject(error)));

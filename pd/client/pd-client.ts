@@ -5,6 +5,7 @@
  */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts } from '../../base/index.ts';
+import type { SequenceRequest, SequenceResponse } from '../cluster/sequencer.ts';
 import type {
   GcState,
   RegionHeartbeat,
@@ -27,6 +28,8 @@ export interface PdClient extends TimestampOracle, PdAdmin {
   bootstrap(store: StoreDescriptor, region: Region): Promise<void>;
   /** Allocates `count` consecutive ids that are unique in the cluster and returns the first. */
   allocateIds(count: number): Promise<number>;
+  /** Calls the leader's sequencer. TiKV's PD has none. */
+  sequence(request: SequenceRequest): Promise<SequenceResponse>;
 
   putStore(store: StoreDescriptor): Promise<void>;
   getStore(storeId: StoreId): Promise<StoreDescriptor | undefined>;

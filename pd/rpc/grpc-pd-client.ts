@@ -17,6 +17,7 @@ import { pdpb, RpcError } from '../../base/rpc/index.ts';
 import type { AdminRequest } from '../client/admin-requests.ts';
 import { type AdminResponse, longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
+import type { SequenceRequest, SequenceResponse } from '../cluster/sequencer.ts';
 import {
   type GcState,
   PdError,
@@ -108,6 +109,14 @@ export class GrpcPdClient implements PdClient {
   /** Leaves `gap` timestamps unused below each one that `getTs` returns. Call it before the first `getTs`. */
   spaceTimestamps(gap: number): void {
     this.#tso.stride = gap + 1;
+  }
+
+  async sequence(request: SequenceRequest): Promise<SequenceResponse> {
+    const driver = this.#ownMember?.placementDriver;
+    const ts = driver?.getTs();
+    if (isPromise(ts)) ts.catch(reportIfBug);
+    else if (driver !== undefined && ts !== undefined) return driver.sequencer.handle(request, ts);
+    return this.#tso.sequence(request);
   }
 
   /** Returns the members as the leader knows them. TiKV's PD does not support this. */

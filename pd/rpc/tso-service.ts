@@ -18,8 +18,9 @@ export function serveTso(
   const header = { clusterId: driver.clusterId };
   /** Set while a request waits for the timestamp bound to be persisted. Later requests queue after it. */
   let tail: Promise<void> | undefined;
-  const answer = (count: number, ts: Ts): void => {
-    stream.send({ header, count, timestamp: timestampToProto(ts), majorityTimeMs: driver.majorityTimeMs() });
+  const answer = ({ count, sequences: requests }: pdpb.TsoRequest, ts: Ts): void => {
+    const sequences = requests.map((request, i) => driver.sequencer.handle(request, ts - BigInt(i)));
+    stream.send({ header, count, timestamp: timestampToProto(ts), sequences, majorityTimeMs: driver.majorityTimeMs() });
   };
   const fail = (error: unknown): void => {
     stream.cancel(new RpcError('unavailable', String(error)));
@@ -28,7 +29,7 @@ export function serveTso(
     const { count } = request;
     try {
       checkCluster(request.header);
-      if (count < 1 || count > MAX_BATCH)
+      if (count < Math.max(1, request.sequences.length) || count > MAX_BATCH)
         throw new RpcError('invalid-argument', `invalid timestamp batch size ${count}`);
     } catch (error) {
       stream.cancel(error instanceof RpcError ? error : new RpcError('internal', String(error)));
@@ -36,10 +37,10 @@ export function serveTso(
     }
     const ts = tail === undefined ? driver.getTsBatch(count) : tail.then(() => driver.getTsBatch(count));
     if (!isPromise(ts)) {
-      answer(count, ts);
+      answer(request, ts);
       return;
     }
-    const turn: Promise<void> = ts.then((later) => answer(count, later)).catch(fail);
+    const turn: Promise<void> = ts.then((later) => answer(request, later)).catch(fail);
     tail = turn;
     void turn.then(() => {
       if (tail === turn) tail = undefined;

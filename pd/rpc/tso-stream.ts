@@ -9,6 +9,7 @@
 
 import { pause, type Timers, type Ts } from '../../base/index.ts';
 import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
+import type { SequenceRequest, SequenceResponse } from '../cluster/sequencer.ts';
 import { PdError } from '../protocol/messages.ts';
 import { timestampFromProto } from './convert-heartbeat.ts';
 import { checkHeader } from './errors.ts';
@@ -16,10 +17,10 @@ import { LEADER_SEARCH_AFTER_MS, type LeaderFinder, type PdConnection } from './
 
 type TsoCall = MessageStream<pdpb.TsoResponse, pdpb.TsoRequest>;
 
-interface TimestampWaiter {
-  readonly resolve: (ts: Ts) => void;
-  readonly reject: (error: Error) => void;
-}
+type TimestampWaiter = { readonly reject: (error: Error) => void } & (
+  | { readonly request: undefined; readonly resolve: (ts: Ts) => void }
+  | { readonly request: SequenceRequest; readonly resolve: (response: SequenceResponse) => void }
+);
 
 const MAX_BATCH = 10_000;
 const MAX_WAITERS = 1_000_000;
@@ -59,19 +60,26 @@ export class TsoStream {
 
   /** Rejects with PdError 'unavailable'. */
   getTs(): Promise<Ts> {
-    return new Promise((resolve, reject) => {
-      const refusal = this.#isClosed
-        ? 'closed'
-        : this.#unsentRequests.length >= MAX_WAITERS
-          ? 'too many requests are waiting for timestamps'
-          : this.#isAwaitingRetry && this.#leader.isLeaderless && 'PD has no leader';
-      if (refusal !== false) {
-        reject(new PdError('unavailable', refusal));
-        return;
-      }
-      this.#unsentRequests.push({ resolve, reject });
-      if (this.#batchesInFlight.length < MAX_BATCHES_IN_FLIGHT) this.#flushSoon();
-    });
+    return new Promise((resolve, reject) => this.#enqueue({ request: undefined, resolve, reject }));
+  }
+
+  /** Sends a request to the sequencer, in the same message as the requests for timestamps. */
+  sequence(request: SequenceRequest): Promise<SequenceResponse> {
+    return new Promise((resolve, reject) => this.#enqueue({ request, resolve, reject }));
+  }
+
+  #enqueue(waiter: TimestampWaiter): void {
+    const refusal = this.#isClosed
+      ? 'closed'
+      : this.#unsentRequests.length >= MAX_WAITERS
+        ? 'too many requests are waiting for timestamps'
+        : this.#isAwaitingRetry && this.#leader.isLeaderless && 'PD has no leader';
+    if (refusal !== false) {
+      waiter.reject(new PdError('unavailable', refusal));
+      return;
+    }
+    this.#unsentRequests.push(waiter);
+    if (this.#batchesInFlight.length < MAX_BATCHES_IN_FLIGHT) this.#flushSoon();
   }
 
   close(): void {
@@ -96,7 +104,9 @@ export class TsoStream {
       const call = (this.#call ??= this.#connect());
       const batch = this.#unsentRequests.splice(0, MAX_BATCH);
       this.#batchesInFlight.push(batch);
-      call.send({ header: this.#header, count: batch.length * this.stride, dcLocation: '' });
+      const sequences: SequenceRequest[] = [];
+      for (const { request } of batch) if (request !== undefined) sequences.push(request);
+      call.send({ header: this.#header, count: batch.length * this.stride, dcLocation: '', sequences });
     }
     this.#startWatchdog();
   }
@@ -129,7 +139,13 @@ export class TsoStream {
     const last = timestampFromProto(timestamp);
     const stride = BigInt(this.stride);
     let ts = last - BigInt(count);
-    for (const { resolve } of batch) resolve((ts += stride) as Ts);
+    let sequenceIndex = 0;
+    for (const waiter of batch) {
+      const sequence = waiter.request && response.sequences[sequenceIndex++];
+      if (waiter.request === undefined) waiter.resolve((ts += stride) as Ts);
+      else if (sequence === undefined) waiter.reject(new PdError('unsupported', 'this PD has no sequencer'));
+      else waiter.resolve(sequence);
+    }
     if (!this.#isFlushing) this.#flush();
   }
 

@@ -19,6 +19,7 @@ export function localPdClient(pd: PlacementDriver): PdClient {
     isBootstrapped: async () => pd.isBootstrapped,
     bootstrap: (store, region) => pd.bootstrap(store, region),
     allocateIds: (count) => pd.allocateIds(count),
+    sequence: async (request) => pd.sequencer.handle(request, await pd.getTs()),
 
     putStore: (store) => pd.putStore(store),
     getStore: async (storeId) => pd.getStore(storeId),

@@ -38,6 +38,7 @@ import {
 import { HotRegions } from '../cluster/hot-regions.ts';
 import { infoOfHeartbeat, infoWithoutHeartbeat, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
+import { Sequencer } from '../cluster/sequencer.ts';
 import { StoreReports } from '../cluster/store-reports.ts';
 import {
   checkBootstrap,
@@ -154,6 +155,8 @@ export class PlacementDriver {
   readonly #addressClaims = new AddressClaims();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
+  /** Each request needs a new timestamp as its epoch, which also proves that this member is still the leader. */
+  readonly sequencer = new Sequencer();
   readonly #coordinator = new Coordinator();
   #cachedPlacementRules:
     | { readonly groups: RuleGroups; readonly config: ScheduleConfig; readonly book: PlacementRuleIndex }

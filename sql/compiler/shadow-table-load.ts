@@ -27,7 +27,7 @@ import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { autoIncrementKey, idAllocatorKeys, rowIdKey } from '../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys } from '../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { MaxKeyTracker } from '../schema/table/ascending-keys.ts';
 import { preSplit } from '../schema/table/pre-split.ts';
@@ -146,8 +146,7 @@ async function inheritIdCounter({ ids }: Catalog, from: TableInfo, to: TableInfo
 }
 
 function discardCachedIds({ ids }: Catalog, table: TableInfo): void {
-  ids.dropCachedRange(autoIncrementKey(table.databaseId, table.id));
-  ids.dropCachedRange(rowIdKey(table.databaseId, table.id));
+  for (const key of idAllocatorKeys(table)) ids.dropCachedRange(key);
 }
 
 async function swapInShadowTable(

@@ -61,6 +61,7 @@ export function openClusterStorage(options: ClusterStorageOptions): ClusterStora
 export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
+  readonly sequencer: PdClient | undefined;
   readonly #node: NodeStores | undefined;
   readonly #outageCauses: OutageCauses;
   readonly #pd: PdClient;
@@ -104,6 +105,7 @@ export class ClusterStorage extends ClientStorage {
     });
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
+    this.sequencer = isTikv ? undefined : pd;
     this.#node = node;
     this.#outageCauses = causes;
     this.#sameZoneStores = near;

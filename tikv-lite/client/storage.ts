@@ -23,6 +23,7 @@ import type {
   PackedRows,
   SqlWarning,
 } from '../../engine/index.ts';
+import type { PdClient } from '../../pd/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { CoprocessorAbilities } from '../coprocessor/pushable.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
@@ -44,7 +45,7 @@ export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 
 export interface ConflictBackOff {
   /** Waits longer with each call. Rejects with TransactionError once the total wait has reached its limit. */
-  wait(kind: 'write-conflict', reason: string): Promise<void>;
+  wait(kind: 'write-conflict' | 'placement-driver', reason: string): Promise<void>;
 }
 
 export interface Storage {
@@ -64,6 +65,8 @@ export interface Storage {
   readonly prepared?: PreparedTransactions | undefined;
   /** Absent where no other process shares the data. */
   readonly notices?: ChangeNotices | undefined;
+  /** PD's sequencer. Absent on TiKV, and where no other process shares the data. */
+  readonly sequencer?: Pick<PdClient, 'sequence'> | undefined;
   /** Returns a fresh timestamp from PD. Throws TransactionError 'unavailable'. */
   currentTs(): ValueOrPromise<Ts>;
   /**

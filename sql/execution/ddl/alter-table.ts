@@ -120,10 +120,11 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;
   const rows = await applyTableChange(applying, change, log, order).catch(rethrowMappingJobLost);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
-  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) clearIdCaches(context, before);
+  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after))
+    await withoutWriters(async () => clearIdCaches(context, before));
   const options = node.actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   if (options.some(({ kind }) => kind === 'auto-increment')) {
-    await resetAutoIncrement(context, currentTable(context, database, name));
+    await withoutWriters(() => resetAutoIncrement(context, currentTable(context, database, name)));
   }
   if (target !== undefined) await renameTables(context, [{ from: place, to: target }]);
   return rows;

@@ -5,7 +5,7 @@ import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '.
 import type * as ddl from '../../../parser/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
-import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
+import { encodeCounter, parseCounter } from '../../schema/catalog/id-allocator.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { autoIncrementKey, idAllocatorKeys, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
@@ -321,12 +321,14 @@ async function moveIdAllocators(
   table: TableInfo,
   databaseId: number,
 ): Promise<void> {
-  clearIdCaches(context, table);
   for (const keyOf of [rowIdKey, autoIncrementKey]) {
-    const [from, to] = [keyOf(table.databaseId, table.id), keyOf(databaseId, table.id)];
-    const value = await schema.transaction.get(from);
-    if (value !== undefined) schema.transaction.put(to, value);
+    const used = (await context.catalog.ids.peek(keyOf(table.databaseId, table.id))) - 1n;
+    const moved = parseCounter(await schema.transaction.get(keyOf(table.databaseId, table.id)));
+    // An earlier rename of the same statement has moved the counter only inside the transaction.
+    const isFirstMove = schema.snapshot.tableById(table.id)?.databaseId === table.databaseId;
+    if (moved > 0n) schema.transaction.put(keyOf(databaseId, table.id), encodeCounter(isFirstMove ? used : moved));
   }
+  clearIdCaches(context, table);
   for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
 

@@ -4,7 +4,7 @@
  * turns into an update. Its id is lost, which leaves the same gaps as MySQL's default mode.
  */
 
-import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, isPromise, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { type AutoIncrementIdSource, type IdSeries, idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import type { AutoIncrementSettings, StatementContext } from '../../statement/statement-context.ts';
@@ -199,7 +199,17 @@ export class InsertIds {
     if (!(error instanceof SqlError)) return this.undoForRetry();
     this.rowRejected();
     if (this.#firstGenerated !== undefined) this.#statement.evaluation.session.setLastInsertId(this.#firstGenerated);
-    return this.#discardReservedIds();
+    return chain(this.#discardReservedIds(), () => this.#flushAfterFailure());
+  }
+
+  #flush(): ValueOrPromise<void> {
+    return this.#autoIncrementSource?.allocator.flush?.(this.#autoIncrementSource.key);
+  }
+
+  /** The rows are rolled back, so an error here only leaves a gap, and must not hide the statement's own. */
+  #flushAfterFailure(): ValueOrPromise<void> {
+    const flushed = this.#flush();
+    return isPromise(flushed) ? flushed.catch(reportIfBug) : undefined;
   }
 
   /**
@@ -209,6 +219,8 @@ export class InsertIds {
   undoForRetry(): void {
     this.#markBeforeRow = this.#allocatorPositionAtStart ?? this.#markBeforeRow;
     this.rowRejected();
+    // The retry's request for ids queues behind this one.
+    void this.#flushAfterFailure();
     const { session } = this.#statement.evaluation;
     if (session.lastInsertIdChanges !== this.#insertIdChangesAtStart)
       session.setLastInsertId(this.#lastInsertIdAtStart);
@@ -216,8 +228,7 @@ export class InsertIds {
 
   /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
-    const source = this.#autoIncrementSource;
-    const flushed = chain(this.#discardReservedIds(), () => source?.allocator.flush?.(source.key));
+    const flushed = chain(this.#discardReservedIds(), () => this.#flush());
     return chain(flushed, () => this.#reportedInsertId());
   }
 

@@ -32,7 +32,6 @@ import { rowBinder } from '../../planning/binder/table-expression.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { fullIdSeries } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
-import { OrderedIds } from '../../schema/catalog/ordered-ids.ts';
 import { AutoRandomIds, columnLayout, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import {
@@ -254,7 +253,7 @@ export class RowInserter {
     const { ids } = this.#catalog;
     const source = this.#autoIncrementIdSource;
     if (source === undefined) return undefined;
-    const counter = ids.isOrdered(this.#boundInsert.table) ? new OrderedIds(ids, this.#boundInsert.rowCount) : ids;
+    const counter = ids.sourceFor(this.#boundInsert.table, this.#boundInsert.rowCount);
     const layout = columnLayout(source.column);
     if (layout === undefined) return counter === ids ? source : { ...source, allocator: counter };
     return {

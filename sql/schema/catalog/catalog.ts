@@ -40,12 +40,10 @@ import type { JobRecorder } from './job-recorder.ts';
 import { encodeRecord } from './json-records.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
-  autoIncrementKey,
   databaseKey,
   databaseRange,
   idAllocatorKeys,
   nextGlobalIdKey,
-  rowIdKey,
   runningJobKey,
   schemaVersionKey,
   storedProgramKey,
@@ -53,7 +51,6 @@ import {
 } from './meta-keys.ts';
 import { type HeldTableLock, MetadataLocks, type TableWait } from './metadata-locks.ts';
 import { retryOnConflict } from './metadata-transaction.ts';
-import { PeerIdRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { scanAll } from './range-scans.ts';
 import { type DefinitionsBeforeChange, pruneOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
@@ -365,7 +362,7 @@ export class Catalog {
     this.discarded = new DiscardedRanges(storage);
     this.hiddenTables = new HiddenTables(this);
     this.unfinished = new UnfinishedChanges(this, options.timers);
-    this.ids = new IdAllocator(storage, sync && new PeerIdRanges(sync, options.clock));
+    this.ids = new IdAllocator(storage, sync?.idRanges);
     this.#snapshot = snapshot;
   }
 
@@ -443,8 +440,11 @@ export class Catalog {
     const deadlineMs = this.clock.monotonicMs() + wait.timeoutMs;
     const conflicts = ({ id }: HeldTableLock): boolean => tableIds.includes(id);
     // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
-    const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> =>
-      tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts)) ? undefined : { result: await change() };
+    const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> => {
+      if (tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts))) return undefined;
+      if (this.isShared) await this.#releaseIdCounters(tableIds);
+      return { result: await change() };
+    };
     for (;;) {
       const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
       const locks = this.#sync ?? this.metadataLocks;
@@ -454,6 +454,13 @@ export class Catalog {
         wait.checkInterrupted?.();
         if (this.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       });
+    }
+  }
+
+  async #releaseIdCounters(tableIds: readonly number[]): Promise<void> {
+    for (const id of tableIds) {
+      const table = this.#snapshot.tableById(id);
+      if (table !== undefined) await this.ids.releaseCounter(table);
     }
   }
 
@@ -517,8 +524,7 @@ export class Catalog {
   dropCachedIdRanges(tableId: number): void {
     const table = this.#snapshot.tableById(tableId);
     if (table?.id !== tableId) return;
-    this.ids.dropCachedRange(autoIncrementKey(table.databaseId, tableId));
-    this.ids.dropCachedRange(rowIdKey(table.databaseId, tableId));
+    for (const key of idAllocatorKeys(table)) this.ids.dropCachedRange(key);
   }
 
   /**

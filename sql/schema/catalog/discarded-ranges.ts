@@ -20,7 +20,7 @@ import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { pagesOf } from './range-scans.ts';
 import { expireRecycled } from './recycle-bin.ts';
-import { SCHEMA_LEASE_MS } from './schema-sync.ts';
+import { SCHEMA_LEASE_MS } from './schema-records.ts';
 import { capabilitiesOf } from './storage-capabilities.ts';
 import { isLockedByXa } from './xa-records.ts';
 

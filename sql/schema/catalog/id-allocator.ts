@@ -8,8 +8,8 @@
  * (`openFrom`) is stored with the counter. No committed row with an id at or above the watermark has been deleted,
  * because the watermark is raised before such a delete.
  *
- * In a cluster, an explicit id may lie in another gateway's range (`peer-ranges.ts`), and a table may ask for ids in
- * insert order instead of ranges (`ordered-ids.ts`).
+ * In a cluster, AUTO_INCREMENT values come from `ordered-ids.ts`, unless the table asks for ranges. Then an explicit id
+ * may lie in another gateway's range (`peer-ranges.ts`).
  */
 
 import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
@@ -19,10 +19,10 @@ import { autoIncrementKey, idRecoveryMarkKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import type { IdInterval, PeerIdRanges } from './peer-ranges.ts';
 
-/** The table option that selects ids in insert order if it is 1. */
+/** The table option that selects ids in insert order if it is 1, and a range for each gateway otherwise. */
 export const AUTO_ID_CACHE = 'auto_id_cache';
 
-const FIRST_RESERVATION_SIZE = 1_000;
+export const FIRST_RESERVATION_SIZE = 1_000;
 const MAX_RESERVATION_SIZE = 1_000_000;
 /** A range takes at most one in so many of the ids that a column has left, because a crash or an idle gateway wastes it. */
 const IDS_LEFT_PER_RESERVED_ID = 256n;
@@ -41,7 +41,7 @@ export interface IdSeries {
 }
 
 const NO_RECOVERY_MARK = { openFrom: undefined };
-const DEFAULT_ID_SERIES: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
+export const DEFAULT_ID_SERIES: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
 
 interface ReservedIdRange {
   /** The lowest id that can still be allocated. `last` is the last one reserved. */
@@ -67,20 +67,13 @@ interface ReservedIdRange {
   skipped: bigint;
 }
 
-/** A pending change of a counter that is used without ranges. */
-interface CounterAdvance {
-  readonly update: (stored: bigint) => bigint;
-  readonly resolve: (added: IdInterval) => void;
-  readonly reject: (error: unknown) => void;
-}
-
 /** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. */
 export interface AutoIncrementIdSource {
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
   rebase(key: Key, used: bigint, max: bigint): ValueOrPromise<void>;
   mark(key: Key): bigint;
   returnUnusedId(key: Key, mark: bigint, after: bigint): void;
-  /** Completes the `rebase` calls. It is called at the end of the statement. */
+  /** Completes the calls of `rebase` and `returnUnusedId`. It is called at the end of the statement. */
   flush?(key: Key): ValueOrPromise<void>;
 }
 
@@ -106,8 +99,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   readonly #ranges = new Map<Key, ReservedIdRange>();
   readonly #peers: PeerIdRanges | undefined;
   readonly #isOnlyGateway: boolean;
-  /** For each counter that is being advanced, the changes for its next transaction. A statement has at most one. */
-  readonly #queuedCounterAdvances = new Map<Key, CounterAdvance[]>();
+  #isOrderedByDefault = false;
 
   /** Set if marks from before a crash are still stored. It has the counters whose mark has been removed since. */
   #clearedMarks: Set<Key> | undefined;
@@ -120,17 +112,37 @@ export class IdAllocator implements AutoIncrementIdSource {
     peers?.registerHandlers(this);
   }
 
-  /** Returns whether the table's ids come from `advanceCounter` instead of ranges. A single server is in order anyway. */
-  isOrdered(table: TableInfo): boolean {
-    return !this.#isOnlyGateway && table.options[AUTO_ID_CACHE] === '1';
+  /** Returns whether the table's ids come from `ordered-ids.ts` instead of ranges. A single server is in order anyway. */
+  isOrdered({ options, columns }: TableInfo): boolean {
+    if (this.#isOnlyGateway) return false;
+    this.#followUpgrade();
+    const cacheSize = options[AUTO_ID_CACHE];
+    if (cacheSize !== undefined) return cacheSize === '1';
+    return this.#isOrderedByDefault && columns.some(({ autoIncrement }) => autoIncrement);
+  }
+
+  /** Ranges from before the end of a rolling upgrade must not be returned, because explicit ids no longer avoid them. */
+  #followUpgrade(): void {
+    if (this.#isOrderedByDefault || this.#peers?.counters.hasSequencer !== true) return;
+    this.#isOrderedByDefault = true;
+    this.#ranges.clear();
+  }
+
+  /** Returns the source of one statement's ids. `rowCount` is the number of rows that it lists, or 0. */
+  sourceFor(table: TableInfo, rowCount: number): AutoIncrementIdSource {
+    return this.#peers !== undefined && this.isOrdered(table) ? this.#peers.counters.forStatement(rowCount) : this;
   }
 
   /** Advances the table's AUTO_INCREMENT counter past an id that was stored by other means than INSERT. */
   advancePast(table: TableInfo, used: bigint): ValueOrPromise<void> {
-    const key = autoIncrementKey(table.databaseId, table.id);
-    if (this.isOrdered(table)) return this.raiseCounter(key, used);
     const column = table.columns.find(generatesIds);
-    return this.rebase(key, used, column && fullIdSeries(column.type).max);
+    const max = column === undefined ? used : fullIdSeries(column.type).max;
+    return this.sourceFor(table, 1).rebase(autoIncrementKey(table.databaseId, table.id), used, max);
+  }
+
+  /** Prepares the table's stored counter for DDL. The table must have no writers. */
+  async releaseCounter({ databaseId, id, columns }: TableInfo): Promise<void> {
+    if (columns.some(generatesIds)) await this.#peers?.counters.release(autoIncrementKey(databaseId, id));
   }
 
   /**
@@ -191,6 +203,8 @@ export class IdAllocator implements AutoIncrementIdSource {
     const counter = await this.#updateCounter(key, NO_RECOVERY_MARK, (stored) =>
       used > stored ? used : stored + step,
     );
+    // At the end of a rolling upgrade, other gateways may already use a sequencer for the table.
+    if (!this.#isOrderedByDefault) await peers.counters.release(key);
     range.foreign = await peers.skip(key, used);
     range.checkedUpTo = counter;
   }
@@ -213,45 +227,6 @@ export class IdAllocator implements AutoIncrementIdSource {
     // The other gateway takes the lower ids to be used, so they must not be given back.
     range.first = range.next;
     return { first: range.next, last: range.last };
-  }
-
-  /**
-   * Changes the stored counter without keeping a range, and returns the ids that were added to it. Changes that arrive
-   * while a transaction is running share the next one. They cannot join the running one, because it may have committed
-   * before they were requested.
-   */
-  advanceCounter(key: Key, update: (stored: bigint) => bigint): Promise<IdInterval> {
-    return new Promise((resolve, reject) => {
-      const waiting = this.#queuedCounterAdvances.get(key);
-      if (waiting === undefined) void this.#runCounterAdvances(key, [{ update, resolve, reject }]);
-      else waiting.push({ update, resolve, reject });
-    });
-  }
-
-  async #runCounterAdvances(key: Key, first: readonly CounterAdvance[]): Promise<void> {
-    const waiting: CounterAdvance[] = [];
-    this.#queuedCounterAdvances.set(key, waiting);
-    for (let batch = first; batch.length > 0; batch = waiting.splice(0)) {
-      const added = new Map<CounterAdvance, IdInterval>();
-      const applyAll = (stored: bigint): bigint =>
-        batch.reduce((counter, advance) => {
-          const last = advance.update(counter);
-          added.set(advance, { first: counter + 1n, last });
-          return last > counter ? last : counter;
-        }, stored);
-      try {
-        await this.#updateCounter(key, NO_RECOVERY_MARK, applyAll);
-        for (const [{ resolve }, interval] of added) resolve(interval);
-      } catch (error) {
-        for (const { reject } of batch) reject(error);
-      }
-    }
-    this.#queuedCounterAdvances.delete(key);
-  }
-
-  /** Raises the stored counter to at least `used`, without reserving a range. */
-  async raiseCounter(key: Key, used: bigint): Promise<void> {
-    await this.advanceCounter(key, () => used);
   }
 
   /** Returns the allocator's position, for `returnUnusedId`. */
@@ -296,11 +271,13 @@ export class IdAllocator implements AutoIncrementIdSource {
    * carry it over to a copy of the table.
    */
   peek(key: Key): ValueOrPromise<bigint> {
+    this.#followUpgrade();
     const range = this.#ranges.get(key);
     if (this.#isOnlyGateway && range !== undefined && range.next <= range.last) return range.next;
     return chain(this.#storage.getLatest(key), (value) => {
       const stored = parseCounter(value);
-      return range !== undefined && (range.last === stored || range.next > stored) ? range.next : stored + 1n;
+      if (range !== undefined && (range.last === stored || range.next > stored)) return range.next;
+      return chain(this.#peers?.counters.position(key, stored) ?? stored, (position) => position + 1n);
     });
   }
 
@@ -308,6 +285,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   dropCachedRange(key: Key): void {
     this.#ranges.delete(key);
     this.#clearedMarks?.delete(key);
+    this.#peers?.counters.forget(key);
   }
 
   dropAllCachedRanges(): void {
@@ -316,6 +294,8 @@ export class IdAllocator implements AutoIncrementIdSource {
 
   /** Returns the unused reserved ids to the store. */
   async close(): Promise<void> {
+    this.#followUpgrade();
+    await this.#peers?.counters.close();
     for (const [key, range] of this.#ranges) {
       if (range.next > range.last && range.openFrom === undefined) continue;
       const used = range.next > range.last ? range.last : range.next - 1n;
@@ -387,9 +367,14 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 }
 
+/** Returns how many of `wanted` ids after `from` may be reserved ahead of their use, in a column that ends at `max`. */
+export function spareIdCount(wanted: bigint, from: bigint, max: bigint): bigint {
+  const share = from < max ? (max - from) / IDS_LEFT_PER_RESERVED_ID : 0n;
+  return wanted < share ? wanted : share;
+}
+
 function reservationSize({ ahead, needed, max }: IdReservationRequest, from: bigint): bigint {
-  const share = (max - from) / IDS_LEFT_PER_RESERVED_ID;
-  const size = ahead < share ? ahead : share;
+  const size = spareIdCount(ahead, from, max);
   return size > needed ? size : needed;
 }
 
@@ -413,7 +398,7 @@ export function nextIdInSeries({ increment, offset, max }: IdSeries, from: bigin
 }
 
 /** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextIdInSeries`. */
-function counterValueAfterId({ increment, offset }: IdSeries, id: bigint): bigint {
+export function counterValueAfterId({ increment, offset }: IdSeries, id: bigint): bigint {
   return offset <= increment ? id + increment : (id / increment + 1n) * increment;
 }
 

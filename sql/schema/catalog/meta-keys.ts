@@ -150,10 +150,15 @@ export function idRecoveryMarkKey(counter: Key): Key {
   return hashKey('OpenCounters', counter);
 }
 
+/** Names the sequencer that has reserved the top of a counter. See `ordered-counters.ts`. */
+export function counterOwnerKey(counter: Key): Key {
+  return `mshoal:counter-owner:${counter}` as Key;
+}
+
 /** Returns all keys that the id allocator stores for a table. */
 export function idAllocatorKeys({ databaseId, id }: { readonly databaseId: number; readonly id: number }): Key[] {
   const counter = autoIncrementKey(databaseId, id);
-  return [rowIdKey(databaseId, id), counter, idRecoveryMarkKey(counter)];
+  return [rowIdKey(databaseId, id), counter, idRecoveryMarkKey(counter), counterOwnerKey(counter)];
 }
 
 /** Finished DDL jobs, by job id. */

@@ -1,68 +1,87 @@
 /**
- * Allocates the AUTO_INCREMENT values of one statement for a table with AUTO_ID_CACHE=1 in a cluster. No ids are kept
- * between statements, so a statement that starts after another has ended gets higher ids, on whichever gateway it runs.
+ * Allocates the AUTO_INCREMENT values of one statement in a cluster. No ids are kept between statements, so a statement
+ * that starts after another has ended gets higher ids, on whichever gateway it runs.
  *
  * As in InnoDB, a statement that lists its rows reserves all their ids at once, so they are consecutive. Other
- * statements reserve 1, 2, 4, … ids at a time. Reserved ids that no row uses are lost.
+ * statements reserve more and more ids at a time. Unused ids are returned unless another statement has moved the
+ * counter since, so statements that do not overlap get the same ids as on a single server.
  */
 
-import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type AutoIncrementIdSource, type IdAllocator, type IdSeries, nextIdInSeries } from './id-allocator.ts';
+import { type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
+import type { CounterState } from '../../../pd/index.ts';
+import {
+  type AutoIncrementIdSource,
+  counterValueAfterId,
+  type IdSeries,
+  nextIdInSeries,
+  spareIdCount,
+} from './id-allocator.ts';
+import type { OrderedCounters } from './ordered-counters.ts';
 
 const MAX_IDS_PER_RESERVATION = 65_535;
+const RESERVATION_GROWTH_FACTOR = 8;
+const NOTHING_RESERVED: CounterState = { token: '', floor: 0n, position: 0n };
 
 export class OrderedIds implements AutoIncrementIdSource {
-  readonly #allocator: IdAllocator;
+  readonly #counters: OrderedCounters;
   /** The number of rows that the statement lists, or 0 if it is unknown. */
   readonly #rowCount: number;
   #rowsSeen = 0;
-  /** The reserved ids. Those from `#nextId` on are unused. */
-  #firstReservedId = 1n;
+  #reserved = NOTHING_RESERVED;
+  /** Explicit ids can take it beyond the reserved ids. */
   #nextId = 1n;
-  #lastReservedId = 0n;
-  /** The largest explicit id that the stored counter may not cover yet, or 0. */
-  #maxUnpersistedExplicitId = 0n;
+  #maxId = 0n;
 
-  constructor(allocator: IdAllocator, rowCount: number) {
-    this.#allocator = allocator;
+  constructor(counters: OrderedCounters, rowCount: number) {
+    this.#counters = counters;
     this.#rowCount = rowCount;
   }
 
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint> {
+    this.#maxId = series.max;
     const id = nextIdInSeries(series, this.#nextId);
-    if (id > this.#lastReservedId) return this.#reserve(key, series).then(() => this.allocate(key, series));
+    if (id > this.#reserved.position)
+      return this.#move(key, this.#reservationSize(), series).then(() => this.allocate(key, series));
     this.#rowsSeen++;
-    this.#nextId = id + 1n;
+    this.#continueAt(id >= series.max ? id : counterValueAfterId(series, id));
     return id;
   }
 
-  async #reserve(key: Key, series: IdSeries): Promise<void> {
-    const left = this.#rowCount - this.#rowsSeen;
-    const count = BigInt(left > 0 ? left : Math.min(this.#rowsSeen + 1, MAX_IDS_PER_RESERVATION));
-    const given = this.#maxUnpersistedExplicitId;
-    const { first, last } = await this.#allocator.advanceCounter(key, (stored) => {
-      const start = nextIdInSeries(series, (stored > given ? stored : given) + 1n);
-      return start + (count - 1n) * series.increment;
-    });
-    this.#maxUnpersistedExplicitId = 0n;
-    this.#firstReservedId = first > given ? first : given + 1n;
-    this.#nextId = this.#firstReservedId;
-    this.#lastReservedId = last;
+  #reservationSize(): number {
+    if (this.#rowCount > this.#rowsSeen) return this.#rowCount - this.#rowsSeen;
+    const wanted = Math.min(this.#rowsSeen * RESERVATION_GROWTH_FACTOR, MAX_IDS_PER_RESERVATION);
+    return 1 + Number(spareIdCount(BigInt(wanted), this.#nextId, this.#maxId));
   }
 
-  /** Dumps supply thousands of ids in a statement, so only the first and the largest one are stored. */
-  rebase(key: Key, used: bigint): ValueOrPromise<void> {
-    const isFirst = this.#rowsSeen++ === 0;
+  async #move(key: Key, count: number, series?: IdSeries): Promise<void> {
+    const previousToken = this.#reserved.token;
+    // If the request fails, it may still have returned the reserved ids.
+    this.#reserved = NOTHING_RESERVED;
+    this.#reserved = await this.#counters.move(key, this.#maxId, {
+      previousToken,
+      from: this.#nextId - 1n,
+      count,
+      increment: Number(series?.increment ?? 1),
+      offset: Number(series?.offset ?? 1),
+    });
+    this.#continueAt(this.#nextId);
+  }
+
+  #continueAt(id: bigint): void {
+    this.#nextId = id > this.#reserved.floor ? id : this.#reserved.floor + 1n;
+  }
+
+  /** Dumps supply thousands of ids in a statement, so only the first and the largest one are sent. */
+  rebase(key: Key, used: bigint, max: bigint): ValueOrPromise<void> {
+    this.#maxId = max;
     if (used >= this.#nextId) this.#nextId = used + 1n;
-    if (used > this.#lastReservedId && used > this.#maxUnpersistedExplicitId) this.#maxUnpersistedExplicitId = used;
-    return isFirst ? this.flush(key) : undefined;
+    return this.#rowsSeen++ === 0 ? this.flush(key) : undefined;
   }
 
   flush(key: Key): ValueOrPromise<void> {
-    if (this.#maxUnpersistedExplicitId === 0n) return;
-    return chain(this.#allocator.raiseCounter(key, this.#maxUnpersistedExplicitId), () => {
-      this.#maxUnpersistedExplicitId = 0n;
-    });
+    const [used, { position }] = [this.#nextId - 1n, this.#reserved];
+    if (used < position) return this.#move(key, 0).catch(reportIfBug);
+    if (used > position && !this.#counters.isPast(key, used)) return this.#move(key, 0);
   }
 
   mark(): bigint {
@@ -70,6 +89,6 @@ export class OrderedIds implements AutoIncrementIdSource {
   }
 
   returnUnusedId(_key: Key, mark: bigint, after: bigint): void {
-    if (this.#nextId === after && mark >= this.#firstReservedId) this.#nextId = mark;
+    if (this.#nextId === after) this.#continueAt(mark);
   }
 }

@@ -7,7 +7,8 @@
  */
 
 import { type Clock, hasFeature, type Key } from '../../../base/index.ts';
-import { TransactionError } from '../../../tikv-lite/index.ts';
+import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { OrderedCounters } from './ordered-counters.ts';
 import type { GatewayRecord } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 
@@ -34,13 +35,20 @@ interface SkipIdsRequest {
   readonly id: string;
 }
 
+interface ReleaseIdsRequest {
+  readonly kind: 'release-ids';
+  readonly key: Key;
+}
+
 export class PeerIdRanges {
+  readonly counters: OrderedCounters;
   readonly #sync: SchemaSync;
   readonly #clock: Clock;
 
-  constructor(sync: SchemaSync, clock: Clock) {
+  constructor(storage: Storage, sync: SchemaSync, clock: Clock) {
     this.#sync = sync;
     this.#clock = clock;
+    this.counters = new OrderedCounters(storage, sync, this);
   }
 
   /** Handles the requests of other gateways. */
@@ -67,19 +75,31 @@ export class PeerIdRanges {
   /** Makes all other gateways skip `id`, and returns the ids that they may still generate from their ranges. */
   async skip(key: Key, id: bigint): Promise<readonly IdInterval[]> {
     const request: SkipIdsRequest = { kind: 'skip-id', key, id: `${id}` };
-    const responses = await Promise.all((await this.peers()).map((peer) => this.#sendSkipRequest(peer, request)));
-    return responses.filter((interval) => interval !== undefined);
+    const responses = await Promise.all((await this.peers()).map((peer) => this.#send(peer, request)));
+    return responses.flatMap((ids) =>
+      ids === undefined ? [] : [{ first: BigInt(ids[0] ?? 1), last: BigInt(ids[1] ?? 0) }],
+    );
+  }
+
+  onReleaseRequest(release: (key: Key) => Promise<void>): void {
+    this.#sync.rpc.setHandlerForKind('release-ids', (body) => release((body as ReleaseIdsRequest).key).then(() => []));
+  }
+
+  /** Makes a gateway give up an ordered counter (`ordered-counters.ts`). Returns false if it has left the cluster. */
+  async release(gatewayId: string, key: Key): Promise<boolean> {
+    const owner = (await this.peers()).find((peer) => peer.gatewayId === gatewayId);
+    return owner !== undefined && (await this.#send(owner, { kind: 'release-ids', key })) !== undefined;
   }
 
   /** Returns undefined if the gateway has left the cluster. */
-  async #sendSkipRequest(
+  async #send(
     { gatewayId, address }: GatewayRecord,
-    request: SkipIdsRequest,
-  ): Promise<IdInterval | undefined> {
+    request: SkipIdsRequest | ReleaseIdsRequest,
+  ): Promise<readonly string[] | undefined> {
     const deadlineMs = this.#clock.monotonicMs() + MAX_WAIT_MS;
     while (this.#clock.monotonicMs() < deadlineMs) {
       const response = await this.#sync.rpc.sendRequest(gatewayId, request, RESPONSE_TIMEOUT_MS);
-      if (Array.isArray(response)) return { first: BigInt(response[0]), last: BigInt(response[1]) };
+      if (Array.isArray(response)) return response;
       if (!(await this.peers()).some((peer) => peer.gatewayId === gatewayId)) return undefined;
     }
     throw new TransactionError('unavailable', `gateway ${address} did not release an AUTO_INCREMENT value`);

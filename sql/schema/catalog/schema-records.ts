@@ -17,6 +17,8 @@ const DDL_LOCK_PREFIX = 'mshoal:gateway:t:';
 /** The range of the gateways' own records, which change with every renewal of a lease. */
 export const gatewayRecords: KeyRange = prefixRange(keyOf(GATEWAY_PREFIX));
 const GATEWAY_KEY_RANGE: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
+/** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
+export const SCHEMA_LEASE_MS = 10_000;
 export const MAX_SERVER_ID = 2047;
 /** Changes with every claim, so that polling one key detects new claims. */
 export const lastDdlLockKey: Key = keyOf('mshoal:gateway-claims');

@@ -46,6 +46,7 @@ import { encodeRecord, readRecord } from './json-records.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import { type ExclusiveLockRequest, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
+import { PeerIdRanges } from './peer-ranges.ts';
 import { GatewayRegistration, leaseRenewalError, locksLostError } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
 import {
@@ -59,12 +60,11 @@ import {
   lastDdlLockKey,
   MAX_SERVER_ID,
   readSchemaRecords,
+  SCHEMA_LEASE_MS,
   type SchemaRecords,
 } from './schema-records.ts';
 import { capabilitiesOf } from './storage-capabilities.ts';
 
-/** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
-export const SCHEMA_LEASE_MS = 10_000;
 /** How often a gateway polls all coordination records while a change is in progress or there are no change notices. */
 const POLL_MS = 200;
 /**
@@ -119,6 +119,7 @@ const NO_LOCKS: readonly LockRecord[] = [];
 export class SchemaSync implements ClusterWideLocks {
   readonly gatewayId: string;
   readonly rpc: GatewayRpc;
+  readonly idRanges: PeerIdRanges;
   /** Reports expired leases. */
   logger: Logger | undefined;
   readonly features = new ClusterGatewayFeatures(() => this.gateways());
@@ -176,6 +177,7 @@ export class SchemaSync implements ClusterWideLocks {
     if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
+    this.idRanges = new PeerIdRanges(storage, this, env.clock);
     // Nothing may commit before `start` has registered the gateway.
     this.#registration = new GatewayRegistration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
     this.#registration.isLost = true;

@@ -22,6 +22,8 @@ import {
   type RegionHeartbeat,
   type RegionInstruction,
   type RegionWithLeader,
+  type SequenceRequest,
+  type SequenceResponse,
   type SplitIds,
   type StoreDescriptor,
   type StoreHeartbeat,
@@ -87,6 +89,10 @@ export class RemotePd implements PdClient {
 
   allocateIds(count: number): Promise<number> {
     return this.#call((pd) => pd.allocateIds(count));
+  }
+
+  sequence(request: SequenceRequest): Promise<SequenceResponse> {
+    return this.#call((pd) => pd.sequence(request));
   }
 
   putStore(store: StoreDescriptor): Promise<void> {

@@ -7,7 +7,7 @@
 import { yieldNow } from '../../../../base/index.ts';
 import { fieldTypes, SqlError, sqlErrors, type TypedValue, takeCodePoints } from '../../../../engine/index.ts';
 import { type BatchStatement, parseWithMemorySize, printQuery } from '../../../../parser/index.ts';
-import { idAsBigInt } from '../../../schema/catalog/id-allocator.ts';
+import { DEFAULT_ID_SERIES, idAsBigInt } from '../../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../../schema/catalog/meta-keys.ts';
 import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
@@ -154,7 +154,7 @@ class BatchRun {
     if (!generatesValues || last === null) return;
     const { ids } = this.#session.planner.catalog;
     await (column === undefined
-      ? ids.rebase(rowIdKey(table.databaseId, table.id), idAsBigInt(last))
+      ? ids.rebase(rowIdKey(table.databaseId, table.id), idAsBigInt(last), DEFAULT_ID_SERIES.max)
       : ids.advancePast(table, idAsBigInt(last)));
   }
 

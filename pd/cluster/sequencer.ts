@@ -1,0 +1,110 @@
+/**
+ * A centralized allocator that hands out the values of counters in order, from memory. It stores nothing: its clients
+ * reserve ranges durably and grant them to it (`sql/schema/catalog/ordered-counters.ts`). It may therefore forget a
+ * counter at any time, which only leaves a gap. Requests may be repeated and delayed, with the same consequence.
+ */
+
+import { LruCache } from '../../base/index.ts';
+
+/** Beyond this number, the least recently used counter is forgotten. */
+const MAX_COUNTERS = 65_536;
+export const MAX_COUNTER_VALUE = 2n ** 64n - 1n;
+
+/** Moves a counter to `from`, as far as its floor allows, and then past `count` values of a series. */
+export interface CounterMove {
+  /** Unique in the cluster. */
+  readonly token: string;
+  /** If this is the token of the counter's latest move, the values of that move may be taken back. */
+  readonly previousToken: string;
+  readonly from: bigint;
+  readonly count: number;
+  readonly increment: number;
+  readonly offset: number;
+}
+
+/** The values above `floor` and up to `position` belong to the client that made the move `token`. */
+export interface CounterState {
+  readonly token: string;
+  readonly floor: bigint;
+  readonly position: bigint;
+}
+
+/** The values above `base` and up to `last` are reserved for the counter of this epoch. */
+export interface CounterGrant {
+  readonly epoch: bigint;
+  readonly base: bigint;
+  readonly last: bigint;
+}
+
+export interface SequenceRequest {
+  readonly name: string;
+  /** They are applied all or not at all. Without any, the request only reads the counter. */
+  readonly moves: CounterMove[];
+  readonly grant?: CounterGrant | undefined;
+  /** Makes the sequencer forget the counter. */
+  readonly releases: boolean;
+}
+
+export interface SequenceResponse {
+  /** Changes whenever the counter was forgotten. It is 0 for an unknown counter. */
+  readonly epoch: bigint;
+  readonly position: bigint;
+  /** The last granted value, or 0. */
+  readonly last: bigint;
+  /** The state after each move. It is empty if the moves need a further grant. */
+  readonly states: CounterState[];
+}
+
+/** Returns the state after each move. */
+export function applyMoves(start: CounterState, moves: readonly CounterMove[]): CounterState[] {
+  let state = start;
+  return moves.map((move) => {
+    const floor = move.previousToken !== '' && move.previousToken === state.token ? state.floor : state.position;
+    const end = positionAfter(move.from > floor ? move.from : floor, move);
+    state = { token: move.token, floor, position: end < MAX_COUNTER_VALUE ? end : MAX_COUNTER_VALUE };
+    return state;
+  });
+}
+
+/** As in MySQL, a value uses up everything before the next value of its series. */
+function positionAfter(from: bigint, move: CounterMove): bigint {
+  const count = BigInt(move.count);
+  if (move.count === 0 || move.increment <= 1) return from + count;
+  const [increment, offset] = [BigInt(move.increment), BigInt(move.offset)];
+  const first = from < offset ? offset : ((from - offset) / increment + 1n) * increment + offset;
+  return first + count * increment - 1n;
+}
+
+export function counterStateAt(position: bigint): CounterState {
+  return { token: '', floor: position, position };
+}
+
+export class Sequencer {
+  readonly #counters = new LruCache<string, { readonly epoch: bigint; state: CounterState; last: bigint }>(
+    MAX_COUNTERS,
+  );
+
+  /** `newEpoch` must be positive, and differ from that of every earlier request. */
+  handle({ name, moves, grant, releases }: SequenceRequest, newEpoch: bigint): SequenceResponse {
+    let counter = this.#counters.get(name);
+    if (counter === undefined) {
+      if (moves.length === 0) return { epoch: 0n, position: 0n, last: 0n, states: [] };
+      counter = { epoch: newEpoch, state: counterStateAt(0n), last: 0n };
+      this.#counters.set(name, counter);
+    }
+    if (grant?.epoch === counter.epoch && grant.last > counter.last) {
+      if (grant.base > counter.state.floor && grant.base >= counter.last) counter.state = counterStateAt(grant.base);
+      counter.last = grant.last;
+    }
+    const { epoch, last } = counter;
+    const moved = applyMoves(counter.state, moves);
+    const states = last > 0n && moved.every(({ position }) => position <= last) ? moved : [];
+    counter.state = states.at(-1) ?? counter.state;
+    if (releases) this.#counters.delete(name);
+    return { epoch, position: counter.state.position, last, states };
+  }
+
+  clear(): void {
+    this.#counters.clear();
+  }
+}
