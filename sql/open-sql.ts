@@ -2,7 +2,7 @@
 
 import type { Env, ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
-import { LOST_NOTICE_MS, noticeTriggeredTask, openClusterClock } from '../tikv-lite/index.ts';
+import { openClusterClock } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { ChannelRunner } from './background/replica/channel-runner.ts';
@@ -25,18 +25,12 @@ import { capabilitiesOf } from './schema/catalog/storage-capabilities.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';
 import { StatisticsManager } from './schema/statistics/statistics-manager.ts';
 import { recoverIdCounters } from './schema/table/resume-ids.ts';
+import { applyRestoredSettings, followSettings } from './session/dispatch/load-settings.ts';
 import { addressOf, openServerContext, type SessionLayerOptions } from './session/dispatch/open-server-context.ts';
 import { SqlSessionFactory } from './session/dispatch/session-factory.ts';
 import { SlotTracker } from './session/replication/slot-tracker.ts';
 import type { ServerContext } from './session/state/server-context.ts';
-import { loadGcSettings } from './session/variables/gc-settings.ts';
 import type { StreamDecoder } from './statement/source-stream.ts';
-
-/**
- * How often a gateway polls for changes that other gateways made to accounts, grants, binlog settings and resource
- * groups, if there are no change notices.
- */
-const ACCOUNTS_POLL_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
   /** The active feature version of a single server. The default is the newest. */
@@ -155,26 +149,12 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
     sync,
     queries ?? offload,
   );
-  await context.gateways?.fetchGlobals(env.timers);
-  await loadGcSettings(storage, context.globals);
+  await followSettings(context);
   statistics.start(() => context.globals.number('innodb_stats_auto_recalc') === 1);
   const nextId = (table: TableInfo): ValueOrPromise<bigint> =>
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
   for (const schema of schemas) catalog.registerVirtualSchema(schema);
-  const accounts = noticeTriggeredTask({
-    timers: env.timers,
-    notices: storage.notices,
-    topics: ['settings'],
-    pollMs: ACCOUNTS_POLL_MS,
-    notifiedMs: () => LOST_NOTICE_MS,
-    round: async () => {
-      const { logSettings, resources, bindings } = context;
-      const groups = resources.groups.refresh().then((hasChanged) => hasChanged && resources.groupsChanged());
-      await Promise.all([context.accounts.refresh(), logSettings?.refresh(), groups, bindings.refresh()]);
-    },
-  });
-  if (sync !== undefined) accounts.start();
   const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();
   const sessions = new SqlSessionFactory(context);
@@ -204,15 +184,8 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
       for (const key of allTables(catalog.snapshot().databases).flatMap(idAllocatorKeys))
         catalog.ids.dropCachedRange(key);
       if (sync === undefined) await recoverIdCounters(catalog, env.clock);
-      await context.accounts.reload();
-      await context.persisted.reload(context.globals);
-      await loadGcSettings(storage, context.globals);
-      context.logs.settingsChanged();
-      await context.logSettings?.refresh();
-      if (await context.resources.groups.refresh()) context.resources.groupsChanged();
-      await context.bindings.refresh();
+      await applyRestoredSettings(context);
       await statistics.reload();
-      storage.notices?.publish('settings');
     },
     close: async () => {
       await upgrade?.close();
@@ -227,8 +200,7 @@ export async function openSql(given: SqlOptions): Promise<SqlLayer> {
       replicas?.close();
       await context.logSettings?.kinds.waitForIdAssignment();
       offload?.close();
-      accounts.close();
-      await accounts.untilIdle();
+      await context.settings?.close();
       await statistics.close();
       await catalog.close();
       await context.logs.close();

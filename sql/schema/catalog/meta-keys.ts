@@ -33,6 +33,8 @@ export const nextGlobalIdKey: Key = stringKey('NextGlobalID');
 export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
 /** Every change of the accounts writes a new value here. */
 export const accountsVersionKey = 'mshoal:accounts-version' as Key;
+/** A counter of the changes that `leased-settings.ts` has announced. */
+export const settingsVersionKey = 'mshoal:settings-version' as Key;
 export const databasesRange: KeyRange = prefixRange(hashPrefix('DBs'));
 
 /** TiDB writes these when it first starts on a cluster, beginning with the last two. Shoal never writes them. */

@@ -10,7 +10,7 @@ import type { Reader } from '../../../tikv-lite/index.ts';
 import { REQUEST_PREFIX, type RpcRequest } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
-import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
+import { accountsVersionKey, schemaVersionKey, settingsVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
 const DDL_LOCK_PREFIX = 'mshoal:gateway:t:';
@@ -40,6 +40,8 @@ export interface GatewayRecord {
   readonly schemaVersion: number;
   /** The version of the accounts that its logins require. Absent if each of its logins asks a store. */
   readonly accountsVersion?: string | undefined;
+  /** The version of the settings that it has loaded. Absent while it starts, and if it has no clients. */
+  readonly settingsVersion?: number | undefined;
   /** The claims and locks that it has acknowledged: it blocks conflicting local writers and has none left. */
   readonly acknowledged: readonly string[];
   /** The newest feature version that it supports. It is stored as `ways`, which the first gateways left out. */
@@ -78,6 +80,7 @@ export interface SchemaRecords {
   /** The latest schema version. */
   readonly schemaVersion: number;
   readonly accountsVersion: string;
+  readonly settingsVersion: number;
   readonly gateways: ReadonlyMap<string, GatewayRecord>;
   readonly claims: readonly DdlLockRecord[];
   readonly questions: readonly RpcRequest[];
@@ -114,7 +117,7 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
   const scanner = reader.scan(GATEWAY_KEY_RANGE, {});
   try {
     const [versions, first] = await Promise.all([
-      reader.batchGet([schemaVersionKey, accountsVersionKey]),
+      reader.batchGet([schemaVersionKey, accountsVersionKey, settingsVersionKey]),
       scanner.next(SCAN_PAGE_SIZE),
     ]);
     for (let page = first; page.length > 0; page = await scanner.next(SCAN_PAGE_SIZE)) {
@@ -128,7 +131,8 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
     }
     const schemaVersion = Number(parseCounter(versions.get(schemaVersionKey)));
     const accountsVersion = Buffer.from(versions.get(accountsVersionKey) ?? []).toString('latin1');
-    return { schemaVersion, accountsVersion, gateways, claims, questions };
+    const settingsVersion = Number(parseCounter(versions.get(settingsVersionKey)));
+    return { schemaVersion, accountsVersion, settingsVersion, gateways, claims, questions };
   } finally {
     scanner.close();
   }

@@ -43,6 +43,7 @@ import { ClusterGatewayFeatures } from './gateway-features.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { encodeRecord, readRecord } from './json-records.ts';
+import { LEASE_MARGIN_MS, LeasedSettings } from './leased-settings.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import { type ExclusiveLockRequest, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
@@ -91,8 +92,6 @@ const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
 const MAX_OUTAGE_WAIT_MS = 60_000;
-/** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
-const LOGIN_LEASE_MARGIN_MS = 4000;
 
 /** The catalog of this gateway. */
 interface SchemaSyncHost extends LocalLocks {
@@ -120,6 +119,7 @@ export class SchemaSync implements ClusterWideLocks {
   readonly gatewayId: string;
   readonly rpc: GatewayRpc;
   readonly idRanges: PeerIdRanges;
+  readonly settings: LeasedSettings;
   /** Reports expired leases. */
   logger: Logger | undefined;
   readonly features = new ClusterGatewayFeatures(() => this.gateways());
@@ -178,6 +178,7 @@ export class SchemaSync implements ClusterWideLocks {
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
     this.idRanges = new PeerIdRanges(storage, this, env.clock);
+    this.settings = new LeasedSettings(env, storage, this);
     // Nothing may commit before `start` has registered the gateway.
     this.#registration = new GatewayRegistration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
     this.#registration.isLost = true;
@@ -189,7 +190,7 @@ export class SchemaSync implements ClusterWideLocks {
       topics: ['schema', 'gateways'],
       pollMs: POLL_MS,
       notifiedMs: () => this.#idlePollMs,
-      round: () => this.#poll(),
+      round: () => this.poll(),
     });
     this.#quickPollTask = new PeriodicTask({
       timers: env.timers,
@@ -240,8 +241,8 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
-  isLeaseValid(): boolean {
-    return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs;
+  isLeaseValid(marginMs = 0): boolean {
+    return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs - marginMs;
   }
 
   /**
@@ -254,7 +255,7 @@ export class SchemaSync implements ClusterWideLocks {
       if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       const readTs = this.#diskFullError && (await this.#tsOfLoadedSchema());
       if (readTs !== undefined) return readTs;
-      await this.#poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+      await this.poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
     return undefined;
   }
@@ -271,7 +272,7 @@ export class SchemaSync implements ClusterWideLocks {
   /** Registers and loads the schema. No statement may run until it resolves. */
   async start(host: SchemaSyncHost): Promise<void> {
     this.#host = host;
-    await this.#poll();
+    await this.poll();
     this.#pollTask.start();
     this.#quickPollTask.start();
   }
@@ -279,7 +280,7 @@ export class SchemaSync implements ClusterWideLocks {
   /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
   async #quickPoll(): Promise<void> {
     if (this.#storage.notices?.isLive === true) {
-      if (this.#isRecordStale()) await this.#poll();
+      if (this.#isRecordStale()) await this.poll();
       return;
     }
     const [version, claimValue] = await Promise.all([
@@ -290,7 +291,7 @@ export class SchemaSync implements ClusterWideLocks {
     const isSameSchema = Number(parseCounter(version)) === this.#requireCatalog().snapshot().version;
     if (isSameSchema && lastClaim === this.#lastDdlLockId && !this.#isRecordStale()) return;
     this.#lastDdlLockId = lastClaim;
-    await this.#poll();
+    await this.poll();
   }
 
   /**
@@ -341,7 +342,7 @@ export class SchemaSync implements ClusterWideLocks {
         await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
       }
       const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
-      await this.#waitForOtherGateways(wants, untilMs, wait.checkInterrupted);
+      await this.waitForOtherGateways(wants, untilMs, wait.checkInterrupted);
       return await change();
     } finally {
       for (const request of requests) request.release();
@@ -373,7 +374,7 @@ export class SchemaSync implements ClusterWideLocks {
   async publishLock(lock: LockRecord): Promise<void> {
     this.#locks = [...this.#locks, lock];
     await inTransaction(this.#storage, (transaction) => transaction.put(lastDdlLockKey, Buffer.from(lock.name)));
-    await this.#poll();
+    await this.poll();
   }
 
   /** Withdraws a lock. If the other gateways cannot be notified now, a later poll does it. */
@@ -381,7 +382,7 @@ export class SchemaSync implements ClusterWideLocks {
     const left = this.#locks.filter((lock) => lock.name !== name);
     this.#locks = left.length === 0 ? NO_LOCKS : left;
     if (this.#isClosed) return;
-    await this.#poll()
+    await this.poll()
       .then(() =>
         inTransaction(this.#storage, (transaction) => transaction.put(lastDdlLockKey, Buffer.from(`${name} ended`))),
       )
@@ -398,7 +399,7 @@ export class SchemaSync implements ClusterWideLocks {
   waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
       !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
-    return this.#waitForOtherGateways(isDone, untilMs, () => {
+    return this.waitForOtherGateways(isDone, untilMs, () => {
       if (!this.#locks.some((lock) => lock.name === name)) throw locksLostError();
       keepWaiting();
     });
@@ -411,30 +412,29 @@ export class SchemaSync implements ClusterWideLocks {
   untilOldWritersEnd(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const isDone = ({ schemaVersion, olderWrites }: GatewayRecord): boolean =>
       schemaVersion >= version && (olderWrites?.[tableId] ?? version) >= version;
-    return this.#waitForOtherGateways(isDone, Number.POSITIVE_INFINITY, keepWaiting);
+    return this.waitForOtherGateways(isDone, Number.POSITIVE_INFINITY, keepWaiting);
   }
 
   /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
   untilVersionLoaded(version: number): Promise<void> {
     this.#pollQuickly();
     this.#storage.notices?.publish('schema');
-    return this.#waitForOtherGateways(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
+    return this.waitForOtherGateways(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
 
   /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
   leasedAccountsVersion(): string | undefined {
-    const { isLost, runsUntilMs } = this.#registration;
-    if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_LEASE_MARGIN_MS) return undefined;
+    if (!this.isLeaseValid(LEASE_MARGIN_MS)) return undefined;
     const isPolled = this.#polledSchemaVersion === this.#requireCatalog().snapshot().version;
     return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
   }
 
   async untilAccountsLoaded(): Promise<void> {
     this.#storage.notices?.publish('schema');
-    await this.#poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
+    await this.poll().catch(recoverWith(() => (this.#polledSchemaVersion = undefined)));
     const knows = ({ accountsVersion }: GatewayRecord, newest: SchemaRecords): boolean =>
       accountsVersion === undefined || accountsVersion === newest.accountsVersion;
-    await this.#waitForOtherGateways(knows, Number.POSITIVE_INFINITY);
+    await this.waitForOtherGateways(knows, Number.POSITIVE_INFINITY);
   }
 
   /** Deregisters this gateway. */
@@ -457,7 +457,7 @@ export class SchemaSync implements ClusterWideLocks {
     while (!registration.allowsCommitAt(commitTs)) {
       if (this.#isClosed) throw locksLostError();
       if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
-      await this.#poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
+      await this.poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
       if (this.#diskFullError !== undefined) throw this.#diskFullError;
     }
   }
@@ -472,7 +472,7 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
-  #poll(leaseBeyond?: Ts): Promise<void> {
+  poll(leaseBeyond?: Ts): Promise<void> {
     const polled = this.#lastPoll.then(() => this.#pollNow(leaseBeyond));
     this.#lastPoll = polled.then(
       () => {
@@ -485,6 +485,10 @@ export class SchemaSync implements ClusterWideLocks {
       },
     );
     return polled;
+  }
+
+  pollSoon(): void {
+    this.#pollTask.wake();
   }
 
   async #pollNow(leaseBeyond: Ts = NO_TS): Promise<void> {
@@ -589,6 +593,7 @@ export class SchemaSync implements ClusterWideLocks {
     const host = this.#requireCatalog();
     if (this.#accountsVersion !== undefined) this.#accountsVersion = records.accountsVersion;
     this.#polledSchemaVersion = records.schemaVersion;
+    this.settings.notePolled(records);
     this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
     if (records.schemaVersion !== host.snapshot().version || records.claims.length > 0) this.#pollQuickly();
     if (records.schemaVersion !== host.snapshot().version) await host.reload();
@@ -631,13 +636,20 @@ export class SchemaSync implements ClusterWideLocks {
   #isRecordStale(): boolean {
     const written = this.#ownRecord;
     if (written === undefined || written.schemaVersion !== this.#requireCatalog().snapshot().version) return true;
-    if ((written.locks ?? NO_LOCKS) !== this.#locks || written.accountsVersion !== this.#accountsVersion) return true;
+    if ((written.locks ?? NO_LOCKS) !== this.#locks) return true;
+    const { accountsVersion, settingsVersion } = this.#loadedVersions();
+    if (written.accountsVersion !== accountsVersion || written.settingsVersion !== settingsVersion) return true;
     if (
       JSON.stringify(written.olderWrites) !==
       JSON.stringify(this.#requireCatalog().metadataLocks.staleSchemaVersionsByTable())
     )
       return true;
     return written.acknowledged.join() !== this.#acknowledgedLockIds().join();
+  }
+
+  #loadedVersions(): Pick<GatewayRecord, 'accountsVersion' | 'settingsVersion'> {
+    const { accountsVersion = this.#accountsVersion, settingsVersion } = this.settings.loaded ?? {};
+    return { accountsVersion: this.#accountsVersion === undefined ? undefined : accountsVersion, settingsVersion };
   }
 
   #buildGatewayRecord(registeredTs: Ts, nowTs: Ts): GatewayRecord {
@@ -649,7 +661,7 @@ export class SchemaSync implements ClusterWideLocks {
       registeredTs,
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: this.#requireCatalog().snapshot().version,
-      accountsVersion: this.#accountsVersion,
+      ...this.#loadedVersions(),
       acknowledged: this.#acknowledgedLockIds(),
       featureVersion: NEWEST_FEATURE_VERSION,
       holdsUpgrade: this.holdsUpgrade ? true : undefined,
@@ -677,6 +689,7 @@ export class SchemaSync implements ClusterWideLocks {
     registration.allowedUntil = record.leaseUntil;
     registration.schemaVersion = record.schemaVersion;
     registration.runsUntilMs = renewedMs + SCHEMA_LEASE_MS;
+    this.settings.noteLeaseConfirmed();
   }
 
   // ---- other gateways ----
@@ -685,7 +698,7 @@ export class SchemaSync implements ClusterWideLocks {
    * Waits until all other gateways are ready. Polls can fail during region or PD leader changes. The schema change may
    * have committed already and must not be reported as failed, so only a long outage ends the wait.
    */
-  async #waitForOtherGateways(
+  async waitForOtherGateways(
     isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean,
     deadlineMs: number,
     keepWaiting?: () => ValueOrPromise<void>,

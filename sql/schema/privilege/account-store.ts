@@ -3,10 +3,21 @@
  * All accounts are cached in memory. A version record signals other gateways to reload.
  */
 
-import { compareStrings, groupBy, type Key, keyOf, keyToBytes, prefixRange } from '../../../base/index.ts';
+import {
+  compareStrings,
+  groupBy,
+  type Key,
+  keyOf,
+  keyToBytes,
+  NO_TS,
+  prefixRange,
+  reportIfBug,
+  type Ts,
+  type ValueOrPromise,
+} from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { accountsVersionKey } from '../catalog/meta-keys.ts';
-import { changeKeys, type TransactionWriter } from '../catalog/metadata-transaction.ts';
+import { commitMetadata, type TransactionWriter } from '../catalog/metadata-transaction.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
@@ -167,6 +178,17 @@ export interface AccountsLease {
   untilAccountsLoaded(): Promise<void>;
 }
 
+export interface AccountEdit {
+  /** By `user@host`. Undefined deletes an account. */
+  readonly changes: readonly (readonly [name: string, account: Account | undefined])[];
+  /** Writes the binlog metadata in the same transaction. */
+  readonly writeLog?: TransactionWriter | undefined;
+}
+
+function versionText(value: Uint8Array | undefined): string {
+  return Buffer.from(value ?? []).toString('latin1');
+}
+
 export class AccountStore {
   #lease: AccountsLease | undefined;
   readonly #storage: Storage;
@@ -174,6 +196,8 @@ export class AccountStore {
   /** Most specific host first, as MySQL sorts its user table. */
   #byUser = new Map<string, readonly Account[]>();
   #version = '';
+  #readTs = NO_TS;
+  #lastChange: Promise<unknown> = Promise.resolve();
   #generation = 0;
 
   private constructor(storage: Storage) {
@@ -184,14 +208,18 @@ export class AccountStore {
   static async open(storage: Storage, lease?: AccountsLease): Promise<AccountStore> {
     const store = new AccountStore(storage);
     await store.reload();
-    if (store.#accounts.size === 0) await store.change([[accountName('root', 'localhost'), ROOT]]);
+    if (store.#accounts.size === 0)
+      await store.change(() => ({
+        changes: store.#accounts.size === 0 ? [[accountName('root', 'localhost'), ROOT]] : [],
+      }));
     store.#lease = lease;
     return store;
   }
 
   /** Reloads all accounts, as for FLUSH PRIVILEGES. */
   async reload(): Promise<void> {
-    const reader = this.#storage.snapshot(await this.#storage.currentTs());
+    const ts = await this.#storage.currentTs();
+    const reader = this.#storage.snapshot(ts);
     const version = await reader.get(accountsVersionKey);
     const accounts = new Map<string, Account>();
     for await (const page of pagesOf(reader.scan(prefixRange(keyOf(PREFIX)), {}), 1000)) {
@@ -201,11 +229,14 @@ export class AccountStore {
       }
       if (accounts.size > MAX_ACCOUNTS) break;
     }
-    this.#version = version === undefined ? '' : Buffer.from(version).toString('latin1');
-    this.#indexAccounts(accounts);
+    this.#adopt(accounts, versionText(version), ts);
   }
 
-  #indexAccounts(accounts: Map<string, Account>): void {
+  /** Takes the accounts as of `ts`, unless newer ones have been loaded meanwhile. */
+  #adopt(accounts: Map<string, Account>, version: string, ts: Ts): void {
+    if (ts < this.#readTs) return;
+    this.#readTs = ts;
+    this.#version = version;
     const byUser = groupBy(accounts.values(), ({ user }) => user);
     for (const list of byUser.values()) list.sort((left, right) => hostRank(left.host) - hostRank(right.host));
     this.#accounts = accounts;
@@ -268,38 +299,46 @@ export class AccountStore {
 
   /** Reads the accounts again if another server changed them. */
   async refresh(): Promise<void> {
-    const bytes = await this.#storage.getLatest(accountsVersionKey);
-    const text = bytes === undefined ? '' : Buffer.from(bytes).toString('latin1');
-    if (text !== this.#version) await this.reload();
+    if (versionText(await this.#storage.getLatest(accountsVersionKey)) !== this.#version) await this.reload();
   }
 
   /**
-   * Writes accounts, keyed by `user@host`, in one transaction. Undefined deletes one. `writeLog` is as in `changeKeys`.
-   * Throws TransactionError.
+   * Commits the changes that `edit` derives from the loaded accounts, and returns its result. It runs again if another
+   * server has changed the accounts meanwhile, so that no change is lost. Throws TransactionError.
    */
-  async change(
-    changes: readonly (readonly [name: string, account: Account | undefined])[],
-    writeLog?: TransactionWriter,
-  ): Promise<void> {
-    const version = String(await this.#storage.currentTs());
-    const records = changes.map(([name, account]) => ({
-      key: keyFor(name),
-      value: account === undefined ? undefined : Buffer.from(JSON.stringify(account), 'utf8'),
-    }));
-    await changeKeys(
-      this.#storage,
-      [...records, { key: accountsVersionKey, value: Buffer.from(version, 'latin1') }],
-      writeLog,
-    );
+  async change(edit: () => ValueOrPromise<AccountEdit>): Promise<AccountEdit> {
+    const queued = this.#lastChange.then(() => this.#commitEdit(edit));
+    this.#lastChange = queued.catch(reportIfBug);
+    const done = await queued;
+    if (done.changes.length === 0) return done;
     this.#storage.notices?.publish('settings');
-    const accounts = new Map(this.#accounts);
-    for (const [name, account] of changes) {
-      if (account === undefined) accounts.delete(name);
-      else accounts.set(name, account);
-    }
-    this.#version = version;
-    this.#indexAccounts(accounts);
     await this.#lease?.untilAccountsLoaded();
+    return done;
+  }
+
+  async #commitEdit(edit: () => ValueOrPromise<AccountEdit>): Promise<AccountEdit> {
+    const { result, commitTs } = await commitMetadata(this.#storage, async (transaction) => {
+      // If this loads a newer version than the transaction's, the commit conflicts on the version key.
+      await this.refresh();
+      const accounts = new Map(this.#accounts);
+      const edited = await edit();
+      const version = String(transaction.startTs);
+      for (const [name, account] of edited.changes) {
+        if (account === undefined) {
+          accounts.delete(name);
+          transaction.delete(keyFor(name));
+        } else {
+          accounts.set(name, account);
+          transaction.put(keyFor(name), Buffer.from(JSON.stringify(account), 'utf8'));
+        }
+      }
+      if (edited.changes.length > 0) transaction.put(accountsVersionKey, Buffer.from(version, 'latin1'));
+      await edited.writeLog?.(transaction);
+      return { edited, accounts, version };
+    });
+    if (commitTs !== undefined && result.edited.changes.length > 0)
+      this.#adopt(result.accounts, result.version, commitTs);
+    return result.edited;
   }
 }
 

@@ -4,9 +4,10 @@
  * a zero bit.
  */
 
-import { type Clock, reportIfBug, type Timers, withTimeout } from '../../../base/index.ts';
+import type { Clock } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
 import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import {
@@ -24,8 +25,6 @@ const SERVER_ID_MULTIPLIER = 2 ** 21;
 const MAX_LOCAL_CONNECTION_ID = 2 ** 20 - 1;
 /** The timeout for a response from another gateway. */
 const RPC_TIMEOUT_MS = 3000;
-/** How long a starting gateway waits for the global variables of the others. */
-const STARTUP_GLOBALS_TIMEOUT_MS = 1000;
 const MAX_LISTED_PROCESSES = 4096;
 const MAX_PROCESSLIST_SQL_LENGTH = 1024;
 
@@ -50,10 +49,7 @@ type GatewayRequest =
   | { readonly kind: 'replicas' }
   | { readonly kind: 'reports'; readonly request?: DetailRequest | undefined }
   | { readonly kind: 'slow-statements' }
-  /** Propagates SET GLOBAL. The value is formatted by `variableText`. */
-  | { readonly kind: 'set-global'; readonly name: string; readonly value: string }
-  /** Requests the name and value of every variable set with SET GLOBAL since the first gateway started. */
-  | { readonly kind: 'globals' }
+  | { readonly kind: 'reset-usage'; readonly counters: 'all' | 'hourly' }
   /** Announces that a replica has reconnected to another gateway. */
   | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity };
 
@@ -78,15 +74,12 @@ export interface LocalGatewayServices {
   readonly logs: Pick<ServerLogs, 'slow'>;
   readonly deadlocks: Pick<DeadlockLog, 'latest'>;
   readonly clock: Clock;
-  /** Applies a SET GLOBAL from another gateway. */
-  readonly setGlobal: (name: string, value: string) => void;
+  readonly usage: AccountUsage;
 }
 
 export class GatewayGroup {
   readonly #sync: SchemaSync;
   readonly #local: LocalGatewayServices;
-  /** By name, in the order in which they were set. */
-  readonly #globals = new Map<string, string>();
   #lastLocalConnectionId = 0;
 
   constructor(sync: SchemaSync, local: LocalGatewayServices) {
@@ -173,43 +166,9 @@ export class GatewayGroup {
     await this.#broadcast({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
   }
 
-  /**
-   * Adopts the SET GLOBAL values from before this gateway started, from the first gateway that responds. A late
-   * response is applied when it arrives.
-   */
-  async fetchGlobals(timers: Timers): Promise<void> {
-    const { gatewayId: own } = this.#sync;
-    const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
-    const answers = others.map(async ({ gatewayId }) => {
-      const list = await this.#sync.rpc.sendRequest(
-        gatewayId,
-        { kind: 'globals' } satisfies GatewayRequest,
-        RPC_TIMEOUT_MS,
-      );
-      if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
-      return list as (readonly [name: string, value: string])[];
-    });
-    const taken = Promise.any(answers).then((values) => {
-      // A value that was received or set in the meantime is newer.
-      for (const [name, value] of values) if (!this.#globals.has(name)) this.#applyGlobal(name, value);
-    }, reportIfBug);
-    await withTimeout(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
-  }
-
-  #applyGlobal(name: string, value: string): void {
-    this.#recordGlobalVariable(name, value);
-    this.#local.setGlobal(name, value);
-  }
-
-  #recordGlobalVariable(name: string, value: string): void {
-    this.#globals.delete(name);
-    this.#globals.set(name, value);
-  }
-
-  /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
-  async broadcastGlobal(name: string, value: string): Promise<void> {
-    this.#recordGlobalVariable(name, value);
-    await this.#broadcast({ kind: 'set-global', name, value }, false);
+  /** Resets the counters of account limits on the other gateways that respond. */
+  async resetUsage(counters: 'all' | 'hourly'): Promise<void> {
+    await this.#broadcast({ kind: 'reset-usage', counters }, false);
   }
 
   /**
@@ -257,9 +216,9 @@ export class GatewayGroup {
     if (question.kind === 'replicas') return replicas.registered();
     if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);
     if (question.kind === 'slow-statements') return this.#slowStatements();
-    if (question.kind === 'globals') return [...this.#globals];
-    if (question.kind === 'set-global') {
-      this.#applyGlobal(question.name, question.value);
+    if (question.kind === 'reset-usage') {
+      if (question.counters === 'all') this.#local.usage.resetCounters();
+      else this.#local.usage.resetHourlyUsage();
       return true;
     }
     if (question.kind === 'replica-moved') {

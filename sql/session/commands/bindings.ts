@@ -51,8 +51,10 @@ async function applyBindingEdit(
   digest: string,
   edit: BindingEdit,
 ): Promise<void> {
-  if (scope === 'global') await server.bindings.changeGlobal(digest, edit);
-  else state.planning.useBindings(server.bindings.changeSession(state.planning.bindings, digest, edit));
+  if (scope === 'global') {
+    await server.bindings.changeGlobal(digest, edit);
+    await server.settings?.publish();
+  } else state.planning.useBindings(server.bindings.changeSession(state.planning.bindings, digest, edit));
 }
 
 /** Parses and normalizes one of the statements inside a binding statement. */

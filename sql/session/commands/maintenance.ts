@@ -88,8 +88,12 @@ async function runFlush(session: Session, statement: FlushStatement): Promise<vo
   if (statement.targets.includes('privileges')) {
     await session.server.accounts.reload();
     session.server.usage.resetCounters();
+    await session.server.gateways?.resetUsage('all');
   }
-  if (statement.targets.includes('user_resources')) session.server.usage.resetHourlyUsage();
+  if (statement.targets.includes('user_resources')) {
+    session.server.usage.resetHourlyUsage();
+    await session.server.gateways?.resetUsage('hourly');
+  }
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
 }
@@ -99,6 +103,7 @@ async function runReset(session: Session, statement: ResetStatement): Promise<vo
   if (what === 'master' || what === 'binary') return resetBinaryLogs(session, statement.target);
   if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
   await session.server.persisted.reset(name === '' ? undefined : name);
+  await session.server.settings?.publish();
 }
 
 function maintenanceText(operation: string, ofPartitions: boolean): readonly MaintenanceMessage[] {

@@ -16,15 +16,16 @@ import {
 import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
+import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
-import { setLinkedGlobals } from '../variables/global-value.ts';
+import { applyGlobal, isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
-import { variableText } from '../variables/persisted-variables.ts';
+import { persistingWriter } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
 import { changedSwitches, SWITCH_LIST_VARIABLES } from '../variables/switches.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
@@ -193,20 +194,26 @@ async function storeVariableValue(session: Session, { scope, definition }: SetTa
   if (scope === 'session') return storeInSession(session, definition, value);
   checkLogSetting(session, definition.name, value);
   checkSecuritySetting(session, definition.name, value);
-  if (scope === 'persist' || scope === 'persist_only' || isTtlVariable(definition.name))
-    await session.server.persisted.set(definition, value);
-  await storeGcSetting(session.server.storage, definition.name, value);
-  if (scope === 'persist_only') return;
-  const { globals, logSettings } = session.server;
-  if ((await logSettings?.set(definition.name, value)) === true) return;
-  globals.set(definition, value);
-  session.server.logs.settingsChanged(session.process.logFields);
-  if (definition.name === 'innodb_thread_concurrency') session.server.resources.setConcurrencyLimit(Number(value));
-  if (definition.name === 'mandatory_roles') session.server.accounts.invalidatePrivileges();
-  setLinkedGlobals(globals, definition.name, value);
-  // File paths are local to each server. All other global variables are propagated to every gateway.
-  if (definition.name.endsWith('_file')) return;
-  await session.server.gateways?.broadcastGlobal(definition.name, variableText(value));
+  const { storage, logSettings, persisted } = session.server;
+  const { name } = definition;
+  const isPersisted = scope === 'persist' || scope === 'persist_only' || isTtlVariable(name);
+  await storeGcSetting(storage, name, value);
+  const isDone = scope === 'persist_only' || (await logSettings?.set(name, value)) === true;
+  await assignGlobals(session, isDone ? [] : [[name, value]], isPersisted ? persistingWriter(name, value) : undefined);
+  if (isPersisted) await persisted.reload();
+}
+
+async function assignGlobals(
+  { server, process }: Session,
+  values: readonly (readonly [string, Datum])[],
+  persist: TransactionWriter | undefined,
+): Promise<void> {
+  const { clusterGlobals, storage, logs } = server;
+  if (clusterGlobals !== undefined) await clusterGlobals.set(values, persist);
+  else if (persist !== undefined) await inTransaction(storage, persist);
+  for (const [name, value] of withLinkedGlobals(values))
+    if (clusterGlobals === undefined || isLocalVariable(name)) applyGlobal(server, requireVariable(name), value);
+  logs.settingsChanged(process.logFields);
 }
 
 /**

@@ -177,7 +177,8 @@ export class ClientSession implements SqlSession {
     this.#dispatcher.begin();
     let done: ValueOrPromise<T>;
     try {
-      done = run();
+      const delay = this.session.server.settings?.delayCommand();
+      done = delay === undefined ? run() : delay.then(run);
     } catch (error) {
       return this.#failCommand(error);
     }

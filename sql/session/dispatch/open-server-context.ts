@@ -10,6 +10,7 @@ import { AccountStore } from '../../schema/privilege/account-store.ts';
 import { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import { MemoryAccount } from '../../statement/memory-account.ts';
 import { ClockHistory } from '../cluster/clock-history.ts';
+import { ClusterGlobals } from '../cluster/cluster-globals.ts';
 import { ClusterUserLocks } from '../cluster/cluster-locks.ts';
 import { GatewayGroup } from '../cluster/gateway-group.ts';
 import { UserLocks } from '../cluster/user-locks.ts';
@@ -35,9 +36,8 @@ import type { ServerContext, ServerServices } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
 import { XaTransactions } from '../state/xa-transactions.ts';
 import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
-import { setLinkedGlobals } from '../variables/global-value.ts';
-import { PersistedVariables, variableOfText } from '../variables/persisted-variables.ts';
-import { findVariable } from '../variables/variable-definition.ts';
+import { applyGlobal } from '../variables/global-value.ts';
+import { PersistedVariables } from '../variables/persisted-variables.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
 
 export interface SessionLayerOptions extends ServerServices {
@@ -116,7 +116,10 @@ export async function openServerContext(
   const userLocks = new UserLocks();
   const replicas = new ReplicaList();
   const cut = (connectionId: number): void => processes.find(connectionId)?.kill('connection');
-  const persisted = await PersistedVariables.open(storage, globals);
+  const persisted = new PersistedVariables(storage);
+  await persisted.reload();
+  for (const [definition, value] of persisted.assignments()) globals.set(definition, value);
+  const usage = new AccountUsage(env.clock);
   const status = new ServerStatus(env.clock);
   const resources = new ResourceControl({
     env,
@@ -148,7 +151,7 @@ export async function openServerContext(
     resources,
     summaries: new StatementSummaries(env.clock),
     activities: new AccountActivities(),
-    usage: new AccountUsage(env.clock),
+    usage,
     userLocks,
     deadlocks,
     branches: new XaTransactions({
@@ -170,15 +173,19 @@ export async function openServerContext(
         deadlocks,
         clock: env.clock,
         members: options.members,
-        setGlobal: (name, value) => {
-          const definition = findVariable(name);
-          if (definition === undefined) return;
-          const taken = variableOfText(definition, value);
-          globals.set(definition, taken);
-          setLinkedGlobals(globals, name, taken);
-          accounts.invalidatePrivileges();
+        usage,
+      }),
+    settings: sync?.settings,
+    clusterGlobals:
+      sync &&
+      new ClusterGlobals({
+        timers: env.timers,
+        storage,
+        sync,
+        persisted: persisted.all(),
+        apply: (definition, value = globals.defaultOf(definition)) => {
+          applyGlobal(context, definition, value);
           logs.settingsChanged();
-          if (name === 'innodb_thread_concurrency') resources.setConcurrencyLimit(Number(taken));
         },
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),

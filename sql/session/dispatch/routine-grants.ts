@@ -35,14 +35,14 @@ export async function withCreatorGrants(
   if (routine === undefined || before !== undefined || find()?.creator !== session.currentAccount) return;
   if (server.globals.number('automatic_sp_privileges') !== 1) return;
   if (CREATOR_PRIVILEGES.every((privilege) => access.holdsOnRoutine(routine, privilege))) return;
-  await server.accounts.refresh();
-  const account = server.accounts.getByName(session.currentAccount);
-  if (account === undefined) return;
   const level = { schema: routine.database, object: routineObjectName(routine.type, routine.name) };
   const privileges = CREATOR_PRIVILEGES.map((name) => ({ name, columns: [] }));
-  await server.accounts.change([
-    [session.currentAccount, { ...account, grants: addGrant(account.grants, level, privileges, false) }],
-  ]);
+  await server.accounts.change(() => {
+    const account = server.accounts.getByName(session.currentAccount);
+    if (account === undefined) return { changes: [] };
+    const grants = addGrant(account.grants, level, privileges, false);
+    return { changes: [[session.currentAccount, { ...account, grants }]] };
+  });
 }
 
 /** Runs DROP with `drop`, then revokes all grants on the routine, so that a new one of the same name does not inherit them. */
@@ -53,13 +53,12 @@ export async function withRevokedGrants(session: Session, statement: DropProgram
   // A dump grants privileges on a routine before it runs DROP ... IF EXISTS and CREATE for it.
   if (routine === undefined || (before === undefined && statement.ifExists)) return;
   const { accounts } = session.server;
-  await accounts.refresh();
   const object = routineObjectName(routine.type, routine.name);
-  const changes = accounts.all().flatMap((account): readonly (readonly [string, Account])[] => {
+  const revoke = (account: Account): readonly (readonly [string, Account])[] => {
     const grants = account.grants.filter((grant) => grant.schema !== routine.database || grant.object !== object);
     return grants.length === account.grants.length
       ? []
       : [[accountName(account.user, account.host), { ...account, grants }]];
-  });
-  if (changes.length > 0) await accounts.change(changes);
+  };
+  await accounts.change(() => ({ changes: accounts.all().flatMap(revoke) }));
 }

@@ -55,18 +55,23 @@ export class SqlSessionFactory implements SessionFactory {
     return tlsVersionsOf(this.#server.globals.text('tls_version'));
   }
 
+  get #isUpToDate(): boolean {
+    return this.#server.accounts.isUpToDate && this.#server.settings?.areCurrent() !== false;
+  }
+
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
-    if (!this.#server.accounts.isUpToDate) await this.refreshAccounts();
+    if (!this.#isUpToDate) await this.refreshAccounts();
     return this.loaded.findAccount(user, host);
   }
 
   /** Loads the changes of other gateways. Throws SqlError 1030, which names the cause, if the cluster is unavailable. */
   async refreshAccounts(): Promise<void> {
-    const { accounts, env, storage } = this.#server;
+    const { accounts, env, settings, storage } = this.#server;
     const waitMs = capabilitiesOf(storage).accountsWaitMs;
     let cause = `no response within ${waitMs / 1000} seconds`;
     try {
-      const refreshed = accounts.refresh().then(() => true);
+      const confirmed = settings?.areCurrent() === false ? settings.confirm() : undefined;
+      const refreshed = Promise.all([accounts.refresh(), confirmed]).then(() => true);
       if (await withTimeout(env.timers, waitMs, refreshed)) return;
       cause = storage.outageCause?.() ?? cause;
     } catch (error) {
@@ -83,7 +88,7 @@ export class SqlSessionFactory implements SessionFactory {
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
     const { accounts, activities, sharedPlanner, processes, status } = this.#server;
-    if (!this.#server.accounts.isUpToDate) await this.refreshAccounts();
+    if (!this.#isUpToDate) await this.refreshAccounts();
     const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);

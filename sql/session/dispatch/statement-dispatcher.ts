@@ -217,8 +217,15 @@ export class StatementDispatcher implements StatementRunner {
     );
   }
 
-  /** Refuses a statement that the session's locks, XA state or read-only modes forbid, and does the implicit commit. */
   #checkStateAndCommitImplicitly(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
+    const { server, transaction } = this.#session;
+    if (!traits.refusedOnReadOnlyServer || server.settings?.areCurrent() !== false)
+      return this.#checkStateAndCommit(statement, traits);
+    return chain(transaction.waitFor(server.settings.confirm()), () => this.#checkStateAndCommit(statement, traits));
+  }
+
+  /** Refuses a statement that the session's locks, XA state or read-only modes forbid, and does the implicit commit. */
+  #checkStateAndCommit(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
     const { access, locks, server, state, transaction, xa } = this.#session;
     if (!locks.isEmpty) locks.check(statement, traits);
     xa.check(statement, traits);

@@ -129,10 +129,12 @@ class SystemTableDumpLoader {
   /** Stores a grant on an object that comes later in the dump. It is not logged, because a replica would refuse it. */
   async #grantBeforeObjectExists(name: string, { on, privileges, grantOption }: GrantPrivileges): Promise<void> {
     const { accounts } = this.#session.server;
-    const account = accounts.getByName(name);
-    if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
-    const grants = addGrant(account.grants, levelOf(on, null), privileges, grantOption);
-    await accounts.change([[name, { ...account, grants }]]);
+    await accounts.change(() => {
+      const account = accounts.getByName(name);
+      if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
+      const grants = addGrant(account.grants, levelOf(on, null), privileges, grantOption);
+      return { changes: [[name, { ...account, grants }]] };
+    });
   }
 }
 

@@ -166,7 +166,10 @@ export class PlanRunner {
     const outer = this.#running;
     this.#running = run;
     try {
-      const done = this.#runAttempt(plan, run, answer, 1);
+      const done =
+        outer === undefined && this.#hasDoubtfulSettings(plan)
+          ? this.#runWithConfirmedSettings(plan, run, answer)
+          : this.#runAttempt(plan, run, answer, 1);
       if (isPromise(done)) return done.finally(() => this.#endStatement(plan, run, outer));
       this.#endStatement(plan, run, outer);
       return done;
@@ -174,6 +177,29 @@ export class PlanRunner {
       this.#endStatement(plan, run, outer);
       throw error;
     }
+  }
+
+  /** Returns whether the plan uses stored tables while privileges or read_only may have changed on another gateway. */
+  #hasDoubtfulSettings({ isWrite, readTables }: ExecutablePlan): boolean {
+    const { settings, sharedPlanner } = this.#session.server;
+    if (settings === undefined) return false;
+    if (isWrite) return !settings.areCurrent();
+    return (
+      !settings.areCurrent(0) && readTables?.some((id) => sharedPlanner.schema().tableById(id) !== undefined) === true
+    );
+  }
+
+  async #runWithConfirmedSettings(plan: ExecutablePlan, run: StatementRun, answer: ResultDestination): Promise<void> {
+    const { access, planner, server, transaction } = this.#session;
+    const { version } = planner.schema();
+    try {
+      await transaction.waitFor(server.settings?.confirm());
+      if (planner.schema().version !== version) throw new SchemaChangedError();
+      access.check(plan.needs);
+    } catch (error) {
+      return this.#retryOrRollBack(error, plan, run, answer, MAX_STATEMENT_ATTEMPTS);
+    }
+    return this.#runAttempt(plan, run, answer, 1);
   }
 
   #endStatement(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {

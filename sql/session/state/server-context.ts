@@ -5,6 +5,7 @@ import type { TimeZone } from '../../../engine/index.ts';
 import type { Normalizer } from '../../../parser/index.ts';
 import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
 import type { ServerFiles } from '../../execution/files/server-files.ts';
+import type { LeasedSettings } from '../../schema/catalog/leased-settings.ts';
 import type { AccountStore } from '../../schema/privilege/account-store.ts';
 import type { AccountUsage } from '../../schema/privilege/account-usage.ts';
 import type { MemoryQuota } from '../../schema/temporary/temporary-storage.ts';
@@ -13,6 +14,7 @@ import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { EventDecoder } from '../../statement/event-decoder.ts';
 import type { MemoryAccount } from '../../statement/memory-account.ts';
 import type { ClockHistory } from '../cluster/clock-history.ts';
+import type { ClusterGlobals } from '../cluster/cluster-globals.ts';
 import type { ClusterUserLocks } from '../cluster/cluster-locks.ts';
 import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import type { GatewayGroup } from '../cluster/gateway-group.ts';
@@ -63,6 +65,9 @@ export interface ServerContext extends Required<ServerServices> {
   readonly sharedPlanner: StatementPlanner;
   readonly globals: GlobalVariables;
   readonly persisted: PersistedVariables;
+  /** Both are undefined on a single server. */
+  readonly settings: LeasedSettings | undefined;
+  readonly clusterGlobals: ClusterGlobals | undefined;
   readonly accounts: AccountStore;
   readonly processes: ProcessList;
   readonly status: ServerStatus;

@@ -384,7 +384,12 @@ export class TransactionControl implements StatementTransaction {
 
   /** Gets a new timestamp. The wait ends if the statement is killed or times out. */
   freshTs(): ValueOrPromise<Ts> {
-    return this.#settings.waits.waitFor(this.#storage.currentTs(), this.#checkInterrupted);
+    return this.waitFor(this.#storage.currentTs());
+  }
+
+  /** Makes a wait end if the statement is killed or times out. */
+  waitFor<T>(pending: ValueOrPromise<T>): ValueOrPromise<T> {
+    return this.#settings.waits.waitFor(pending, this.#checkInterrupted);
   }
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {

@@ -1,12 +1,12 @@
 /** SET PERSIST: values kept in the store under `mshoal:variable:NAME`, applied when a server starts. */
 
-import { type Key, keyOf, prefixRange } from '../../../base/index.ts';
+import { type Key, keyOf, NO_TS, prefixRange } from '../../../base/index.ts';
 import { canonicalInt, type Datum } from '../../../engine/index.ts';
-import type { Storage } from '../../../tikv-lite/index.ts';
-import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
-import { scanLatest } from '../../schema/catalog/range-scans.ts';
-import { findVariable, type VariableDefinition } from './variable-definition.ts';
-import type { GlobalVariables } from './variable-store.ts';
+import type { Reader, Storage } from '../../../tikv-lite/index.ts';
+import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
+import { scanAll } from '../../schema/catalog/range-scans.ts';
+import { withLinkedGlobals } from './global-value.ts';
+import { findVariable, requireVariable, type VariableDefinition } from './variable-definition.ts';
 
 const PREFIX = 'mshoal:variable:';
 
@@ -27,50 +27,52 @@ export function variableOfText(definition: VariableDefinition, text: string): Da
   return definition.type === 'real' ? Number(parsed) : String(parsed);
 }
 
+export async function readPersisted(reader: Reader): Promise<ReadonlyMap<string, Datum>> {
+  const values = new Map<string, Datum>();
+  for (const { key, value } of await scanAll(reader, prefixRange(keyOf(PREFIX)))) {
+    const definition = findVariable(key.slice(PREFIX.length));
+    if (definition !== undefined)
+      values.set(definition.name, variableOfText(definition, Buffer.from(value).toString('utf8')));
+  }
+  return values;
+}
+
+export function persistingWriter(name: string, value: Datum): TransactionWriter {
+  return (transaction) => transaction.put(keyFor(name), Buffer.from(variableText(value), 'utf8'));
+}
+
 export class PersistedVariables {
   readonly #storage: Storage;
-  readonly #values = new Map<string, Datum>();
+  #values: ReadonlyMap<string, Datum> = new Map();
+  #readTs = NO_TS;
 
-  private constructor(storage: Storage) {
+  constructor(storage: Storage) {
     this.#storage = storage;
   }
 
-  /** Reads what is persisted and applies it to `globals`. */
-  static async open(storage: Storage, globals: GlobalVariables): Promise<PersistedVariables> {
-    const persisted = new PersistedVariables(storage);
-    await persisted.reload(globals);
-    return persisted;
-  }
-
-  /** Reloads the values after another server has changed them. */
-  async reload(globals: GlobalVariables): Promise<void> {
-    this.#values.clear();
-    for (const { key, value } of await scanLatest(this.#storage, prefixRange(keyOf(PREFIX)))) {
-      const definition = findVariable(key.slice(PREFIX.length));
-      if (definition === undefined) continue;
-      const decoded = variableOfText(definition, Buffer.from(value).toString('utf8'));
-      this.#values.set(definition.name, decoded);
-      if (!definition.readOnly) globals.set(definition, decoded);
-    }
+  async reload(): Promise<void> {
+    const ts = await this.#storage.currentTs();
+    const values = await readPersisted(this.#storage.snapshot(ts));
+    // A reload that started later may have finished first.
+    if (ts > this.#readTs) [this.#values, this.#readTs] = [values, ts];
   }
 
   all(): ReadonlyMap<string, Datum> {
     return this.#values;
   }
 
-  async set(definition: VariableDefinition, value: Datum): Promise<void> {
-    const text = variableText(value);
-    await changeKeys(this.#storage, [{ key: keyFor(definition.name), value: Buffer.from(text, 'utf8') }]);
-    this.#values.set(definition.name, value);
+  /** Returns the assignments that a starting server makes. */
+  assignments(): readonly (readonly [VariableDefinition, Datum])[] {
+    const all = withLinkedGlobals(this.#values).map(([name, value]) => [requireVariable(name), value] as const);
+    return all.filter(([{ readOnly }]) => !readOnly);
   }
 
   /** RESET PERSIST of one variable, or of all. */
   async reset(name?: string): Promise<void> {
-    const names = name === undefined ? [...this.#values.keys()] : [name];
-    await changeKeys(
-      this.#storage,
-      names.map((each) => ({ key: keyFor(each), value: undefined })),
-    );
-    for (const each of names) this.#values.delete(each);
+    await inTransaction(this.#storage, async (transaction) => {
+      for (const each of name === undefined ? (await readPersisted(transaction)).keys() : [name])
+        transaction.delete(keyFor(each));
+    });
+    await this.reload();
   }
 }

@@ -22,8 +22,8 @@ import type {
   SetRole,
   UserSpecification,
 } from '../../../../parser/index.ts';
-import { changeKeys } from '../../../schema/catalog/metadata-transaction.ts';
 import { withOptions } from '../../../schema/privilege/account-options.ts';
+import type { AccountEdit } from '../../../schema/privilege/account-store.ts';
 import { type Account, accountName, newAccount } from '../../../schema/privilege/account-store.ts';
 import {
   addGrant,
@@ -98,8 +98,7 @@ async function runAccountStatement(
   return reported.length === 0 ? undefined : generatedPasswordRows(session, reported);
 }
 
-async function changeAccounts(session: Session, statement: AccountChange, source: Buffer): Promise<Changes> {
-  await session.server.accounts.refresh();
+async function accountEditOf(session: Session, statement: AccountChange, source: Buffer): Promise<AccountEdit> {
   if (ownPasswordChangeOf(session, statement) === undefined) session.login.limits?.checkPassword();
   for (const name of statement.kind === 'alter-user' ? [] : targetAccounts(statement))
     checkDefinerUse(session, operationOf(statement), resolveAccount(session, name));
@@ -107,8 +106,12 @@ async function changeAccounts(session: Session, statement: AccountChange, source
   await collectChanges(session, statement, changes);
   const hashOf = (given: UserSpecification): string => authenticationOf(session, given, changes);
   const writeLog = statementTextLogger(session, accountText(session, statement, source, hashOf));
-  if (changes.size > 0) await session.server.accounts.change([...changes], writeLog);
-  else if (writeLog !== undefined) await changeKeys(session.server.storage, [], writeLog);
+  return { changes: [...changes], writeLog };
+}
+
+async function changeAccounts(session: Session, statement: AccountChange, source: Buffer): Promise<Changes> {
+  const edit = await session.server.accounts.change(() => accountEditOf(session, statement, source));
+  const changes: Changes = new Map(edit.changes);
   const own = changes.get(session.login.account);
   const isRenewed = own?.expired === false && ownPasswordChangeOf(session, statement) !== undefined;
   if (session.login.limits !== undefined && isRenewed) session.login.limits.isExpired = false;
