@@ -90,6 +90,8 @@ export const FEATURES = {
   'history-forks': 27,
   /** AUTO_INCREMENT values come from a sequencer, unless the table asks for ranges. */
   'ordered-ids': 27,
+  /** A transaction under GTID_NEXT stores a claim of its GTID. */
+  'claimed-gtids': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -179,7 +179,7 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
   const until = parseUntilCondition(command.until);
   const skipEvents = Math.max(...SKIP_COUNTERS.map((variable) => globals.number(variable)));
   if (selected.length > 1 && (until !== undefined || skipEvents > 0)) throw sqlErrors.replicaHasSeveralChannels();
-  const unlogged = executedGtidsWithoutBinlog(session);
+  const unlogged = await executedGtidsWithoutBinlog(session);
   await editEachChannel(storage, selected, ({ channel, progress }, transaction) => {
     const [receiver, applier] = [command.receiver && !channel.receives, command.applier && !channel.applies];
     if (!receiver && !applier) return void addNote(session, sqlErrors.replicaChannelWasRunning(channel.name));
@@ -197,11 +197,11 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
   }
 }
 
-/** Without a binlog, nothing but the channel remembers gtid_purged and the transactions committed under GTID_NEXT. */
-function executedGtidsWithoutBinlog({ server: { binlog, globals, recentGtids } }: Session): GtidSet {
+/** Without a binlog, only the channel skips gtid_purged and the transactions committed under GTID_NEXT. */
+async function executedGtidsWithoutBinlog({ server: { binlog, globals, gtidClaims } }: Session): Promise<GtidSet> {
   if (binlog !== undefined && binlog.written.file !== '') return GtidSet.empty;
   const purged = globals.text('gtid_purged').replace(/^\s*\+/, '');
-  return gtidsOf([purged, ...recentGtids.entries.keys()].join());
+  return gtidsOf(purged).union(await gtidClaims.all());
 }
 
 function parseUntilCondition(options: readonly ReplicationOption[]): UntilCondition | undefined {
@@ -270,5 +270,5 @@ export async function forgetAppliedGtids({ server }: Session): Promise<void> {
       transaction,
     );
   });
-  server.recentGtids.clear();
+  await server.gtidClaims.clear();
 }

@@ -1,6 +1,6 @@
 /** Builds the `ServerContext`: the state that all sessions of a server share. */
 
-import { type Env, LruCache, memoryShares, type OutsideFiles, TemporaryFiles } from '../../../base/index.ts';
+import { type Env, memoryShares, type OutsideFiles, TemporaryFiles } from '../../../base/index.ts';
 import { type Datum, findTimeZone, UTC } from '../../../engine/index.ts';
 import { Normalizer } from '../../../parser/index.ts';
 import type { ClusterClock } from '../../../tikv-lite/index.ts';
@@ -25,12 +25,13 @@ import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import { BinlogSettingsStore, computedBinlogVariables, fixedBinlogVariables } from '../replication/binlog-variables.ts';
+import { GtidClaims } from '../replication/gtid-claims.ts';
 import { ReplicaList } from '../replication/replica-list.ts';
 import { serverUuid } from '../replication/server-uuid.ts';
 import { ResourceGroupStore } from '../resource-groups/group-store.ts';
 import { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { ColumnarStatus } from '../state/columnar-status.ts';
-import { MAX_RECENT_GTIDS, MAX_TRANSACTION_BYTES } from '../state/limits.ts';
+import { MAX_TRANSACTION_BYTES } from '../state/limits.ts';
 import type { PlanOffload } from '../state/plan-offload.ts';
 import type { ServerContext, ServerServices } from '../state/server-context.ts';
 import type { StatementPlanner } from '../state/statement-planner.ts';
@@ -214,7 +215,7 @@ export async function openServerContext(
     clockHistory: new ClockHistory(env.clock, storage),
     backups: options.backups,
     files: serverFilesOf(options),
-    recentGtids: new LruCache<string, true>(MAX_RECENT_GTIDS),
+    gtidClaims: new GtidClaims(storage, sharedPlanner.catalog.features, binlog),
     openDecoder: options.openDecoder,
     replicas,
     version,

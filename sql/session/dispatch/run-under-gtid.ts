@@ -1,11 +1,16 @@
-/** Runs statements while GTID_NEXT names a GTID. A transaction whose GTID the binlog already has is skipped. */
+/** Runs statements while GTID_NEXT names a GTID. A transaction whose GTID has been executed is skipped. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import { pause, recoverWith, type ValueOrPromise } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import { binlogMetadataKey, encodeBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import { endsPreparedTransaction, hasExactBinlog } from '../commands/xa.ts';
 import type { ResultDestination, Session } from '../state/session.ts';
+
+const LOCK_POLL_MS = 50;
+/** It is longer than the names that GET_LOCK accepts, so no client can take such a lock. */
+const LOCK_NAME_PREFIX = 'gtid_next'.padEnd(256);
 
 /** Runs a statement while GTID_NEXT is a GTID. */
 export async function runUnderGtid(
@@ -14,12 +19,58 @@ export async function runUnderGtid(
   answer: ResultDestination,
   run: () => ValueOrPromise<void>,
 ): Promise<void> {
-  const { gtidNext, transaction } = session;
-  if (statement.kind === 'commit' || statement.kind === 'rollback' || statement.kind === 'xa') {
-    return endUnderGtid(session, statement, run);
-  }
+  if (statement.kind === 'commit' || statement.kind === 'rollback') return endUnderGtid(session, statement, run);
+  if (statement.kind === 'xa') return withGtidLocked(session, () => endUnderGtid(session, statement, run));
   const { logged } = traitsOf(statement);
   if (logged === 'never') return run();
+  if (logged === 'rows') return applyOrSkip(session, statement, answer, run);
+  return withGtidLocked(session, async () => {
+    await session.gtidNext.skipIfExecuted(session);
+    await applyOrSkip(session, statement, answer, run);
+  });
+}
+
+/**
+ * DDL and XA take several storage transactions, so none of them can claim the GTID. They exclude other sessions with a
+ * cluster-wide lock, and store the claim afterwards. After a crash in between, the GTID is known from the binlog.
+ */
+async function withGtidLocked(session: Session, run: () => Promise<void>): Promise<void> {
+  const {
+    gtidNext,
+    env,
+    identity: { connectionId },
+    locks: { patience },
+  } = session;
+  if (gtidNext.ownedGtid === undefined || gtidNext.isLocked) return run();
+  const { clusterLocks, userLocks } = session.server;
+  const name = LOCK_NAME_PREFIX + gtidNext.ownedGtid;
+  const tryLock = async (): Promise<boolean> =>
+    clusterLocks === undefined
+      ? userLocks.tryAcquire(name, connectionId)
+      : (await clusterLocks.take(name, connectionId, 0, new AbortController().signal)) === 1;
+  const deadlineMs = env.clock.monotonicMs() + patience.timeoutMs;
+  while (!(await tryLock())) {
+    patience.checkInterrupted();
+    if (env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+    await pause(env.timers, LOCK_POLL_MS);
+  }
+  gtidNext.isLocked = true;
+  try {
+    await run();
+  } finally {
+    gtidNext.isLocked = false;
+    await (clusterLocks ?? userLocks).release(name, connectionId);
+  }
+}
+
+async function applyOrSkip(
+  session: Session,
+  statement: Statement,
+  answer: ResultDestination,
+  run: () => ValueOrPromise<void>,
+): Promise<void> {
+  const { gtidNext, transaction } = session;
+  const { logged } = traitsOf(statement);
   if (!gtidNext.shouldApplyChanges) {
     if (!transaction.inTransaction) gtidNext.end();
     return session.ok(answer);
@@ -28,13 +79,30 @@ export async function runUnderGtid(
   try {
     await run();
   } catch (error) {
+    if (logged === 'rows' && error instanceof SqlError && (await undoIfOvertaken(session)))
+      return applyOrSkip(session, statement, answer, run);
     if (!transaction.inTransaction) gtidNext.end();
     throw error;
   }
   // A statement that changed no rows leaves the GTID for the next statement.
-  if (transaction.inTransaction || (logged === 'rows' && transaction.committer.commits === commits)) return;
-  addToRecentGtids(session);
+  const isUnused = logged === 'rows' && transaction.committer.commits === commits && gtidNext.ownedGtid !== undefined;
+  if (transaction.inTransaction || isUnused) return;
+  await gtidNext.noteExecuted(session);
   gtidNext.end();
+}
+
+/**
+ * A statement fails, for example on a duplicate key, if another session commits the same transaction first. This undoes
+ * the transaction in that case, so that its remainder is skipped, and returns whether it did.
+ */
+async function undoIfOvertaken(session: Session): Promise<boolean> {
+  const { gtidNext, programs, transaction, xa } = session;
+  if (programs.running.length > 0 || xa.branch !== undefined) return false;
+  if (!(await gtidNext.skipIfExecuted(session).catch(recoverWith(() => false)))) return false;
+  const { inTransaction } = transaction;
+  await transaction.rollback();
+  if (inTransaction) await transaction.start({ snapshot: false });
+  return true;
 }
 
 /** Ends a transaction under GTID_NEXT. As in MySQL, an empty transaction still logs its GTID. */
@@ -55,16 +123,10 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
     const hasCommitted = transaction.committer.commits > commits;
     const isLogged = hasCommitted && (!wasPrepared || hasExactBinlog(session));
     if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
-    if (ends && commitsHere) addToRecentGtids(session);
+    if (ends && commitsHere) await gtidNext.noteExecuted(session);
   } finally {
     if (ends) gtidNext.end();
   }
-}
-
-function addToRecentGtids({ gtidNext, server }: Session): void {
-  const { ownedGtid: owned } = gtidNext;
-  if (owned === undefined) return;
-  server.recentGtids.set(owned, true);
 }
 
 /** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */

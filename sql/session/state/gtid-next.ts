@@ -1,9 +1,10 @@
 /**
  * The state of GTID_NEXT, with which a transaction from another server keeps its original GTID. A transaction whose
- * GTID is already in the binlog is skipped. The client must set the variable again after each transaction.
+ * GTID has been executed is skipped. The client must set the variable again after each transaction.
  */
 
 import { automaticGtidTag, isTaggedSource, parseGtid, sqlErrors } from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { Session } from './session.ts';
 
@@ -13,8 +14,12 @@ const GTID_MODE = requireVariable('gtid_mode');
 type State = 'automatic' | 'owned' | 'known' | 'spent';
 
 export class GtidNext {
+  /** True while a statement that is not one ordinary transaction runs under a lock on the GTID, instead of claiming it. */
+  isLocked = false;
   #state: State = 'automatic';
   #gtid = '';
+  /** A transaction of this session has written the claim of the GTID. */
+  #isClaimed = false;
 
   /** Whether GTID_NEXT names a GTID, so that statements need special handling. */
   get isExplicit(): boolean {
@@ -59,10 +64,34 @@ export class GtidNext {
     const { source, number } = parsed;
     if (isTaggedSource(source)) checkTagAllowed(session);
     const gtid = `${source}:${number}`;
-    const isKnown = session.server.recentGtids.entries.has(gtid) || isGtidLogged(session, source, number);
     this.#gtid = gtid;
-    this.#state = isKnown ? 'known' : 'owned';
+    this.#state = 'owned';
+    this.#isClaimed = false;
     return gtid;
+  }
+
+  /** Gives up the GTID if another transaction has committed it, and returns whether it did so. */
+  async skipIfExecuted({ server }: Session): Promise<boolean> {
+    if (this.#state !== 'owned' || !(await server.gtidClaims.isExecuted(this.#gtid))) return false;
+    this.#state = 'known';
+    return true;
+  }
+
+  /** Claims the GTID in a transaction that is about to commit. Resolves to false if it must be rolled back instead. */
+  claimIn(transaction: Transaction, session: Session): Promise<boolean> | undefined {
+    if (this.#state !== 'owned' || this.isLocked) return undefined;
+    return session.server.gtidClaims
+      .claim(transaction, this.#gtid, session.transaction.lockWaitTimeoutMs)
+      .then((isClaimed) => {
+        this.#isClaimed = isClaimed;
+        if (!isClaimed) this.#state = 'known';
+        return isClaimed;
+      });
+  }
+
+  /** Records that the transaction has committed. */
+  async noteExecuted({ server }: Session): Promise<void> {
+    if (this.#state === 'owned') await server.gtidClaims.noteExecuted(this.#gtid, { isClaimed: this.#isClaimed });
   }
 
   /** Marks the transaction as ended, whether or not it committed. */
@@ -78,8 +107,4 @@ export class GtidNext {
 function checkTagAllowed({ access, server }: Session): void {
   if (!access.hasGlobalPrivilege('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
   server.logSettings?.requireTags();
-}
-
-function isGtidLogged({ server }: Session, source: string, number: bigint): boolean {
-  return server.binlog?.written.executed.has(source, number) === true;
 }

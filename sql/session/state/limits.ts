@@ -31,6 +31,3 @@ export const MAX_USER_VARIABLES = 100_000;
 
 /** Characters of a statement that SHOW FULL PROCESSLIST shows. */
 export const MAX_SHOWN_STATEMENT_CHARACTERS = 65_536;
-
-/** The number of GTIDs remembered between their commit on this server and their appearance in the binlog. */
-export const MAX_RECENT_GTIDS = 4096;

@@ -1,6 +1,6 @@
 /** The state that all sessions of a server share. */
 
-import type { Env, Logger, LruCache, MemoryBudget } from '../../../base/index.ts';
+import type { Env, Logger, MemoryBudget } from '../../../base/index.ts';
 import type { TimeZone } from '../../../engine/index.ts';
 import type { Normalizer } from '../../../parser/index.ts';
 import type { ClusterView, Storage } from '../../../tikv-lite/index.ts';
@@ -31,6 +31,7 @@ import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import type { BinlogSettingsStore } from '../replication/binlog-variables.ts';
 import type { LocalChannels } from '../replication/channels/channel-status.ts';
+import type { GtidClaims } from '../replication/gtid-claims.ts';
 import type { ReplicaList } from '../replication/replica-list.ts';
 import type { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { PersistedVariables } from '../variables/persisted-variables.ts';
@@ -109,8 +110,7 @@ export interface ServerContext extends Required<ServerServices> {
   readonly columnar: ColumnarStatus | undefined;
   readonly logSettings: BinlogSettingsStore | undefined;
   readonly clockHistory: ClockHistory;
-  /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
-  readonly recentGtids: LruCache<string, true>;
+  readonly gtidClaims: GtidClaims;
   /** Access to the server files that statements name. Absent if secure_file_priv is NULL. */
   readonly files?: ServerFiles | undefined;
   /** The replicas that read the binlog through this server. */

@@ -82,6 +82,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     followSchema: (ts) => session.planner.reloadSchemaAt(ts),
     reads: () => state.reads,
     joined: (transaction, joined) => server.sharedPlanner.catalog.metadataLocks.transferLocks(transaction, joined),
+    claimGtid: (transaction) => session.gtidNext.claimIn(transaction, session),
     ended: (transaction) => server.sharedPlanner.catalog.metadataLocks.release(transaction),
   });
 }

@@ -14,6 +14,8 @@ export interface CommitSettings {
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: { readonly keepsOthersFromWriting: boolean; readonly patience: LockWaitOptions };
+  /** See `GtidNext.claimIn`. */
+  claimGtid(transaction: Transaction): Promise<boolean> | undefined;
   /** Called when a transaction has ended, whether or not it committed. */
   ended(transaction: Transaction): void;
 }
@@ -37,7 +39,9 @@ export class TransactionCommitter {
 
   /** Throws TransactionError. */
   commit(transaction: Transaction): ValueOrPromise<void> {
-    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.commit()));
+    return this.#end(transaction, () =>
+      transaction.isDirty ? this.#claimAndCommit(transaction) : transaction.commit(),
+    );
   }
 
   rollback(transaction: Transaction): ValueOrPromise<void> {
@@ -49,6 +53,18 @@ export class TransactionCommitter {
     const { serverLocks, heldLocks } = this.#settings;
     if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
     return serverLocks.withCommitLock(heldLocks.patience, step);
+  }
+
+  #claimAndCommit(transaction: Transaction): ValueOrPromise<unknown> {
+    const claim = this.#settings.claimGtid(transaction);
+    if (claim === undefined) return this.#commit(transaction);
+    return claim.then(
+      (isClaimed) => (isClaimed ? this.#commit(transaction) : transaction.rollback()),
+      async (error: unknown) => {
+        await transaction.rollback();
+        throw error;
+      },
+    );
   }
 
   #commit(transaction: Transaction): ValueOrPromise<unknown> {
