@@ -92,6 +92,8 @@ export const FEATURES = {
   'ordered-ids': 27,
   /** A transaction under GTID_NEXT stores a claim of its GTID. */
   'claimed-gtids': 27,
+  /** Statements that wait for table locks publish their place in the queue. */
+  'lock-tickets': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -4,6 +4,7 @@ import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import type { QueueWait } from '../../schema/catalog/lock-queue.ts';
 import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
@@ -93,7 +94,24 @@ export async function withDdlLocks<T>(
 ): Promise<T> {
   const wait = serverLockWaitOf(context);
   const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
-  return catalog.serverLocks.runDdl(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
+  const run = (): Promise<T> => {
+    context.stage = undefined;
+    return withTableLocks({ statement, catalog, context, deadlineMs }, change);
+  };
+  return catalog.serverLocks.runDdl(wait, () => {
+    const queueWait: QueueWait = {
+      timeoutMs: Math.max(0, deadlineMs - catalog.clock.monotonicMs()),
+      checkInterrupted: wait.checkInterrupted,
+      own: context.ownLocks?.name,
+      onQueued: () => wait.waitsFor('Waiting for table metadata lock'),
+      mayRunOnline: blocksWritersItself(statement) && !onlyRenames(statement),
+    };
+    return catalog.lockQueue.inTurn({ write: tableIds(statement, catalog, context) }, queueWait, run);
+  });
+}
+
+function onlyRenames(statement: SchemaChange): boolean {
+  return statement.kind === 'alter-table' && statement.actions.every(({ kind }) => kind === 'rename-table');
 }
 
 /** Returns how the statement waits for the global read lock and the backup lock. */

@@ -38,6 +38,7 @@ import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
 import { JobLeases } from './job-lease.ts';
 import type { JobRecorder } from './job-recorder.ts';
 import { encodeRecord } from './json-records.ts';
+import { LockQueue } from './lock-queue.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   databaseKey,
@@ -307,6 +308,7 @@ export class Catalog {
   readonly serverLocks: ServerLocks;
   /** Explicit locks that sessions hold, such as those of LOCK TABLES. */
   readonly lockKeeper: ExplicitLockManager;
+  readonly lockQueue: LockQueue;
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
   readonly hiddenTables: HiddenTables;
@@ -352,11 +354,10 @@ export class Catalog {
     this.storage = sync === undefined ? storage : new SchemaLeaseStorage(storage, sync);
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
+    const locks = { ...options, metadataLocks: this.metadataLocks, serverLocks: this.serverLocks, others: sync };
+    this.lockQueue = new LockQueue({ ...locks, storage, features: this.features });
     this.lockKeeper = new ExplicitLockManager({
-      metadataLocks: this.metadataLocks,
-      serverLocks: this.serverLocks,
-      ...options,
-      others: sync,
+      ...locks,
       untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
     });
     this.discarded = new DiscardedRanges(storage);

@@ -10,7 +10,13 @@
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { type ExclusiveLockRequest, type HeldTableLock, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
+import {
+  type ExclusiveLockRequest,
+  type HeldTableLock,
+  isLockTimeout,
+  type MetadataLocks,
+  type TableLockMode,
+} from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
 import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
@@ -19,7 +25,7 @@ const MAX_LOCK_ATTEMPT_MS = 2000;
 const FIRST_POLL_MS = 1;
 const MAX_POLL_MS = 25;
 
-export type LockRequest = Omit<LockRecord, 'name'>;
+export type LockRequest = Omit<LockRecord, 'name' | 'queuedTs'>;
 
 export interface SessionLock {
   readonly name: string;
@@ -51,10 +57,14 @@ export interface ClusterWideLocks {
 
 /** Acquires, or queues for, every part of a lock on this server. */
 export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveLockRequest {
-  const { name, server, read = [], write = [] } = lock;
+  const { name, server, read = [], write = [], queuedTs } = lock;
+  const request = (tableId: number, mode: TableLockMode): ExclusiveLockRequest =>
+    queuedTs === undefined
+      ? metadataLocks.requestTableLock(tableId, mode, name)
+      : metadataLocks.addTicket(tableId, { mode, queuedTs: BigInt(queuedTs) });
   const claims = [
-    ...read.map((tableId) => metadataLocks.requestTableLock(tableId, 'read', name)),
-    ...write.map((tableId) => metadataLocks.requestTableLock(tableId, 'write', name)),
+    ...read.map((tableId) => request(tableId, 'read')),
+    ...write.map((tableId) => request(tableId, 'write')),
     ...(server === undefined ? [] : [serverLocks.requestLock(server, name)]),
   ];
   return {

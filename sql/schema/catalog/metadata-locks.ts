@@ -35,6 +35,11 @@ export interface HeldTableLock {
   readonly mode: TableLockMode;
 }
 
+export interface LockTicket {
+  readonly mode: TableLockMode;
+  readonly queuedTs: bigint;
+}
+
 interface TableLock {
   /** The holders of shared locks, each with the schema version at which it acquired the lock. */
   readonly holders: GcFriendlyMap<object, number>;
@@ -43,6 +48,8 @@ interface TableLock {
   exclusive: boolean;
   /** The LOCK TABLES locks, by name. */
   readonly locks: Map<string, TableLockMode>;
+  /** The statements in the queue of `lock-queue.ts`. They hold back new shared requests. */
+  readonly tickets: Set<LockTicket>;
   /** Schema changes that wait, first come first served. */
   readonly waiting: (() => void)[];
   /** Shared requests held back by a schema change. */
@@ -61,7 +68,7 @@ export interface TableWait {
   readonly onQueued?: (() => void) | undefined;
 }
 
-/** A request for an exclusive lock. The caller polls `isGranted`. */
+/** A request for an exclusive lock. See `MetadataLocks.waitUntil`. */
 export interface ExclusiveLockRequest {
   isGranted(): boolean;
   /** Releases the lock or leaves the queue. Must be called only once. */
@@ -106,6 +113,8 @@ export class MetadataLocks {
   readonly #transactionWaits = new Set<TransactionWait>();
   readonly #tables = new Map<number, TableLock>();
   readonly #tablesByOwner = new GcFriendlyMap<object, number[]>();
+  /** The callers of `waitUntil`. */
+  readonly #observers: (() => void)[] = [];
   #writeLockedTableCount = 0;
 
   constructor(options: MetadataLocksOptions) {
@@ -156,7 +165,7 @@ export class MetadataLocks {
     if (isHeld && (mode === 'read' || !lock.readers.has(owner))) return undefined;
     const isCompatible = mode === 'read' ? allowsReaders(lock) : lock.locks.size === 0;
     // A holder does not queue behind a schema change that waits for it.
-    if (isCompatible && (isHeld || (!lock.exclusive && lock.waiting.length === 0))) {
+    if (isCompatible && (isHeld || (!lock.exclusive && lock.waiting.length + lock.tickets.size === 0))) {
       if (!isHeld) this.#grant(tableId, lock, owner);
       if (mode === 'read') lock.readers.add(owner);
       else if (isHeld) lock.readers.delete(owner);
@@ -255,6 +264,44 @@ export class MetadataLocks {
         this.#writeLockedTableCount -= mode === 'write' ? 1 : 0;
       };
     });
+  }
+
+  hasWaitingWriters(tableIds: readonly number[]): boolean {
+    return tableIds.some((id) => (this.#tables.get(id)?.heldBack.length ?? 0) > 0);
+  }
+
+  /** Adds a ticket to a table until `release`. */
+  addTicket(tableId: number, ticket: LockTicket): ExclusiveLockRequest {
+    const lock = this.#lockOf(tableId);
+    lock.tickets.add(ticket);
+    return {
+      isGranted: () => true,
+      release: () => {
+        lock.tickets.delete(ticket);
+        // The ticket may have become a READ lock, which admits readers.
+        if (lock.locks.size > 0 && allowsReaders(lock)) for (const resume of lock.heldBack.splice(0)) resume();
+        this.#wakeNextWaiters(tableId, lock);
+      },
+    };
+  }
+
+  /** Returns whether a request must wait for DDL, for LOCK TABLES, or for a ticket from before `queuedTs`. */
+  hasRequestsAhead(tableId: number, mode: TableLockMode, queuedTs?: bigint): boolean {
+    const lock = this.#tables.get(tableId);
+    if (lock === undefined) return false;
+    const earlier = [...lock.tickets].filter((ticket) => queuedTs === undefined || ticket.queuedTs < queuedTs);
+    const modes = [...lock.locks.values(), ...earlier.map((ticket) => ticket.mode)];
+    return lock.exclusive || modes.some((other) => other === 'write' || mode === 'write');
+  }
+
+  /** Resolves when a condition on these locks holds. `keepWaiting` aborts the wait by throwing. Rejects with 1205. */
+  async waitUntil(isDone: () => boolean, untilMs: number, keepWaiting: () => void): Promise<void> {
+    while (!isDone()) {
+      keepWaiting();
+      const leftMs = untilMs - this.#clock.monotonicMs();
+      if (leftMs <= 0) throw sqlErrors.lockWaitTimeout();
+      await waitInQueue(this.#options, this.#observers, leftMs, keepWaiting);
+    }
   }
 
   /** Whether any table has a LOCK TABLES … WRITE lock. */
@@ -362,6 +409,7 @@ export class MetadataLocks {
         readers: new Set(),
         exclusive: false,
         locks: new Map(),
+        tickets: new Set(),
         waiting: [],
         heldBack: [],
       };
@@ -380,6 +428,7 @@ export class MetadataLocks {
   /** Wakes the next waiters after a release. */
   #wakeNextWaiters(tableId: number, lock: TableLock): void {
     if (lock.exclusive) return;
+    if (this.#observers.length > 0) for (const resume of this.#observers.splice(0)) resume();
     if (hasWriters(lock) && lock.waiting.length > 0) return;
     if (lock.waiting.length > 0) {
       // Waiters that still cannot get the lock queue again in the same order. Readers are woken too, because one may be
@@ -388,7 +437,7 @@ export class MetadataLocks {
       if (lock.readers.size > 0) for (const resume of lock.heldBack.splice(0)) resume();
       return;
     }
-    if (lock.locks.size > 0) return;
+    if (lock.locks.size + lock.tickets.size > 0) return;
     if (lock.heldBack.length > 0) for (const resume of lock.heldBack.splice(0)) resume();
     if (lock.holders.size === 0 && lock.waiting.length === 0 && lock.heldBack.length === 0)
       this.#tables.delete(tableId);

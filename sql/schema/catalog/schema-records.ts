@@ -63,6 +63,8 @@ export interface LockRecord {
   readonly write?: readonly number[] | undefined;
   /** A server-wide lock: 'read' blocks all changes, and 'backup' blocks only DDL. */
   readonly server?: 'read' | 'backup' | undefined;
+  /** If set, this is only a ticket for the tables, ordered by this decimal timestamp. See `lock-queue.ts`. */
+  readonly queuedTs?: string | undefined;
 }
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */

@@ -333,20 +333,20 @@ export class SchemaSync implements ClusterWideLocks {
     try {
       if (registration !== this.#registration) throw locksLostError();
       wait.onQueued?.();
-      const { clock, timers } = this.#env;
+      const { clock } = this.#env;
       // Stepping back right after an unlock would let the queued writers pass, so even a stalled gateway is waited for.
       const extraMs = (await this.#waitForTableLocks(tableIds, claimId, wait)) ? SCHEMA_LEASE_MS : 0;
       const untilMs = Math.min(wait.deadlineMs, clock.monotonicMs() + wait.holdMs + extraMs);
-      while (!requests.every((request) => request.isGranted())) {
-        this.#checkClaim(claimId, untilMs, wait);
-        await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
-      }
+      const areGranted = (): boolean => requests.every((request) => request.isGranted());
+      await metadataLocks.waitUntil(areGranted, untilMs, () => this.#checkClaim(claimId, wait));
       const wants = ({ acknowledged }: GatewayRecord): boolean => acknowledged.includes(claimId);
       await this.waitForOtherGateways(wants, untilMs, wait.checkInterrupted);
       return await change();
     } finally {
-      for (const request of requests) request.release();
+      // The poll finds the tickets of other gateways, which go before the writers that wait here.
       this.#runningChangeCount--;
+      if (metadataLocks.hasWaitingWriters(tableIds)) await this.poll().catch(reportIfBug);
+      for (const request of requests) request.release();
       this.#ownDdlLockIds.delete(claimId);
       // If this fails, a later poll deletes the claim.
       await this.#releaseDdlLock(tableIds, claimId).catch(reportIfBug);
@@ -357,18 +357,16 @@ export class SchemaSync implements ClusterWideLocks {
   async #waitForTableLocks(tableIds: readonly number[], claimId: string, wait: DdlLockWaitOptions): Promise<boolean> {
     const { metadataLocks } = this.#requireCatalog();
     const ahead = metadataLocks.tableLocksOn(tableIds, wait.own);
-    while (metadataLocks.tableLocksOn(tableIds, wait.own).some((name) => ahead.includes(name))) {
-      this.#checkClaim(claimId, wait.deadlineMs, wait);
-      await pause(this.#env.timers, QUICK_POLL_MS);
-    }
+    const areReleased = (): boolean =>
+      !metadataLocks.tableLocksOn(tableIds, wait.own).some((name) => ahead.includes(name));
+    await metadataLocks.waitUntil(areReleased, wait.deadlineMs, () => this.#checkClaim(claimId, wait));
     return ahead.length > 0;
   }
 
   /** Throws 1205 if this attempt must end and withdraw its claim. */
-  #checkClaim(claimId: string, untilMs: number, { checkInterrupted }: TableWait): void {
+  #checkClaim(claimId: string, { checkInterrupted }: TableWait): void {
     checkInterrupted?.();
-    if (this.#env.clock.monotonicMs() >= untilMs || !this.isRegistered || this.#yieldingClaimIds.includes(claimId))
-      throw sqlErrors.lockWaitTimeout();
+    if (!this.isRegistered || this.#yieldingClaimIds.includes(claimId)) throw sqlErrors.lockWaitTimeout();
   }
 
   async publishLock(lock: LockRecord): Promise<void> {
@@ -605,11 +603,11 @@ export class SchemaSync implements ClusterWideLocks {
       if (gatewayId !== this.gatewayId && !this.#remoteDdlLocks.has(key))
         this.#remoteDdlLocks.set(key, { claimId, tableId, lock: host.metadataLocks.requestExclusive(tableId, own) });
     }
-    for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
     this.#otherGatewayLocks.reconcile(
       [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId),
       host,
     );
+    for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
     if (this.#otherGatewayLocks.size > 0) this.#pollQuickly();
   }
 

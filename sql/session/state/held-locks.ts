@@ -15,6 +15,9 @@ import { checkLocked, type LockedTable, lockRequestFor, refreshLockedTables, tab
 import type { Session } from './session.ts';
 
 type ServerLock = 'read' | 'backup';
+type TableResolver = (schema: CatalogSnapshot) => readonly LockedTable[];
+
+const TABLE_LOCK_STAGE = 'Waiting for table metadata lock';
 
 export class HeldLocks implements ExplicitSessionLocks {
   /** The wait state for the process list, in MySQL's wording. */
@@ -122,12 +125,29 @@ export class HeldLocks implements ExplicitSessionLocks {
     await before?.release();
   }
 
+  async #acquireTableLocks(resolve: TableResolver): Promise<void> {
+    const { env, planner } = this.#session;
+    const { patience } = this;
+    const deadlineMs = env.clock.monotonicMs() + patience.timeoutMs;
+    const wait = { ...patience, own: this.name, onQueued: () => patience.waitsFor(TABLE_LOCK_STAGE) };
+    const request = lockRequestFor(resolve(planner.schema()), planner.schema());
+    try {
+      await planner.catalog.lockQueue.inTurn(request, wait, () => this.#lockResolvedTables(resolve, deadlineMs));
+    } finally {
+      this.stage = undefined;
+    }
+  }
+
   /** Acquires the table locks, and retries if the schema changed during the wait. */
-  async #acquireTableLocks(resolve: (schema: CatalogSnapshot) => readonly LockedTable[]): Promise<void> {
+  async #lockResolvedTables(resolve: TableResolver, deadlineMs: number): Promise<void> {
     for (;;) {
       const schema = this.#session.planner.schema();
       const wanted = resolve(schema);
-      const lock = await this.#acquireLock(lockRequestFor(wanted, schema), 'Waiting for table metadata lock');
+      const timeoutMs = Math.max(0, deadlineMs - this.#session.env.clock.monotonicMs());
+      const lock = await this.#acquireLock(lockRequestFor(wanted, schema), TABLE_LOCK_STAGE, {
+        ...this.patience,
+        timeoutMs,
+      });
       if (this.#session.planner.schema().version === schema.version) {
         this.#tables = wanted;
         this.#tableLock = lock;
@@ -143,12 +163,12 @@ export class HeldLocks implements ExplicitSessionLocks {
     this.#serverWideLocks[mode] = await this.#acquireLock({ server: mode }, stage);
   }
 
-  async #acquireLock(wish: LockRequest, stage: string): Promise<SessionLock> {
+  async #acquireLock(wish: LockRequest, stage: string, wait = this.patience): Promise<SessionLock> {
     this.stage = stage;
     try {
       const { planner, process, state } = this.#session;
       // The session is killed if its locks are lost without being released.
-      const lock = await planner.catalog.lockKeeper.take(wish, this.patience, () => process.kill('connection'));
+      const lock = await planner.catalog.lockKeeper.take(wish, wait, () => process.kill('connection'));
       if (this.#isClosed) {
         await lock.release();
         throw sqlErrors.queryInterrupted();
