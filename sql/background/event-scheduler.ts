@@ -14,7 +14,7 @@ import type { Catalog } from '../schema/catalog/catalog.ts';
 import { encodeCounter, parseCounter } from '../schema/catalog/id-allocator.ts';
 import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
 import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
-import { eventLastDueKey, eventLeaseKey } from '../schema/catalog/meta-keys.ts';
+import { eventLastDueKey, eventLeaseKey, storedProgramKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { MAX_SKEW_MS } from '../session/cluster/clock-skew.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
@@ -32,6 +32,10 @@ const MAX_RUNNING_EVENTS = 16;
 
 /** An event has no client to send its error to. `event` is its name with the database. */
 export type EventFailureListener = (event: string, error: unknown) => void;
+
+function isSameSchedule(left: ProgramInfo['event'], right: ProgramInfo['event']): boolean {
+  return JSON.stringify(left) === JSON.stringify(right);
+}
 
 export class EventScheduler {
   readonly #catalog: Catalog;
@@ -69,7 +73,8 @@ export class EventScheduler {
   }
 
   #enabledEvents(): readonly ProgramInfo[] {
-    if (this.#server.globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON') return [];
+    const { globals, settings } = this.#server;
+    if (globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON' || settings?.areCurrent() === false) return [];
     return [...this.#catalog.snapshot().databases.values()].flatMap(({ programs }) =>
       [...(programs?.values() ?? [])].filter(({ event }) => event?.status === 'ENABLED'),
     );
@@ -90,7 +95,7 @@ export class EventScheduler {
       const due = dueAt(event, now, zone);
       // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
       const isMissed = event.every !== undefined && (due ?? 0) < startedAt - POLL_MS / 1000;
-      const claim = due === undefined ? 'passed' : await this.#acquireLease(id, due, { isMissed });
+      const claim = due === undefined ? 'passed' : await this.#acquireLease(info, due, { isMissed });
       if (claim === 'later') continue;
       if (claim !== 'passed') this.#startEvent(info, claim);
       if (hasScheduleEnded(event, now)) await this.#dropOrDisableEvent(info);
@@ -102,7 +107,7 @@ export class EventScheduler {
    * another server is still running the event or the cluster is unreachable.
    */
   async #acquireLease(
-    id: number,
+    { id, event }: ProgramInfo,
     due: number,
     { isMissed }: { readonly isMissed: boolean },
   ): Promise<JobLease | 'passed' | 'later'> {
@@ -113,6 +118,9 @@ export class EventScheduler {
         // An earlier version stored a time in the future if its clock was ahead.
         const isFuture = lastDue > due && lastDue * 1000 > physicalMsOf(transaction.startTs) + MAX_SKEW_MS;
         if (lastDue >= due && !isFuture) return 'passed';
+        // Another server may have altered the event, or have run it and dropped it together with its due time.
+        const stored = await readRecord<ProgramInfo>(transaction, storedProgramKey(id));
+        if (!isSameSchedule(stored?.event, event)) return 'later';
         const lease = await leases.acquire(transaction, await readRecord<JobLease>(transaction, eventLeaseKey(id)));
         if (lease === undefined) return 'later';
         transaction.put(eventLastDueKey(id), encodeCounter(BigInt(due)));
@@ -147,12 +155,13 @@ export class EventScheduler {
     this.#runningEvents.set(info.id, { session, done });
   }
 
-  async #dropOrDisableEvent({ id, database, name }: ProgramInfo): Promise<void> {
+  async #dropOrDisableEvent({ id, database, name, event: ended }: ProgramInfo): Promise<void> {
     try {
       await this.#catalog.changeSchema((schema) => {
         const owner = schema.snapshot.database(database);
         const event = schema.snapshot.program('event', database, name);
         if (owner === undefined || event?.id !== id || event.event === undefined) return;
+        if (!isSameSchedule(event.event, ended)) return;
         if (event.event.isPreserved) {
           schema.putProgram(owner.info, { ...event, event: { ...event.event, status: 'DISABLED' } });
         } else {

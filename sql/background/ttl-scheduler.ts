@@ -34,7 +34,8 @@ const DELETE_ATTEMPTS = 3;
 const LOCK_CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
 
 /** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
-function pauseReasonFromVariables({ globals, env }: ServerContext): string | undefined {
+function pauseReasonFromVariables({ globals, env, settings }: ServerContext): string | undefined {
+  if (settings?.areCurrent(0) === false) return 'the schema lease has expired';
   if (globals.number('tidb_ttl_job_enable') === 0) return 'tidb_ttl_job_enable is OFF';
   if (globals.number('read_only') === 1 || globals.number('super_read_only') === 1) return 'the server is read-only';
   return isInTtlWindow(globals, env.clock.nowMs()) ? undefined : 'outside the schedule window';
