@@ -354,8 +354,14 @@ export class Catalog {
     this.storage = sync === undefined ? storage : new SchemaLeaseStorage(storage, sync);
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
-    const locks = { ...options, metadataLocks: this.metadataLocks, serverLocks: this.serverLocks, others: sync };
-    this.lockQueue = new LockQueue({ ...locks, storage, features: this.features });
+    const locks = {
+      ...options,
+      storage,
+      metadataLocks: this.metadataLocks,
+      serverLocks: this.serverLocks,
+      others: sync,
+    };
+    this.lockQueue = new LockQueue({ ...locks, features: this.features });
     this.lockKeeper = new ExplicitLockManager({
       ...locks,
       untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),

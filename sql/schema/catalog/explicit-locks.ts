@@ -6,10 +6,14 @@
  *
  * Like DDL, a waiting table lock blocks new writers only for short periods, so that transactions that wrote one table
  * and need another can finish.
+ *
+ * Two simultaneous requests may each be granted on some gateways. The younger one then withdraws (wait-die). For that,
+ * a lock's name begins with the timestamp of its statement.
  */
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import {
   type ExclusiveLockRequest,
   type HeldTableLock,
@@ -50,7 +54,8 @@ export interface ClusterWideLocks {
   waitForLockAcknowledgements(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
   /** Returns the addresses of gateways that are too old to enforce locks. */
   outdatedGateways(): Promise<readonly string[]>;
-  readonly gatewayId: string;
+  /** Returns whether another gateway holds or requests an older lock that conflicts with this one. */
+  hasOlderRival(lock: LockRecord): boolean;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
   onLeaseLost(lost: () => boolean): void;
 }
@@ -60,7 +65,7 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
   const { name, server, read = [], write = [], queuedTs } = lock;
   const request = (tableId: number, mode: TableLockMode): ExclusiveLockRequest =>
     queuedTs === undefined
-      ? metadataLocks.requestTableLock(tableId, mode, name)
+      ? metadataLocks.requestTableLock(tableId, mode, name, lock.replaces)
       : metadataLocks.addTicket(tableId, { mode, queuedTs: BigInt(queuedTs) });
   const claims = [
     ...read.map((tableId) => request(tableId, 'read')),
@@ -78,6 +83,7 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
 export interface ExplicitLockManagerOptions extends LocalLocks {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly storage: Storage;
   readonly others: ClusterWideLocks | undefined;
   /** Resolves when no prepared XA transaction holds a conflicting table. */
   untilXaEnds(conflicts: (table: HeldTableLock) => boolean, keepWaiting: () => void): Promise<void>;
@@ -100,29 +106,35 @@ export class ExplicitLockManager {
 
   /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
   async take(request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
-    const { clock, timers } = this.#options;
+    const { clock, timers, others, storage, metadataLocks } = this.#options;
+    const age = others === undefined ? '' : await storage.currentTs();
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
     for (let holdMs = FIRST_LOCK_ATTEMPT_MS; ; holdMs = Math.min(2 * holdMs, MAX_LOCK_ATTEMPT_MS)) {
       const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
+      const lock: LockRecord = { name: `${age}:${++this.#lockNameCounter}`, ...request };
       try {
-        return await this.#acquireBeforeDeadline(untilMs, request, wait, lost);
+        return await this.#acquireBeforeDeadline(untilMs, lock, wait, lost);
       } catch (error) {
         if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
-        await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
+        if (clock.monotonicMs() >= untilMs) await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
+        await metadataLocks.waitUntil(
+          () => others?.hasOlderRival(lock) !== true,
+          deadlineMs,
+          () => wait.checkInterrupted(),
+        );
       }
     }
   }
 
   async #acquireBeforeDeadline(
     untilMs: number,
-    request: LockRequest,
+    lock: LockRecord,
     wait: LockWaitOptions,
     lost: () => void,
   ): Promise<SessionLock> {
     const { others, clock, timers, untilXaEnds } = this.#options;
-    const { read = [], write = [] } = request;
-    const name = `${others?.gatewayId ?? ''}:${++this.#lockNameCounter}`;
-    const lock: LockRecord = { name, ...request };
+    const { name, read = [], write = [] } = lock;
+    const outdatedGateways = (await others?.outdatedGateways()) ?? [];
     const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
       this.#heldLocks.delete(kept);
@@ -133,11 +145,15 @@ export class ExplicitLockManager {
     const tables = new Set([...read, ...write]);
     const conflicts = ({ id, mode }: HeldTableLock): boolean =>
       write.includes(id) || (mode === 'write' && read.includes(id));
-    const keepWaiting = (): void => {
+    const checkRivals = (): void => {
       wait.checkInterrupted();
+      if (others?.hasOlderRival(lock) === true) throw sqlErrors.lockWaitTimeout();
+    };
+    const keepWaiting = (): void => {
+      checkRivals();
       if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
     };
-    const kept: SessionLock = { name, tables, outdatedGateways: (await others?.outdatedGateways()) ?? [], release };
+    const kept: SessionLock = { name, tables, outdatedGateways, release };
     this.#heldLocks.set(kept, lost);
     try {
       await others?.publishLock(lock);
@@ -145,7 +161,7 @@ export class ExplicitLockManager {
         keepWaiting();
         await pause(timers, pollMs);
       }
-      await others?.waitForLockAcknowledgements(name, untilMs, () => wait.checkInterrupted());
+      await others?.waitForLockAcknowledgements(name, untilMs, checkRivals);
       if (tables.size > 0) await untilXaEnds(conflicts, keepWaiting);
       return kept;
     } catch (error) {

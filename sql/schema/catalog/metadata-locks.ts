@@ -252,10 +252,12 @@ export class MetadataLocks {
   }
 
   /** Queues for a LOCK TABLES lock with the given name, and holds it until `release`. */
-  requestTableLock(tableId: number, mode: TableLockMode, name: string): ExclusiveLockRequest {
+  requestTableLock(tableId: number, mode: TableLockMode, name: string, replaces?: string): ExclusiveLockRequest {
     return this.#requestLock(tableId, (lock) => {
       const isGranted =
-        mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
+        mode === 'read'
+          ? !lock.exclusive && this.#blockingLock(tableId, replaces) === undefined && !hasWriters(lock)
+          : isFree(lock, replaces);
       if (!isGranted) return undefined;
       lock.locks.set(name, mode);
       this.#writeLockedTableCount += mode === 'write' ? 1 : 0;
@@ -427,8 +429,8 @@ export class MetadataLocks {
 
   /** Wakes the next waiters after a release. */
   #wakeNextWaiters(tableId: number, lock: TableLock): void {
-    if (lock.exclusive) return;
     if (this.#observers.length > 0) for (const resume of this.#observers.splice(0)) resume();
+    if (lock.exclusive) return;
     if (hasWriters(lock) && lock.waiting.length > 0) return;
     if (lock.waiting.length > 0) {
       // Waiters that still cannot get the lock queue again in the same order. Readers are woken too, because one may be

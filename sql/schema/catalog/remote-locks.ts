@@ -2,21 +2,28 @@
 
 import { type LocalLocks, requestLocalLocks } from './explicit-locks.ts';
 import type { ExclusiveLockRequest } from './metadata-locks.ts';
-import type { GatewayRecord } from './schema-records.ts';
+import type { GatewayRecord, LockRecord } from './schema-records.ts';
 
 export class RemoteLocks {
   readonly #lockRequests = new Map<string, ExclusiveLockRequest>();
+  #listed: readonly LockRecord[] = [];
 
   /** Requests newly listed locks, and releases those that are no longer listed. */
   reconcile(others: Iterable<GatewayRecord>, local: LocalLocks): void {
-    const listed = new Set<string>();
-    for (const { locks = [] } of others) {
-      for (const lock of locks) {
-        listed.add(lock.name);
-        if (!this.#lockRequests.has(lock.name)) this.#lockRequests.set(lock.name, requestLocalLocks(local, lock));
-      }
-    }
-    this.releaseAll(listed);
+    this.#listed = [...others].flatMap(({ locks = [] }) => locks);
+    for (const lock of this.#listed)
+      if (!this.#lockRequests.has(lock.name)) this.#lockRequests.set(lock.name, requestLocalLocks(local, lock));
+    this.releaseAll(new Set(this.#listed.map(({ name }) => name)));
+  }
+
+  /** Returns whether a lock with a lower name conflicts with this one. */
+  hasOlderRival(lock: LockRecord): boolean {
+    const excludes = ({ write = [] }: LockRecord, other: LockRecord): boolean =>
+      write.some((id) => other.write?.includes(id) === true || other.read?.includes(id) === true);
+    return this.#listed.some(
+      (other) =>
+        other.queuedTs === undefined && other.name < lock.name && (excludes(lock, other) || excludes(other, lock)),
+    );
   }
 
   /** Returns the names of the locks that have been granted on this gateway. */

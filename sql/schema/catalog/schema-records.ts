@@ -38,7 +38,7 @@ export interface GatewayRecord {
   readonly leaseUntil: Ts;
   /** The schema version that all its new statements are planned with. */
   readonly schemaVersion: number;
-  /** The version of the accounts that its logins require. Absent if each of its logins asks a store. */
+  /** The version of the accounts that it has loaded. If it is absent, changes of accounts do not wait for it. */
   readonly accountsVersion?: string | undefined;
   /** The version of the settings that it has loaded. Absent while it starts, and if it has no clients. */
   readonly settingsVersion?: number | undefined;
@@ -63,6 +63,8 @@ export interface LockRecord {
   readonly write?: readonly number[] | undefined;
   /** A server-wide lock: 'read' blocks all changes, and 'backup' blocks only DDL. */
   readonly server?: 'read' | 'backup' | undefined;
+  /** The name of the session's previous lock, which does not block this one. */
+  readonly replaces?: string | undefined;
   /** If set, this is only a ticket for the tables, ordered by this decimal timestamp. See `lock-queue.ts`. */
   readonly queuedTs?: string | undefined;
 }

@@ -140,7 +140,7 @@ export class SchemaSync implements ClusterWideLocks {
   readonly #otherGatewayLocks = new RemoteLocks();
   /** This gateway's record as last written. */
   #ownRecord: GatewayRecord | undefined;
-  /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
+  /** The versions at the last poll. That of the accounts stays undefined without clients. */
   #accountsVersion: string | undefined;
   #polledSchemaVersion: number | undefined;
   #lastPoll: Promise<void> = Promise.resolve();
@@ -174,7 +174,7 @@ export class SchemaSync implements ClusterWideLocks {
     this.#storage = storage;
     this.#address = address;
     this.#hasClients = hasClients;
-    if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
+    if (hasClients) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
     this.idRanges = new PeerIdRanges(storage, this, env.clock);
@@ -387,6 +387,10 @@ export class SchemaSync implements ClusterWideLocks {
       .catch(reportIfBug);
   }
 
+  hasOlderRival(lock: LockRecord): boolean {
+    return this.#otherGatewayLocks.hasOlderRival(lock);
+  }
+
   async outdatedGateways(): Promise<readonly string[]> {
     return (await this.gateways())
       .filter(({ featureVersion }) => !hasFeature(featureVersion, 'shared-locks'))
@@ -422,7 +426,7 @@ export class SchemaSync implements ClusterWideLocks {
 
   /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
   leasedAccountsVersion(): string | undefined {
-    if (!this.isLeaseValid(LEASE_MARGIN_MS)) return undefined;
+    if (!capabilitiesOf(this.#storage).leasesAccounts || !this.isLeaseValid(LEASE_MARGIN_MS)) return undefined;
     const isPolled = this.#polledSchemaVersion === this.#requireCatalog().snapshot().version;
     return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
   }

@@ -144,10 +144,8 @@ export class HeldLocks implements ExplicitSessionLocks {
       const schema = this.#session.planner.schema();
       const wanted = resolve(schema);
       const timeoutMs = Math.max(0, deadlineMs - this.#session.env.clock.monotonicMs());
-      const lock = await this.#acquireLock(lockRequestFor(wanted, schema), TABLE_LOCK_STAGE, {
-        ...this.patience,
-        timeoutMs,
-      });
+      const request = { ...lockRequestFor(wanted, schema), replaces: this.name };
+      const lock = await this.#acquireLock(request, TABLE_LOCK_STAGE, { ...this.patience, timeoutMs });
       if (this.#session.planner.schema().version === schema.version) {
         this.#tables = wanted;
         this.#tableLock = lock;
