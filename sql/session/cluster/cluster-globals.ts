@@ -13,6 +13,7 @@ import { encodeRecord, readRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction, type TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { type GatewayRecord, readSchemaRecords } from '../../schema/catalog/schema-records.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
+import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import { isLocalVariable, withLinkedGlobals } from '../variables/global-value.ts';
 import { readPersisted, variableOfText, variableText } from '../variables/persisted-variables.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
@@ -44,7 +45,7 @@ export interface ClusterGlobalsOptions {
   /** The values with which this gateway has started. */
   readonly persisted: ReadonlyMap<string, Datum>;
   /** Changes this gateway's copy. Undefined stands for the default. */
-  apply(definition: VariableDefinition, value: Datum | undefined): void;
+  apply(definition: VariableDefinition, value: Datum | undefined, author: LoggedSession | undefined): void;
 }
 
 export class ClusterGlobals {
@@ -55,6 +56,8 @@ export class ClusterGlobals {
   #version: number | undefined;
   /** The values that were set during a rolling upgrade, when gateways send them to each other instead of storing them. */
   #unstored: Values = {};
+  /** The running SET GLOBAL statements of this gateway, whose sessions the audit log names. */
+  readonly #authors = new Map<Values, LoggedSession | undefined>();
 
   constructor(options: ClusterGlobalsOptions) {
     this.#options = options;
@@ -113,9 +116,18 @@ export class ClusterGlobals {
   }
 
   /** Resolves when every gateway has the values. `persist` is committed together with them. */
-  async set(values: Iterable<readonly [string, Datum]>, persist?: TransactionWriter): Promise<void> {
-    const { storage, sync } = this.#options;
+  async set(
+    values: Iterable<readonly [string, Datum]>,
+    persist?: TransactionWriter,
+    author?: LoggedSession,
+  ): Promise<void> {
     const assigned = sharedValues(values);
+    this.#authors.set(assigned, author);
+    await this.#share(assigned, persist).finally(() => this.#authors.delete(assigned));
+  }
+
+  async #share(assigned: Values, persist: TransactionWriter | undefined): Promise<void> {
+    const { storage, sync } = this.#options;
     if (sync.features.has('stored-globals') || (await sync.features.isActive('stored-globals'))) {
       return sync.settings.publish(
         editRecord(async (old, transaction) => {
@@ -133,8 +145,9 @@ export class ClusterGlobals {
   #apply(values: Values): void {
     for (const name of Object.keys({ ...this.#applied, ...values })) {
       const [definition, text] = [findVariable(name), values[name]];
-      if (definition !== undefined && text !== this.#applied[name])
-        this.#options.apply(definition, text === undefined ? undefined : variableOfText(definition, text));
+      if (definition === undefined || text === this.#applied[name]) continue;
+      const [, author] = [...this.#authors].find(([assigned]) => name in assigned && assigned[name] === text) ?? [];
+      this.#options.apply(definition, text === undefined ? undefined : variableOfText(definition, text), author);
     }
     this.#applied = values;
   }

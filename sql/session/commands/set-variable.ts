@@ -209,7 +209,7 @@ async function assignGlobals(
   persist: TransactionWriter | undefined,
 ): Promise<void> {
   const { clusterGlobals, storage, logs } = server;
-  if (clusterGlobals !== undefined) await clusterGlobals.set(values, persist);
+  if (clusterGlobals !== undefined) await clusterGlobals.set(values, persist, process.logFields);
   else if (persist !== undefined) await inTransaction(storage, persist);
   for (const [name, value] of withLinkedGlobals(values))
     if (clusterGlobals === undefined || isLocalVariable(name)) applyGlobal(server, requireVariable(name), value);

@@ -184,9 +184,9 @@ export async function openServerContext(
         storage,
         sync,
         persisted: persisted.all(),
-        apply: (definition, value = globals.defaultOf(definition)) => {
-          applyGlobal(context, definition, value);
-          logs.settingsChanged();
+        apply: (definition, value, author) => {
+          applyGlobal(context, definition, value === undefined ? globals.defaultOf(definition) : value);
+          logs.settingsChanged(author);
         },
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),

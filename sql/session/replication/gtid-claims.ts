@@ -15,6 +15,7 @@ import {
 } from '../../../base/index.ts';
 import { GtidSet, parseGtid } from '../../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { binlogStartKey } from '../../schema/catalog/binlog-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../schema/catalog/range-scans.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
@@ -44,6 +45,8 @@ export class GtidClaims {
   readonly #binlog: BinaryLog | undefined;
   /** During a rolling upgrade nothing is stored, because a RESET MASTER of an earlier release would not clear it. */
   readonly #unstored = new LruCache<string, true>(MAX_RECENT_GTIDS);
+  /** The start record of the binlog whose status was last read. A RESET MASTER on any gateway changes it. */
+  #binlogStart: string | undefined;
   #claimCount = 0;
 
   constructor(storage: Storage, features: ActiveFeatures, binlog: BinaryLog | undefined) {
@@ -55,9 +58,16 @@ export class GtidClaims {
   async isExecuted(gtid: string): Promise<boolean> {
     const { source, number } = defined(parseGtid(gtid), 'the GTID is well-formed');
     if (this.#unstored.entries.has(gtid)) return true;
-    const values = await this.#storage.snapshot(await this.#storage.currentTs()).batchGet([claimKey(gtid), FOLDED_KEY]);
+    const values = await this.#storage
+      .snapshot(await this.#storage.currentTs())
+      .batchGet([claimKey(gtid), FOLDED_KEY, binlogStartKey]);
     if (values.has(claimKey(gtid)) || gtidSetOf([values.get(FOLDED_KEY)]).has(source, number)) return true;
-    return this.#binlog?.written.executed.has(source, number) === true;
+    if (this.#binlog?.written.executed.has(source, number) !== true) return false;
+    const start = Buffer.from(values.get(binlogStartKey) ?? []).toString();
+    if (start === this.#binlogStart) return true;
+    const { executed } = await this.#binlog.status();
+    this.#binlogStart = start;
+    return executed.has(source, number);
   }
 
   /** Adds the claim to a pessimistic transaction. Returns false if another one has committed the GTID. */

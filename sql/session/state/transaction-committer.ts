@@ -15,7 +15,7 @@ export interface CommitSettings {
   readonly serverLocks: ServerLocks;
   readonly heldLocks: { readonly keepsOthersFromWriting: boolean; readonly patience: LockWaitOptions };
   /** See `GtidNext.claimIn`. */
-  claimGtid(transaction: Transaction): Promise<boolean> | undefined;
+  claimGtid?(transaction: Transaction): Promise<boolean> | undefined;
   /** Called when a transaction has ended, whether or not it committed. */
   ended(transaction: Transaction): void;
 }
@@ -56,7 +56,7 @@ export class TransactionCommitter {
   }
 
   #claimAndCommit(transaction: Transaction): ValueOrPromise<unknown> {
-    const claim = this.#settings.claimGtid(transaction);
+    const claim = this.#settings.claimGtid?.(transaction);
     if (claim === undefined) return this.#commit(transaction);
     return claim.then(
       (isClaimed) => (isClaimed ? this.#commit(transaction) : transaction.rollback()),

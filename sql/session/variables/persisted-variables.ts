@@ -38,7 +38,7 @@ export async function readPersisted(reader: Reader): Promise<ReadonlyMap<string,
 }
 
 export function persistingWriter(name: string, value: Datum): TransactionWriter {
-  return (transaction) => transaction.put(keyFor(name), Buffer.from(variableText(value), 'utf8'));
+  return (transaction) => void transaction.put(keyFor(name), Buffer.from(variableText(value), 'utf8'));
 }
 
 export class PersistedVariables {

@@ -77,14 +77,16 @@ test('only root exists at first, and a second AccountStore on the same storage s
   );
   const root = store.get('root', 'localhost');
   assert.ok(root !== undefined);
-  await store.change([
-    ['app@%', { ...root, user: 'app', host: '%' }],
-    ['app@10.%', { ...root, user: 'app', host: '10.%', locked: true }],
-  ]);
+  await store.change(() => ({
+    changes: [
+      ['app@%', { ...root, user: 'app', host: '%' }],
+      ['app@10.%', { ...root, user: 'app', host: '10.%', locked: true }],
+    ],
+  }));
   const other = await AccountStore.open(storage);
   assert.equal((await other.match('app', '10.1.1.1'))?.host, '10.%');
   assert.equal((await other.match('app', 'localhost'))?.host, '%');
-  await store.change([['app@10.%', undefined]]);
+  await store.change(() => ({ changes: [['app@10.%', undefined]] }));
   assert.equal((await other.match('app', '10.1.1.1'))?.host, '%');
   assert.equal(await other.match('nobody', 'localhost'), undefined);
 });
