@@ -33,9 +33,11 @@ export interface ServerOptions {
   readonly memory: CrashableEngine;
   /** Wraps the change feed of a binlog node, to plant faults. */
   readonly followed: (feed: ChangeFeed) => ChangeFeed;
+  /** The SQL layer knows of the binlog, so that it also logs statements and explicit GTIDs. */
+  readonly servesBinlog?: boolean;
 }
 
-export async function bootServer({ machine, memory, followed }: ServerOptions): Promise<ServerLife> {
+export async function bootServer({ machine, memory, followed, servesBinlog }: ServerOptions): Promise<ServerLife> {
   const { clock, timers, disk, random } = machine;
   const logger = createLogger({ level: 'silent' });
   const store = await openStandaloneStore(machine, {
@@ -87,6 +89,7 @@ export async function bootServer({ machine, memory, followed }: ServerOptions): 
     version: '0.1.0',
     systemTimeZone: 'UTC',
     variables: {},
+    binlog: servesBinlog === true ? nodes.get('binlog-a') : undefined,
     temporaryFiles: await openFiles('/tmp'),
   });
   return {

@@ -35,7 +35,10 @@ class GatedStorage implements Storage {
   /** What happens first when a timestamp is asked for. */
   beforeTimestamp: (() => Promise<unknown> | undefined) | undefined;
 
-  constructor(storage: Storage) {
+  readonly sequencer: Storage['sequencer'];
+
+  constructor(storage: Storage, sequencer: Storage['sequencer']) {
+    this.sequencer = sequencer;
     this.#storage = storage;
   }
 
@@ -158,12 +161,15 @@ export interface TwoGateways {
   close(): Promise<void>;
 }
 
-export async function openTwoGateways(more: Partial<SqlOptions> = {}): Promise<TwoGateways> {
+export async function openTwoGateways(
+  more: Partial<SqlOptions> = {},
+  sequencer?: Storage['sequencer'],
+): Promise<TwoGateways> {
   const cluster = await openCluster();
   const { world } = cluster;
   const open = async (name: string): Promise<Gateway> => {
     const env = world.machine(name);
-    const storage = new GatedStorage(cluster.storage);
+    const storage = new GatedStorage(cluster.storage, sequencer);
     const variables = { bind_address: name, port: 4000 };
     const options = { env, storage, isShared: true, version: '0.1.0', systemTimeZone: 'UTC', variables, ...more };
     const layer = await world.settle(openSql(options));

@@ -1,0 +1,89 @@
+/** What the comparison needs from a simulated server or cluster, and its client connections. */
+
+import {
+  type BinlogNode,
+  EVENT,
+  MAGIC,
+  type MappedTable,
+  readEvents,
+  readGtid,
+  readQuery,
+  readRows,
+  readTableMap,
+  tableNumberOf,
+} from '../../binlog/index.ts';
+import { SqlError, valueFormatterOf } from '../../engine/index.ts';
+import type { ClientSession, SqlLayer } from '../../sql/index.ts';
+import { query } from '../simulation/binlog/tables.ts';
+
+/** The virtual time within which anything must complete. */
+export const LIMIT_MS = 120_000;
+/** The server from which the explicit GTIDs come. */
+export const FOREIGN_UUID = 'aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa';
+
+export interface Deployment {
+  readonly binlog: BinlogNode;
+  /** A single server stands for every node. */
+  layer(node: number): SqlLayer;
+  /** Lets virtual time pass until `done` holds, and returns whether it does. */
+  run(limitMs: number, done?: () => boolean): Promise<boolean>;
+  settle<T>(pending: Promise<T>): Promise<T>;
+}
+
+let lastConnectionId = 0;
+
+export function connect({ sessions }: SqlLayer, user: string): Promise<ClientSession> {
+  const connectionId = sessions.newConnectionId?.() ?? ++lastConnectionId;
+  const client = { host: 'localhost', database: undefined, collationId: 255, attributes: new Map(), tls: false };
+  return sessions.open(
+    { ...client, user, connectionId, capabilities: 0 },
+    {
+      disconnect: () => undefined,
+      requestLocalFile: () => {
+        throw new Error('no client to ask for a file');
+      },
+      tlsDetails: () => undefined,
+    },
+  );
+}
+
+/** Returns the rows, the OK packet or the error of a statement as text. */
+export async function outcomeOf(session: ClientSession, sql: string): Promise<string> {
+  try {
+    const { resultColumns, resultRows, okResult } = await query(session, sql);
+    if (resultColumns.length === 0)
+      return `OK rows ${okResult?.affectedRows}, id ${okResult?.lastInsertId}, warnings ${okResult?.warnings}`;
+    const texts = resultColumns.map(({ type }) => valueFormatterOf(type));
+    return resultRows.map((row) => row.map((value, i) => (value === null ? 'NULL' : texts[i]?.(value)))).join(' | ');
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    return `ERROR ${error.errno} ${error.message}`;
+  }
+}
+
+/** Returns a line for each GTID, statement and row in the binlog. It leaves out the server's UUID and the column `at`. */
+export async function binlogLines(binlog: BinlogNode): Promise<readonly string[]> {
+  const lines: string[] = [];
+  const tables = new Map<number, MappedTable>();
+  const send = (bytes: Uint8Array): undefined => {
+    for (const { type, body, flags } of readEvents(Buffer.from(bytes), 0)) {
+      if (type === EVENT.gtid) {
+        const { source, number } = readGtid(type, body);
+        lines.push(`GTID ${source.every((byte) => byte === 0xaa) ? FOREIGN_UUID : 'own'}:${number}`);
+      } else if (type === EVENT.query) lines.push(readQuery(body, flags).text);
+      else if (type === EVENT.tableMap) tables.set(tableNumberOf(body), readTableMap(body));
+      else if (type === EVENT.writeRows || type === EVENT.updateRows || type === EVENT.deleteRows) {
+        const table = tables.get(tableNumberOf(body)) as MappedTable;
+        const isCompared = (_: unknown, i: number): boolean => table.columns[i]?.name !== 'at';
+        for (const { before, after } of readRows(type, body, table).rows)
+          lines.push(`${table.name}: ${before?.filter(isCompared)} -> ${after?.filter(isCompared)}`);
+      }
+    }
+  };
+  const start = { file: 'binlog.000001', position: MAGIC.length, gtids: undefined };
+  await binlog.dump(
+    { ...start, waits: false, checksum: 'CRC32', heartbeatMs: 0 },
+    { send, isGone: false, onDisconnect: () => undefined },
+  );
+  return lines;
+}

@@ -1,0 +1,82 @@
+/** AUTO_INCREMENT ids are in insert order on all gateways, with PD's sequencer and, as on TiKV, without it. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { defined } from '../../../base/index.ts';
+import { type SequenceRequest, Sequencer } from '../../../pd/index.ts';
+import { parseCounter } from '../../../sql/schema/catalog/id-allocator.ts';
+import { autoIncrementKey } from '../../../sql/schema/catalog/meta-keys.ts';
+import { type Gateway, type GatewaySession, openTwoGateways } from './two-gateways.ts';
+
+async function open(hasSequencer: boolean, type = 'INT') {
+  const pd = {
+    sequencer: new Sequencer(),
+    requests: 0,
+    sequence: async (request: SequenceRequest) => pd.sequencer.handle(request, BigInt(++pd.requests)),
+  };
+  const gateways = await openTwoGateways({}, hasSequencer ? pd : undefined);
+  const [left, right] = [gateways.a.session(), gateways.b.session()];
+  await left.query('CREATE DATABASE d');
+  await left.query(`CREATE TABLE d.t (id ${type} AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE)`);
+  return { ...gateways, pd, left, right };
+}
+
+async function generate(session: GatewaySession): Promise<number> {
+  await session.query('INSERT INTO d.t () VALUES ()');
+  return Number(await session.query('SELECT LAST_INSERT_ID()'));
+}
+
+async function storedCounter({ layer: { catalog } }: Gateway): Promise<bigint> {
+  const { databaseId, id } = defined(catalog.snapshot().table('d', 't'), 'the table exists');
+  return parseCounter(await catalog.storage.getLatest(autoIncrementKey(databaseId, id)));
+}
+
+for (const hasSequencer of [true, false]) {
+  const mode = hasSequencer ? "with PD's sequencer" : 'as on TiKV';
+
+  test(`${mode}, alternating gateways generate the ids of a single server`, async () => {
+    const { left, right, close } = await open(hasSequencer);
+    assert.deepEqual([await generate(left), await generate(right), await generate(left)], [1, 2, 3]);
+    await right.query('INSERT INTO d.t VALUES (10, 1)');
+    await assert.rejects(left.query('INSERT INTO d.t (u) VALUES (1)'), { errno: 1062 });
+    await right.query('INSERT INTO d.t (u) SELECT NULL FROM d.t');
+    assert.equal(await generate(left), 15);
+    await right.query('DELETE FROM d.t WHERE id > 3');
+    await right.query('ALTER TABLE d.t AUTO_INCREMENT = 1');
+    await left.query('INSERT INTO d.t VALUES (4, 4)');
+    assert.equal(await generate(right), 5);
+    await close();
+  });
+
+  test(`${mode}, further inserts do not write the counter`, async () => {
+    const { a, left, right, pd, world, close } = await open(hasSequencer);
+    await generate(left);
+    const [bound, requests] = [await world.settle(storedCounter(a)), pd.requests];
+    for (let i = 0; i < 20; i++) await generate(hasSequencer && i % 2 === 0 ? right : left);
+    await left.query('REPLACE INTO d.t VALUES (3, 3)');
+    assert.equal(await world.settle(storedCounter(a)), bound);
+    assert.equal(pd.requests - requests, hasSequencer ? 20 : 0);
+    await close();
+  });
+
+  test(`${mode}, the loss of the counter's owner leaves a small gap, and keeps the order`, async () => {
+    const { a, left, right, pd, close } = await open(hasSequencer, 'SMALLINT');
+    await generate(left);
+    pd.sequencer.clear();
+    a.storage.hold();
+    assert.equal(await generate(right), 129);
+    a.storage.release();
+    assert.equal(await generate(left), 130);
+    await close();
+  });
+}
+
+test('concurrent statements of a gateway share their requests to PD', async () => {
+  const { a, left, pd, world, close } = await open(true);
+  await generate(left);
+  const { requests } = pd;
+  await world.settle(Promise.all(Array.from({ length: 16 }, () => a.session().start('INSERT INTO d.t () VALUES ()'))));
+  assert.equal(pd.requests - requests, 2);
+  assert.equal(await generate(left), 18);
+  await close();
+});
