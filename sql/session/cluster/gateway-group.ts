@@ -51,7 +51,7 @@ type GatewayRequest =
   | { readonly kind: 'slow-statements' }
   | { readonly kind: 'reset-usage'; readonly counters: 'all' | 'hourly' }
   /** Announces that a replica has reconnected to another gateway. */
-  | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity };
+  | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity; readonly startedTs?: string | undefined };
 
 export function processEntry(processes: ProcessList, process: Process): ProcessEntry {
   return {
@@ -162,8 +162,11 @@ export class GatewayGroup {
   }
 
   /** Closes the replica's stale connections on other gateways. */
-  async announceReplica({ uuid, serverId }: ReplicaIdentity): Promise<void> {
-    await this.#broadcast({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
+  async announceReplica({ uuid, serverId }: ReplicaIdentity, startedTs: bigint | undefined): Promise<void> {
+    await this.#broadcast(
+      { kind: 'replica-moved', replica: { uuid, serverId }, startedTs: startedTs?.toString() },
+      false,
+    );
   }
 
   /** Resets the counters of account limits on the other gateways that respond. */
@@ -222,7 +225,7 @@ export class GatewayGroup {
       return true;
     }
     if (question.kind === 'replica-moved') {
-      replicas.stopDumpsOf(question.replica);
+      replicas.stopDumpsOf(question.replica, question.startedTs === undefined ? undefined : BigInt(question.startedTs));
       return true;
     }
     const process = processes.find(question.connectionId);

@@ -15,6 +15,8 @@ export interface RegisteredReplica extends ReplicaRegistration {
 export type ReplicaIdentity = Pick<RegisteredReplica, 'uuid' | 'serverId'>;
 
 export interface ActiveDump extends ReplicaIdentity {
+  /** Orders the connections of one replica to different gateways. */
+  readonly startedTs?: bigint | undefined;
   readonly reader: BinlogDumpReader;
 }
 
@@ -40,8 +42,10 @@ export class ReplicaList {
   }
 
   /** Stops the replica's readers, because it has reconnected here or on another gateway. */
-  stopDumpsOf(replica: ReplicaIdentity): void {
-    for (const other of this.#activeDumps.values()) if (isSameReplica(other, replica)) other.reader.stop('taken over');
+  stopDumpsOf(replica: ReplicaIdentity, beforeTs?: bigint): void {
+    for (const other of this.#activeDumps.values())
+      if (isSameReplica(other, replica) && (beforeTs === undefined || (other.startedTs ?? 0n) < beforeTs))
+        other.reader.stop('taken over');
   }
 
   /** By connection id. */
