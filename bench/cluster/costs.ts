@@ -10,7 +10,7 @@ import { ResourceStack } from '../../base/index.ts';
 import { connect, connectToEmpty, median } from '../oltp/side-by-side.ts';
 import { prepare, run, type Target } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
-import { CLUSTERS, type Deployment, openSingle } from './deployments.ts';
+import { CLUSTERS, type Deployment, openNodes, openSingle } from './deployments.ts';
 import { type Costs, costsOf, total } from './process-costs.ts';
 
 /** go-tpc runs for a number of transactions, and gets this many for each second of a round. */
@@ -20,6 +20,8 @@ const REGIONS = 30;
 export interface CostOptions {
   /** Names from `CLUSTERS`. */
   readonly clusters: readonly string[];
+  /** A built checkout whose three nodes take the place of the single server. */
+  readonly baseline?: string | undefined;
   readonly threads: readonly number[];
   readonly warmUpSeconds: number;
   readonly seconds: number;
@@ -48,7 +50,7 @@ interface Round {
 
 export interface CostReport {
   readonly name: string;
-  /** For each deployment, the round with the median CPU time relative to the single server. */
+  /** For each deployment, the round with the median CPU time relative to the first deployment. */
   readonly deployments: readonly (Round & { readonly name: string; readonly ratio: number })[];
 }
 
@@ -90,6 +92,7 @@ function workloadsOf({ threads: threadCounts, rows: tableSize }: CostOptions): r
     },
     ...sysbench('oltp_read_write', 'all'),
     ...sysbench('oltp_insert', 'one'),
+    ...sysbench('oltp_insert', 'all'),
     ...sysbench('oltp_read_write', 'one', true),
     ...sysbench('oltp_read_write', 'all', true),
   ];
@@ -121,7 +124,7 @@ async function measure(deployment: Deployment, workload: Workload, seconds: numb
   return { perSecond, byProcess, writeCalls, raftEntries, logSyncs };
 }
 
-/** The first deployment is the single server. */
+/** The first deployment is the baseline. */
 async function compare(all: readonly Deployment[], workload: Workload, options: CostOptions): Promise<CostReport> {
   for (const deployment of all) {
     await workload.setUp?.(deployment);
@@ -143,7 +146,9 @@ async function compare(all: readonly Deployment[], workload: Workload, options: 
 export async function benchCosts(options: CostOptions, report: (result: CostReport) => void): Promise<void> {
   const opened = new ResourceStack();
   try {
-    const deployments = [await openSingle(opened)];
+    const deployments = [
+      await (options.baseline === undefined ? openSingle(opened) : openNodes(opened, options.baseline)),
+    ];
     for (const name of options.clusters) {
       const open = CLUSTERS[name];
       if (open === undefined) throw new Error(`--clusters: ${name} is not one of ${Object.keys(CLUSTERS).join(', ')}`);

@@ -29,10 +29,11 @@ export async function openSingle(opened: ResourceStack): Promise<Deployment> {
   return { name: 'one server', ports: [sqlPort], pids: new Map([['shoal', child.pid]]), storePorts: [statusPort] };
 }
 
-async function openNodes(opened: ResourceStack): Promise<Deployment> {
-  const { nodes } = opened.add(await startNodes(3), (it) => it.stop());
+/** `checkout` is another built version of Shoal. */
+export async function openNodes(opened: ResourceStack, checkout?: string): Promise<Deployment> {
+  const { nodes } = opened.add(await startNodes(3, checkout === undefined ? {} : { checkout }), (it) => it.stop());
   return {
-    name: 'three nodes',
+    name: checkout === undefined ? 'three nodes' : 'baseline nodes',
     ports: nodes.map(({ sqlPort }) => sqlPort),
     pids: new Map(nodes.map(({ name, process }) => [name, process?.child.pid])),
     storePorts: nodes.map(({ statusPort }) => statusPort),

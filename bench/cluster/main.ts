@@ -4,7 +4,7 @@
  *
  * Measures the CPU cost of a cluster, the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
  * profile of each cluster process to DIR. `costs` takes a list of thread counts, and its defaults are `--threads 8,64
- * --rows 100000`.
+ * --rows 100000`. With `--baseline CHECKOUT`, its ratios are relative to three nodes of another built version.
  */
 
 import { parseArgs } from 'node:util';
@@ -39,6 +39,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       kills: { type: 'string', default: '5' },
       regions: { type: 'string', default: '400' },
       only: { type: 'string', default: '' },
+      baseline: { type: 'string' },
       profile: { type: 'string' },
     },
   });
@@ -50,6 +51,7 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
     await benchCosts(
       {
         clusters: flags.clusters.split(','),
+        baseline: flags.baseline,
         threads: (given.threads ?? '8,64').split(',').map(Number),
         warmUpSeconds: Number(flags['warm-up']),
         seconds: Number(flags.seconds),
