@@ -101,6 +101,7 @@ export const CI = [
   files('privileges', 2, ['privilege/contexts.slow'], { env: sample(5) }),
   script('replica', 1.5, 'test:ecosystem replica --seed 1'),
   { name: 'sources-short', minutes: 1.5, ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)') },
+  script('one-server', 1, 'test:one-server --seed 2 --count 2'),
   script('fuzz', 1, 'fuzz diff --statements 2500 --seed 1', INSTALLS),
   script('fuzz-columns', 1, 'fuzz diff --columns --statements 1000 --seed 1', INSTALLS),
   script('equivalence', 2, 'fuzz equivalence --statements 2500 --seed 2'),
