@@ -11,8 +11,7 @@ import {
   sameExpression,
   sameTypedExpression,
 } from '../plan/expressions.ts';
-import type { ExpressionBinder } from './bind-expression.ts';
-import { compareItems } from './compare-rows.ts';
+import { compareItems, type CallBinder } from './compare-rows.ts';
 
 /** A shorter list is cheap to plan as an OR, which the stores and the columnar engine evaluate natively. */
 const MIN_SET_ROWS = 256;
@@ -26,7 +25,7 @@ interface ListedRows {
 
 /** Returns conditions whose OR is `operands IN (rows)`. */
 export function compareWithRows(
-  binder: ExpressionBinder,
+  binder: CallBinder,
   operands: readonly Expression[],
   rows: readonly (readonly Expression[])[],
 ): readonly Expression[] {
@@ -46,7 +45,7 @@ export function compareWithRows(
 }
 
 /** Returns the two sides of `operand = value`. The most common ones need no conversion. */
-function comparedPair(binder: ExpressionBinder, operand: Expression, value: Expression): readonly Expression[] {
+function comparedPair(binder: CallBinder, operand: Expression, value: Expression): readonly Expression[] {
   const areIntegers = value.kind === 'constant' && value.type.name === 'bigint' && operand.type.name.endsWith('int');
   const isPlain = areIntegers && operand.kind === 'column' && operand.type.class === 'int';
   return isPlain ? [operand, value] : argumentsOf(binder.call('=', [operand, value]), '=');

@@ -1,11 +1,14 @@
 /** Expands row comparisons into item comparisons, following MySQL's rules. */
 
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
-import type { ExpressionBinder } from './bind-expression.ts';
+
+export interface CallBinder {
+  call(name: string, args: readonly Expression[]): Expression;
+}
 
 /** Compares two rows item by item under MySQL's rules for rows. */
 export function compareItems(
-  binder: Pick<ExpressionBinder, 'call'>,
+  binder: CallBinder,
   operator: string,
   left: readonly Expression[],
   right: readonly Expression[],
