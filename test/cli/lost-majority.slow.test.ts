@@ -12,6 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { clusterStatus, leadingDriver, untilReplicated } from '../support/cluster-view.ts';
+import { eventually } from '../upgrade/followers.ts';
 
 const ROWS = 400;
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
@@ -22,12 +23,13 @@ let sql: Connection;
 const connect = (): Promise<Connection> => createConnection({ uri: cluster.gateways[0]?.url ?? '', rowsAsArray: true });
 
 before(async () => {
-  cluster = await startCluster({ stores: 3, gateways: 1, drivers: 3 });
+  cluster = await startCluster({ stores: 3, gateways: 1, drivers: 3, binlogs: 1 });
   sql = await connect();
   await sql.query('CREATE DATABASE d');
   await sql.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT, KEY (v))');
   await sql.query(`INSERT INTO d.t VALUES ${Array.from({ length: ROWS }, (_, i) => `(${i}, ${i % 10})`).join(', ')}`);
   await sql.query('SPLIT TABLE d.t BY (100), (200), (300)');
+  await sql.query('ALTER TABLE d.t SET TIFLASH REPLICA 1');
   await untilReplicated(cluster, 3);
 });
 
@@ -59,6 +61,15 @@ async function idOf({ host, port }: Member): Promise<number> {
   return stores.find(({ address }) => address === `${host}:${port}`)?.storeId ?? assert.fail('a store of the cluster');
 }
 
+async function resultOf(query: string): Promise<string> {
+  return String((await sql.query(query))[0]);
+}
+
+async function columnarCount(): Promise<number> {
+  await sql.query("SET tidb_isolation_read_engines = 'tiflash'");
+  return Number(await eventually(() => resultOf('SELECT COUNT(*) FROM d.t')));
+}
+
 test('unsafe recovery changes nothing while every store is alive', async () => {
   const { code, text } = await ctl('recover', '--yes');
   assert.equal(code, 0);
@@ -73,11 +84,18 @@ test('forced recovery restores service from the last of three stores, and the tw
   const [kept, ...lost] = cluster.stores;
   assert.ok(kept !== undefined && lost.length === 2);
   const ids = await Promise.all(lost.map(idOf));
+  const [uuid, shared] = [await resultOf('SELECT @@server_uuid'), await resultOf('SELECT @@GLOBAL.gtid_executed')];
+  // The binlog and the columnar replica receive a commit that the surviving store misses.
+  await kept.end('SIGTERM');
+  await sql.query(`INSERT INTO d.t VALUES (${ROWS}, 0)`);
+  assert.notEqual(await resultOf('SELECT @@GLOBAL.gtid_executed'), shared);
+  assert.equal(await columnarCount(), ROWS + 1);
   const open = await connect();
   await open.query('BEGIN');
   await open.query('UPDATE d.t SET v = v + 100 WHERE id < 50');
   await Promise.all(lost.map((store) => store.end('SIGKILL')));
   open.destroy();
+  await kept.start();
   const since = performance.now();
   while ((await ctl('regions', '--lost')).text.startsWith('None.')) {
     assert.ok(performance.now() - since < 60_000, 'the regions are named within a minute');
@@ -100,6 +118,9 @@ test('forced recovery restores service from the last of three stores, and the tw
   assert.match(text, /All regions are available again/);
   await driver.start();
 
+  await eventually(async () => assert.notEqual(await resultOf('SELECT @@server_uuid'), uuid));
+  assert.equal(await resultOf('SELECT @@GLOBAL.gtid_executed'), shared);
+  assert.equal(await columnarCount(), ROWS);
   const fresh = await connect();
   await fresh.query('UPDATE d.t SET v = v + 1 WHERE id < 100');
   const [[row]] = (await fresh.query('SELECT COUNT(*), SUM(v) FROM d.t')) as unknown as [unknown[][]];
