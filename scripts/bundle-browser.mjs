@@ -8,6 +8,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { buildIdentity } from './bundle.mjs';
+import { compactCharsetTables } from './bundle-charset-tables.mjs';
 import { writeCredits } from './credits.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -20,11 +21,12 @@ const REPLACED_FILES = new Map([
   [join(root, 'base', 'env', 'real', 'runtime.ts'), inBrowserEnv('runtime.ts')],
 ]);
 
-/** Packages that only features with files or sockets load, by `import()`. Loading one fails with the feature's name. */
-const ABSENT_PACKAGES = new Map([
+/** Modules that only features with files or sockets load, by `import()`. Loading one fails with the feature's name. */
+const ABSENT_MODULES = new Map([
   ['apache-arrow', 'Arrow'],
   ['classic-level', 'A data directory'],
   ['hyparquet-writer', 'Parquet'],
+  ['../../execution/files/parquet/parquet-source.ts', 'Parquet'],
   ['selfsigned', 'TLS'],
 ]);
 
@@ -64,7 +66,7 @@ const browserEnvironment = {
     // iconv-lite's own package.json removes its streams in browsers.
     if (source === 'stream' && importer?.includes('iconv-lite')) return null;
     if (isBuiltin(source)) return VIRTUAL + source.replace(/^node:/, '');
-    if (ABSENT_PACKAGES.has(source)) return VIRTUAL + source;
+    if (ABSENT_MODULES.has(source)) return VIRTUAL + source;
     if (importer?.startsWith(VIRTUAL) === true) return this.resolve(source, inBrowserEnv('runtime.ts'));
     return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
   },
@@ -73,8 +75,8 @@ const browserEnvironment = {
       return `${UNAVAILABLE} export function ${CLUSTER_FILES.get(id)}() { throw unavailableInBrowser('A cluster'); }`;
     if (!id.startsWith(VIRTUAL)) return null;
     const name = id.slice(VIRTUAL.length);
-    if (!ABSENT_PACKAGES.has(name)) return substituteFor(name);
-    return `${UNAVAILABLE} throw unavailableInBrowser('${ABSENT_PACKAGES.get(name)}');`;
+    if (!ABSENT_MODULES.has(name)) return substituteFor(name);
+    return `${UNAVAILABLE} throw unavailableInBrowser('${ABSENT_MODULES.get(name)}');`;
   },
 };
 
@@ -91,7 +93,7 @@ export async function bundleForBrowsers(directory = program) {
         process: [inBrowserEnv('node-process.ts'), 'process'],
       },
     },
-    plugins: [buildIdentity().plugin, browserEnvironment],
+    plugins: [buildIdentity().plugin, compactCharsetTables, browserEnvironment],
     // A module whose exports are unused is dropped with its imports, which removes the server's metrics, log and disk.
     treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.startsWith(VIRTUAL) },
     optimization: { inlineConst: { mode: 'all' } },

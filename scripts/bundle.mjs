@@ -12,6 +12,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
+import { compactCharsetTables } from './bundle-charset-tables.mjs';
 import { bundleDashboard } from './bundle-dashboard.mjs';
 import { writeCredits } from './credits.mjs';
 
@@ -57,6 +58,19 @@ const builtinsWithoutRequire = {
     // No line moves, so the source map stays usable.
     map: null,
   }),
+};
+
+/**
+ * Leaves out the packages that dependencies load only for options that Shoal never sets: Amazon's certificates for mysql2's
+ * `ssl: 'Amazon RDS'`, and the .proto parser for gRPC's channelz and ORCA services.
+ */
+const withoutUnusedPackages = {
+  name: 'without-unused-packages',
+  resolveId: { filter: { id: /^(aws-ssl-profiles|@grpc\/proto-loader)$/ }, handler: (name) => `\0unused:${name}` },
+  load: {
+    filter: { id: /^.unused:/ },
+    handler: (id) => `throw new Error('${id.split(':')[1]} is not bundled with Shoal');`,
+  },
 };
 
 /** Shortens the local names in dependencies, which keeps the package small. Functions and classes keep their names. */
@@ -111,7 +125,13 @@ export async function bundle() {
     platform: 'node',
     transform: { target: 'node20.19', inject: IMPORTED_GLOBALS },
     external: EXTERNAL,
-    plugins: [versionText, shortNamesInDependencies, builtinsWithoutRequire],
+    plugins: [
+      versionText,
+      withoutUnusedPackages,
+      compactCharsetTables,
+      shortNamesInDependencies,
+      builtinsWithoutRequire,
+    ],
     logLevel: 'warn',
     output: {
       dir: target,

@@ -120,8 +120,8 @@ async function loadText(session: Session, statement: Load, destination: LoadDest
 
 /** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
 async function loadParquet(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
-  const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
   await withResource(await openRandomAccess(session, statement), async (file) => {
+    const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
     const source = await ParquetSource.open(statement.file, file);
     const table = destination.hidden?.info ?? tableOf(session, statement);
     const columnFor = (name: string): ColumnReference => {
