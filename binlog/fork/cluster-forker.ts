@@ -3,7 +3,7 @@
  * received, so it changes the server UUID. The node then stops writing, and forks the log before it continues.
  */
 
-import { type Env, pause, type Ts } from '../../base/index.ts';
+import { type Env, pause, reportIfBug, type Ts } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import { type BinlogStart, binlogBeginTs } from '../../sql/index.ts';
 import type { ChangeFeed, FeedSubscription } from '../../tikv-lite/index.ts';
@@ -72,7 +72,7 @@ export class ClusterForker implements LogForker {
     const resolved = (ts: Ts): void => {
       newestTs = ts;
       if (clock.monotonicMs() < validUntilMs) listener.resolved(ts);
-      else if (!isChecking) check(ts).catch(failed);
+      else if (!isChecking) check(ts).catch((error: Error) => (this.#isClosed ? reportIfBug(error) : failed(error)));
     };
     return feed.subscribe({ ...request, listener: { changes: (changes) => listener.changes(changes), resolved } });
   }

@@ -3,7 +3,7 @@
  * process only when a dashboard asks for them.
  */
 
-import { type Env, type Metrics, type MetricValue, PeriodicTask, sum } from '../../base/index.ts';
+import { type Env, type Metrics, type MetricValue, PeriodicTask, reportIfBug, sum } from '../../base/index.ts';
 import {
   type GaugeName,
   HISTORY_RETENTION_MS,
@@ -98,7 +98,8 @@ export class MetricHistory {
       counters.monotonicMs - this.#latest.monotonicMs < SAMPLE_INTERVAL_MS / 2 ? this.#previous : this.#latest;
     const current = await this.#sample(from, counters);
     const links = [...labelledValues(await this.#read('shoal_store_reconnecting'))];
-    const expiries = [...labelledValues(await this.#read('shoal_certificate_expires_seconds'))];
+    // A certificate that cannot be read, such as on a failed disk, must not cost the whole report.
+    const expiries = [...labelledValues(await this.#read('shoal_certificate_expires_seconds').catch(reportIfBug))];
     return {
       certificateSeconds: Object.fromEntries(expiries.map(([use, at]) => [use, Math.round(at - current.atMs / 1000)])),
       samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
