@@ -17,7 +17,7 @@ export const TOP_LEVEL_IMPORTS = {
   importer: ['base', 'engine', 'parser', 'sql'],
   embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'importer'],
   migrate: ['base', 'engine', 'parser', 'sql'],
-  dashboard: ['base', 'engine', 'pd', 'tikv-lite', 'parser', 'sql'],
+  dashboard: ['base', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'backup'],
   cli: [
     'base',
     'raft',

@@ -98,6 +98,7 @@ const SINGLE_MECHANISMS = [
       // These only report times.
       'backup/backup-service.ts',
       'cli/ctl',
+      'cli/node/recover-node.ts',
       'cli/status',
       'dashboard',
       'tikv-lite/server/store-node.ts',

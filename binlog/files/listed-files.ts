@@ -2,7 +2,7 @@
 
 import { type Disk, type Logger, type Timers, withResource } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogStart } from '../../sql/index.ts';
+import type { BinlogStart } from '../../sql/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
 import { listsTaggedGtid } from '../format/events.ts';

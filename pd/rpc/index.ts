@@ -1,12 +1,12 @@
 /** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
 
-export { readSurvivorState, rebuildWithRecovery, type SurvivorState } from '../recovery/survivor-state.ts';
 export { copyOutOfFrame, messageFromProto, messageToProto } from '../replica/eraft-message.ts';
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { movedMembers, readMemberMoves, writeMemberMoves } from '../replica/member-moves.ts';
 export { verifyMemberDirectory } from '../replica/open-member.ts';
 export { rebuildStateFromStores } from '../replica/rebuild.ts';
 export { ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
+export { readSurvivorState, rebuildWithRecovery, type SurvivorState } from '../replica/survivor-state.ts';
 export { fetchRebuildReports } from './ask-stores.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
 export { addMember, addressOfMember, isKnownMember, joinGroup, membersAt, removeMember } from './join-group.ts';

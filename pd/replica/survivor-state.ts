@@ -1,13 +1,13 @@
 /** Reads and rebuilds the state of a stopped PD member that has survived the loss of its group's majority. */
 
 import { type Disk, defined, type StoreId } from '../../base/index.ts';
-import { Journal } from '../replica/journal.ts';
-import type { Member } from '../replica/member.ts';
-import { rebuildStateFromStores, replayJournalState, type StoreRebuildReport } from '../replica/rebuild.ts';
-import type { SharedMap } from '../replica/shared-map.ts';
-import { decodePdState, encodePdState, membersInMap } from '../replica/shared-state.ts';
+import { withRecoveryBegun } from '../recovery/recovery.ts';
 import type { DurableState } from '../state/durable-state.ts';
-import { withRecoveryBegun } from './recovery.ts';
+import { Journal } from './journal.ts';
+import type { Member } from './member.ts';
+import { rebuildStateFromStores, replayJournalState, type StoreRebuildReport } from './rebuild.ts';
+import type { SharedMap } from './shared-map.ts';
+import { decodePdState, encodePdState, membersInMap } from './shared-state.ts';
 
 export interface SurvivorState {
   readonly members: readonly Member[];
