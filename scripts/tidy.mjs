@@ -87,7 +87,8 @@ const SINGLE_MECHANISMS = [
       'pd/replica/replicated-pd.ts',
       'pd/rpc/pd-service.ts',
       'pd/server',
-      // A single server has no other clock.
+      // A single server has no other clock, nor has a recovery without PD.
+      'cli/node/recover-node.ts',
       'tikv-lite/server/memory-copies.ts',
       'tikv-lite/server/memory-store.ts',
       // OpenSSL, grpc-js and S3 signatures go by the machine's clock.

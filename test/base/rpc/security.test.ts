@@ -1,10 +1,12 @@
 /** Tests mutual TLS: who gets a connection, what both sides report about a refusal, and replacing certificates. */
 
 import assert from 'node:assert/strict';
-import { isIP } from 'node:net';
+import { once } from 'node:events';
+import { createConnection, isIP } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
 import { realEnv } from '../../../base/index.ts';
+import { tcpEndpointOf } from '../../../base/rpc/direct-handshake.ts';
 import { frameOf, OPEN_FRAME } from '../../../base/rpc/direct-stream.ts';
 import {
   addHealthService,
@@ -67,6 +69,14 @@ for (const [what, certificates, atClient, atServer] of REFUSED_CLIENTS)
     assert.match(await reported, atServer);
     assert.match(await reported, /^127\.0\.0\.1 /);
   });
+
+test('a TLS server closes the connection of a stall probe, and reports no failure', async (context) => {
+  const causes: string[] = [];
+  const serverSecurity = new RpcSecurity(valid, { onFailure: ({ cause }) => causes.push(cause) });
+  const { address } = await connect(context, { serverSecurity });
+  const socket = createConnection(tcpEndpointOf(address)!).resume().end();
+  assert.deepEqual([await once(socket, 'close'), causes], [[false], []]);
+});
 
 test('a TLS client that sends no certificate is refused', async (context) => {
   const causes: string[] = [];
