@@ -11,7 +11,7 @@ import {
   sameExpression,
   sameTypedExpression,
 } from '../plan/expressions.ts';
-import { compareItems, type CallBinder } from './compare-rows.ts';
+import { type CallBinder, compareItems } from './compare-rows.ts';
 
 /** A shorter list is cheap to plan as an OR, which the stores and the columnar engine evaluate natively. */
 const MIN_SET_ROWS = 256;
