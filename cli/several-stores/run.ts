@@ -56,13 +56,15 @@ function planProcesses(config: Config, stores: number): readonly PlannedProcess[
     // The other gateways must not take the socket from a configuration file or the environment.
     const socket = role === 'sql' ? ['--socket', isFront ? server.socket : ''] : [];
     const place = role === 'pd' ? [] : ['--pd', pd];
+    const hasRaft = role === 'pd' || role === 'store';
+    const raft = hasRaft ? ['--election-timeout-ms', String(config.raft['election-timeout-ms'])] : [];
     return {
       role,
       name: nameOf(role, number),
       port,
       statusPort,
       directory: own,
-      words: [role, ...listen, ...socket, ...place, ...common, ...words],
+      words: [role, ...listen, ...socket, ...place, ...common, ...raft, ...words],
     };
   };
   const several = (role: SeparateRole, count: number, words: readonly string[] = []): readonly PlannedProcess[] =>
