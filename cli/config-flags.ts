@@ -106,6 +106,7 @@ export function integerParser(pattern: RegExp, expected: string, max = Infinity)
 export const parsePort = integerParser(/^\d+$/, 'a port number from 0 to 65535', 65_535);
 export const parseCount = integerParser(/^\d{1,3}$/, 'a number from 0 to 999');
 export const parseMegabytes = integerParser(/^\d+$/, 'a whole number of MiB, such as 2048');
+const parseMilliseconds = integerParser(/^\d+$/, 'a whole number of milliseconds, such as 3000');
 
 function keyNamed(name: KeyName): ConfigKey {
   return defined(CONFIG_KEYS.get(name), `unknown configuration key ${name}`);
@@ -128,6 +129,7 @@ export function withConfigFlags(command: Command, name: ConfigurableCommand): Co
     if (flag.endsWith('<port>')) option.argParser(parsePort);
     if (flag.endsWith('<count>')) option.argParser(parseCount);
     if (flag.endsWith('<size>')) option.argParser(parseMegabytes);
+    if (flag.endsWith('<ms>')) option.argParser(parseMilliseconds);
     command.addOption(option);
   }
   return command.option('--config <file>', 'a TOML configuration file; see docs/configuration.md');

@@ -5,14 +5,14 @@ import { test } from 'node:test';
 import type { Timers } from '../../../base/index.ts';
 import { openMember } from '../../../pd/replica/open-member.ts';
 import { Replica } from '../../../pd/replica/replica.ts';
-import type { Message } from '../../../raft/index.ts';
+import type { FailureDetector, Message } from '../../../raft/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const MEMBERS = [1, 2, 3].map((memberId) => ({ memberId, name: `pd${memberId}`, address: `pd${memberId}:2379` }));
 const LATENCY_MS = 2;
 
 /** Three members. */
-async function start(seed: number) {
+async function start(seed: number, failureDetector?: FailureDetector<number>) {
   const world = new SimulatedWorld(seed);
   const replicas: Replica[] = [];
   const lost = new Set<number>();
@@ -34,7 +34,9 @@ async function start(seed: number) {
         callback();
       });
     const timers = { ...env.timers, after };
-    replicas.push(await world.settle(Replica.start({ ...env, ...opened, timers, memberId, transport: { send } })));
+    replicas.push(
+      await world.settle(Replica.start({ ...env, ...opened, timers, memberId, transport: { send, failureDetector } })),
+    );
   }
   const leading = (): Replica | undefined => replicas.find((one) => one.isServingLeader);
   assert.ok(await world.run(10_000, () => leading() !== undefined));
@@ -57,6 +59,16 @@ test('PD leader failover takes at most 1.3 s in the median and 1.6 s at worst', 
   times.sort((a, b) => a - b);
   const [median = 0, longest = 0] = [times[7], times[14]];
   assert.ok(median <= 1300 && longest <= 1600, `median ${median} ms, longest ${longest} ms`);
+});
+
+test('the election timeout and the grace for a stalled leader delay a failover by their length', async () => {
+  for (const [electionTimeoutMs, graceMs] of [
+    [3000, 0],
+    [1000, 4000],
+  ] as const) {
+    const { failOver } = await start(1, { electionTimeoutMs, stallGraceMs: () => graceMs });
+    assert.equal(Math.round((await failOver()) / 1000), (electionTimeoutMs + graceMs) / 1000);
+  }
 });
 
 test('an idle PD group keeps its leader lease with about ten messages a second and few timer wake-ups', async () => {
