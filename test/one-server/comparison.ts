@@ -10,9 +10,11 @@ import { binlogLines, connect, type Deployment, LIMIT_MS, outcomeOf } from './de
 import { SingleServer } from './single-server.ts';
 import { type Shape, ThreeNodes } from './three-nodes.ts';
 
-/** The largest gap in the ids that one fault may leave: an absolute number, and a share of the column's range. */
-const MAX_GAP = 1100n;
-const RANGE_PER_GAP = 200n;
+/** A sequencer's reserve has an absolute limit, and one relative to the column's range. */
+const MAX_RESERVE = 1000n;
+const RANGE_PER_RESERVED_ID = 256n;
+/** The ids that a failed statement of the workload has returned are lost together with the reserve. */
+const MAX_RETURNED_IDS = 40n;
 const POLL_MS = 500;
 
 /** The same session on both deployments. */
@@ -124,8 +126,9 @@ export class Comparison {
       if (actual === expected) continue;
       this.note(`the next id of ${table.name} is ${actual} instead of ${expected}`);
       const gap = actual - expected;
+      const reserve = gap - MAX_RETURNED_IDS;
       assert.ok(
-        gap > 0n && gap <= MAX_GAP && gap <= fullIdSeries(column.type).max / RANGE_PER_GAP,
+        gap > 0n && reserve <= MAX_RESERVE && reserve <= fullIdSeries(column.type).max / RANGE_PER_RESERVED_ID,
         `a gap of ${gap} ids in ${table.name}`,
       );
       await single.settle(Promise.resolve(own.ids.advancePast(table, actual - 1n)));

@@ -71,7 +71,7 @@ async function raceGrants(run: Comparison): Promise<void> {
 
 async function raceInserts(run: Comparison): Promise<void> {
   const insert = 'INSERT INTO d.log (n) VALUES (0), (0)';
-  await race(run, () => unlogged('SET auto_increment_increment = 1', insert, insert));
+  await race(run, () => unlogged('SET auto_increment_increment = 1', insert, insert, 'DO LAST_INSERT_ID(0)'));
   await run.run(await run.client(), 'SELECT COUNT(*), SUM(id) FROM d.log');
 }
 

@@ -27,7 +27,11 @@ export interface AutoIncrementSource {
   readonly refusesExplicitIds?: boolean;
 }
 
+let lastHolder = 0;
+
 export class InsertIds {
+  /** Identifies the statement to the allocator. */
+  readonly #holder = ++lastHolder;
   readonly #statement: StatementContext;
   readonly #autoIncrementSource: AutoIncrementSource | undefined;
   readonly #insertIdChangesAtStart: number;
@@ -96,9 +100,9 @@ export class InsertIds {
       const settings = this.#statement.takeIdSettings();
       this.#autoIncrementSeries = idSeriesForSettings(settings, everyId);
       const next = BigInt(settings.next);
-      if (next > 0n) return chain(allocator.rebase(key, next, everyId.max), () => next);
+      if (next > 0n) return chain(allocator.rebase(key, next, everyId.max, this.#holder), () => next);
     }
-    return allocator.allocate(key, this.#autoIncrementSeries ?? everyId);
+    return allocator.allocate(key, this.#autoIncrementSeries ?? everyId, this.#holder);
   }
 
   /** Advances the allocator past an explicit id. */
@@ -107,7 +111,7 @@ export class InsertIds {
     if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_AUTO_RANDOM_MESSAGE);
     this.#lastRowAutoId = given;
     const used = idAsBigInt(given);
-    return used > 0n ? allocator.rebase(key, used, everyId.max) : undefined;
+    return used > 0n ? allocator.rebase(key, used, everyId.max, this.#holder) : undefined;
   }
 
   /** Returns the id that the `ahead`-th following row probably gets if `given` is its value, without allocating it. */
@@ -157,7 +161,7 @@ export class InsertIds {
     const [mark, after, isGenerated] = [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated];
     const [first, last, isAnyKept] = [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow];
     return () => {
-      source.allocator.returnUnusedId(source.key, after, this.#markAfterRow);
+      source.allocator.returnUnusedId(source.key, after, this.#markAfterRow, this.#holder);
       [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated] = [mark, after, isGenerated];
       [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow] = [first, last, isAnyKept];
     };
@@ -170,6 +174,7 @@ export class InsertIds {
       this.#autoIncrementSource.key,
       this.#markBeforeRow,
       this.#markAfterRow,
+      this.#holder,
     );
     this.#markAfterRow = this.#markBeforeRow;
     this.#rejectedRowId = this.#lastRowAutoId;
@@ -178,12 +183,13 @@ export class InsertIds {
   #discardReservedIds(): ValueOrPromise<void> {
     if (this.#autoIncrementSource === undefined || this.#rejectedRowId === null) return;
     const { allocator, key, everyId, losesIds } = this.#autoIncrementSource;
-    if (losesIds) return allocator.rebase(key, idAsBigInt(this.#rejectedRowId), everyId.max);
+    if (losesIds) return allocator.rebase(key, idAsBigInt(this.#rejectedRowId), everyId.max, this.#holder);
     if (this.#idsUnusedByUpserts > 0n)
       return allocator.rebase(
         key,
         this.#firstUnusedId + (this.#idsUnusedByUpserts - 1n) * this.#autoIncrementStep(),
         everyId.max,
+        this.#holder,
       );
   }
 

@@ -47,8 +47,9 @@ interface ReservedIdRange {
   /** The lowest id that can still be allocated. `last` is the last one reserved. */
   next: bigint;
   last: bigint;
-  /** All ids from `first` to `last` are reserved by this node. */
+  /** The ids from `first` to before `next` went to the statement `holder`, which alone may return them. */
   first: bigint;
+  holder: number;
   step: bigint;
   reserving: Promise<void> | undefined;
   /** The crash recovery mark, or undefined if there is none. */
@@ -67,12 +68,12 @@ interface ReservedIdRange {
   skipped: bigint;
 }
 
-/** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. */
+/** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. `holder` identifies the statement. */
 export interface AutoIncrementIdSource {
-  allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
-  rebase(key: Key, used: bigint, max: bigint): ValueOrPromise<void>;
+  allocate(key: Key, series: IdSeries, holder?: number): ValueOrPromise<bigint>;
+  rebase(key: Key, used: bigint, max: bigint, holder?: number): ValueOrPromise<void>;
   mark(key: Key): bigint;
-  returnUnusedId(key: Key, mark: bigint, after: bigint): void;
+  returnUnusedId(key: Key, mark: bigint, after: bigint, holder: number): void;
   /** Completes the calls of `rebase` and `returnUnusedId`. It is called at the end of the statement. */
   flush?(key: Key): ValueOrPromise<void>;
 }
@@ -149,40 +150,47 @@ export class IdAllocator implements AutoIncrementIdSource {
    * Returns the next id of a series, synchronously while the reserved range lasts. Ids start at 1. Once the column's
    * maximum is reached, that value is returned repeatedly.
    */
-  allocate(key: Key, series = DEFAULT_ID_SERIES): ValueOrPromise<bigint> {
+  allocate(key: Key, series = DEFAULT_ID_SERIES, holder = 0): ValueOrPromise<bigint> {
     const range = this.#rangeOf(key);
     const id = nextIdInSeries(series, range.next);
-    if (id <= range.last) {
-      range.next = id >= series.max ? id : counterValueAfterId(series, id);
+    const next = id >= series.max ? id : counterValueAfterId(series, id);
+    const end = series.increment === 1n || next === id ? id : next - 1n;
+    if (end <= range.last) {
+      setHolder(range, holder);
+      range.next = next;
       range.skipped = 1n;
       return id;
     }
     const isSeen = series !== DEFAULT_ID_SERIES;
-    const wanted = { behind: 0n, ahead: range.step, needed: id - range.last, max: series.max, isSeen };
-    return this.#reserve(key, range, wanted).then(() => this.allocate(key, series));
+    const wanted = { behind: 0n, ahead: range.step, needed: end - range.last, max: series.max, isSeen };
+    return this.#reserve(key, range, wanted).then(() => this.allocate(key, series, holder));
   }
 
   /**
    * Makes later ids larger than `used`, which a statement supplied explicitly. Dumps supply thousands of explicit ids,
    * so from the second one on a range after it is reserved as well. That needs `max`, the largest value of the column.
    */
-  rebase(key: Key, used: bigint, max = used): ValueOrPromise<void> {
+  rebase(key: Key, used: bigint, max = used, holder = 0): ValueOrPromise<void> {
     const peers = this.#peers;
-    const rebased = this.#rebaseLocalRange(key, used, max);
+    const rebased = this.#rebaseLocalRange(key, used, max, holder);
     return peers === undefined ? rebased : chain(rebased, () => this.#excludeFromPeers(peers, key, used));
   }
 
-  #rebaseLocalRange(key: Key, used: bigint, max: bigint): ValueOrPromise<void> {
+  #rebaseLocalRange(key: Key, used: bigint, max: bigint, holder: number): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
+    setHolder(range, holder);
     if (used < range.next) return;
     if (used <= range.last) {
       range.next = used + 1n;
       return;
     }
-    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseLocalRange(key, used, max));
+    if (range.reserving !== undefined)
+      return range.reserving.then(() => this.#rebaseLocalRange(key, used, max, holder));
     const ahead = range.isGiven ? range.step : 0n;
     range.isGiven = true;
-    return this.#reserve(key, range, { behind: used, ahead, needed: 0n, max, isSeen: true });
+    return this.#reserve(key, range, { behind: used, ahead, needed: 0n, max, isSeen: true }).then(() =>
+      setHolder(range, holder),
+    );
   }
 
   /** Ensures that no other gateway generates `used` from now on. */
@@ -235,12 +243,12 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 
   /**
-   * Returns an unused id by moving the position from `after` back to `mark`. Does nothing if another id was allocated
-   * meanwhile.
+   * Returns an unused id by moving the position from `after` back to `mark`, but not past the ids of another
+   * statement.
    */
-  returnUnusedId(key: Key, mark: bigint, after: bigint): void {
+  returnUnusedId(key: Key, mark: bigint, after: bigint, holder: number): void {
     const range = this.#ranges.get(key);
-    if (range !== undefined && range.next === after && mark >= range.first) range.next = mark;
+    if (range?.holder === holder && range.next === after) range.next = mark > range.first ? mark : range.first;
   }
 
   /**
@@ -310,7 +318,17 @@ export class IdAllocator implements AutoIncrementIdSource {
       const step = BigInt(FIRST_RESERVATION_SIZE);
       const unmarked = { openFrom: undefined, marks: 0 };
       const shared = { exclusiveFrom: 1n, checkedUpTo: 0n, foreign: [], checking: undefined, skipped: 1n };
-      range = { next: 1n, last: 0n, first: 1n, step, reserving: undefined, isGiven: false, ...unmarked, ...shared };
+      range = {
+        next: 1n,
+        last: 0n,
+        first: 1n,
+        holder: 0,
+        step,
+        reserving: undefined,
+        isGiven: false,
+        ...unmarked,
+        ...shared,
+      };
       this.#ranges.set(key, range);
     }
     return range;
@@ -338,7 +356,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     if (range.openFrom === undefined) range.marks = 0;
     range.openFrom = opened.openFrom;
     if (before !== range.last) {
-      range.first = from + 1n;
+      range.first = before + 1n;
       range.exclusiveFrom = before + 1n;
     }
     if (before === range.checkedUpTo) range.checkedUpTo = last;
@@ -365,6 +383,12 @@ export class IdAllocator implements AutoIncrementIdSource {
       return last;
     });
   }
+}
+
+function setHolder(range: ReservedIdRange, holder: number): void {
+  if (range.holder === holder) return;
+  range.holder = holder;
+  range.first = range.next;
 }
 
 /** Returns how many of `wanted` ids after `from` may be reserved ahead of their use, in a column that ends at `max`. */

@@ -70,24 +70,24 @@ export class AutoRandomIds implements AutoIncrementIdSource {
   }
 
   /** Throws error 1467 once the counter has used all its bits. */
-  allocate(key: Key, series: IdSeries): ValueOrPromise<bigint> {
-    return chain(this.#counter.allocate(key, { ...series, max: this.#maxCounter + 1n }), (value) => {
+  allocate(key: Key, series: IdSeries, holder?: number): ValueOrPromise<bigint> {
+    return chain(this.#counter.allocate(key, { ...series, max: this.#maxCounter + 1n }, holder), (value) => {
       if (value > this.#maxCounter) throw sqlErrors.autoIncrementReadFailed();
       return this.#shardPrefix | value;
     });
   }
 
-  rebase(key: Key, used: bigint): ValueOrPromise<void> {
+  rebase(key: Key, used: bigint, _max: bigint, holder?: number): ValueOrPromise<void> {
     const value = counterValueOfId(this.#column, used);
-    return value > 0n ? this.#counter.rebase(key, value, this.#maxCounter) : undefined;
+    return value > 0n ? this.#counter.rebase(key, value, this.#maxCounter, holder) : undefined;
   }
 
   mark(key: Key): bigint {
     return this.#counter.mark(key);
   }
 
-  returnUnusedId(key: Key, mark: bigint, after: bigint): void {
-    this.#counter.returnUnusedId(key, mark, after);
+  returnUnusedId(key: Key, mark: bigint, after: bigint, holder: number): void {
+    this.#counter.returnUnusedId(key, mark, after, holder);
   }
 
   flush(key: Key): ValueOrPromise<void> {
