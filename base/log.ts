@@ -32,12 +32,20 @@ function standardError(): DestinationStream {
   return isatty(2) ? { write: (line) => void stream.write(readableLine(line)) } : stream;
 }
 
+/** An unavailable PD, store or peer is no fault of this process, so such an error is logged without its stack trace. */
+function serializeError(error: Error): unknown {
+  const fields = pino.stdSerializers.err(error);
+  const isOutage = error instanceof Error && (fields['kind'] ?? fields['code']) === 'unavailable';
+  return isOutage ? { ...fields, stack: undefined } : fields;
+}
+
 export function createLogger(options: LogOptions): Logger {
   return pino(
     {
       level: options.level,
       base: null,
       timestamp: pino.stdTimeFunctions.isoTime,
+      serializers: { err: serializeError },
       redact: { paths: SECRETS.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     },
     options.destination ?? standardError(),

@@ -103,7 +103,7 @@ export class LeaderFinder {
         } catch (error) {
           if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
           if (!logged.has(address) && finder.#clusterId === 0n)
-            logger?.warn({ address, reason: error.message }, 'failed to reach PD; will retry');
+            logger?.warn({ address, err: error }, 'failed to reach PD; will retry');
           logged.add(address);
           await new Promise(() => undefined);
         }

@@ -134,3 +134,17 @@ test('wrong clocks, expiring certificates and failed backups are reported once f
     "certificate-expiring: The certificate of the cluster's CA expires within a day on n:1.",
   ]);
 });
+
+test('an outage is logged without a stack trace, and any other error with one', () => {
+  const lines: string[] = [];
+  const log = createLogger({ level: 'warn', destination: { write: (line) => void lines.push(line) } });
+  for (const err of [new PdError('unavailable', 'PD has no leader'), new TypeError('a bug')])
+    log.warn({ err }, 'failed');
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line).err).map(({ message, stack }) => [message, typeof stack]),
+    [
+      ['PD has no leader', 'undefined'],
+      ['a bug', 'string'],
+    ],
+  );
+});

@@ -122,7 +122,7 @@ export async function retryUntilPdResponds<T>(
       return await request();
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
-      if (tries === 0) logger?.warn({ reason: error.message }, 'PD is not responding; retrying');
+      if (tries === 0) logger?.warn({ err: error }, 'PD is not responding; retrying');
       await pause(timers, RETRY_MS);
     }
   }

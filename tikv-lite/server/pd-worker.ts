@@ -12,7 +12,6 @@ import {
   type Clock,
   type Key,
   type Logger,
-  messageOf,
   PeriodicTask,
   type RegionId,
   reportIfBug,
@@ -263,7 +262,7 @@ export class PdWorker implements RegionObserver {
       });
     } catch (error) {
       if (error instanceof PdError && error.kind === 'store-tombstone') this.#options.expelled?.(error);
-      this.#options.logger?.warn({ reason: messageOf(error) }, 'failed to send a store heartbeat to PD');
+      this.#options.logger?.warn({ err: error }, 'failed to send a store heartbeat to PD');
     } finally {
       this.#isReporting = false;
     }
