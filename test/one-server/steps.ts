@@ -154,13 +154,16 @@ async function useUserLock(run: Comparison): Promise<void> {
     for (const client of clients) await run.run(client, sql);
 }
 
+/** A one-time event is dropped while it runs. A user lock fixes the order of the two in the binlog. */
 async function runEvent(run: Comparison): Promise<void> {
   const number = run.newNumber();
   const body = `INSERT INTO d.total VALUES (${number}, 1) ON DUPLICATE KEY UPDATE n = n + 1`;
-  const create = `CREATE EVENT d.e${number} ON SCHEDULE AT NOW() + INTERVAL 30 SECOND DO ${body}`;
-  await run.run(await run.client(), 'SET GLOBAL read_only = OFF', create);
+  const [holder, lock] = [await run.client(), `DO GET_LOCK('e${number}', 1000)`];
+  const create = `CREATE EVENT d.e${number} ON SCHEDULE AT NOW() + INTERVAL 30 SECOND DO BEGIN ${lock}; ${body}; END`;
+  await run.run(holder, 'SET GLOBAL read_only = OFF', lock, create);
   await run.run(await run.client(), `ALTER EVENT d.e${number} ON SCHEDULE AT NOW() + INTERVAL 2 SECOND`);
   await run.until(await run.client(), 'SELECT COUNT(*) FROM information_schema.events');
+  await run.run(holder, 'DO RELEASE_ALL_LOCKS()');
   await run.until(await run.client(), `SELECT n FROM d.total WHERE id = ${number}`);
 }
 
