@@ -17,7 +17,6 @@ import { type Datum, type FieldType, generatesIds, INTEGER_BYTES, type TableInfo
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { autoIncrementKey, idRecoveryMarkKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import type { IdInterval, PeerIdRanges } from './peer-ranges.ts';
 
 /** The table option that selects ids in insert order if it is 1, and a range for each gateway otherwise. */
 export const AUTO_ID_CACHE = 'auto_id_cache';
@@ -95,10 +94,37 @@ export interface CounterRecoveryMark {
   readonly last: bigint;
 }
 
+/** The ids from `first` to `last`, both included. It is empty if `first` is greater. */
+export interface IdInterval {
+  readonly first: bigint;
+  readonly last: bigint;
+}
+
+export interface IdRangeOwner {
+  /** Ensures that `id` is not generated from now on, and returns the reserved ids that remain. */
+  skip(key: Key, id: bigint): Promise<IdInterval>;
+  dropAllCachedRanges(): void;
+}
+
+/** The other gateways. `peer-ranges.ts` and `ordered-counters.ts` describe the methods. */
+export interface IdPeers {
+  registerHandlers(owner: IdRangeOwner): void;
+  peers(): Promise<readonly unknown[]>;
+  skip(key: Key, id: bigint): Promise<readonly IdInterval[]>;
+  readonly counters: {
+    readonly hasSequencer: boolean;
+    forStatement(rowCount: number): AutoIncrementIdSource;
+    position(key: Key, stored: bigint): Promise<bigint>;
+    release(key: Key): Promise<void>;
+    forget(key: Key): void;
+    close(): Promise<void>;
+  };
+}
+
 export class IdAllocator implements AutoIncrementIdSource {
   readonly #storage: Storage;
   readonly #ranges = new Map<Key, ReservedIdRange>();
-  readonly #peers: PeerIdRanges | undefined;
+  readonly #peers: IdPeers | undefined;
   readonly #isOnlyGateway: boolean;
   #isOrderedByDefault = false;
 
@@ -106,7 +132,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   #clearedMarks: Set<Key> | undefined;
 
   /** `peers` is undefined if no other node uses the storage. */
-  constructor(storage: Storage, peers: PeerIdRanges | undefined) {
+  constructor(storage: Storage, peers: IdPeers | undefined) {
     this.#storage = storage;
     this.#peers = peers;
     this.#isOnlyGateway = peers === undefined;
@@ -194,7 +220,7 @@ export class IdAllocator implements AutoIncrementIdSource {
   }
 
   /** Ensures that no other gateway generates `used` from now on. */
-  #excludeFromPeers(peers: PeerIdRanges, key: Key, used: bigint): ValueOrPromise<void> {
+  #excludeFromPeers(peers: IdPeers, key: Key, used: bigint): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
     if (used >= range.exclusiveFrom && used <= range.last) return;
     if (used <= range.checkedUpTo && !range.foreign.some(({ first, last }) => first <= used && used <= last)) return;
@@ -205,7 +231,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     return range.checking;
   }
 
-  async #askPeersToSkip(peers: PeerIdRanges, key: Key, range: ReservedIdRange, used: bigint): Promise<void> {
+  async #askPeersToSkip(peers: IdPeers, key: Key, range: ReservedIdRange, used: bigint): Promise<void> {
     // A gateway that shuts down returns its range only if the counter is unchanged, so changing it prevents that.
     const step = (await peers.peers()).length > 0 ? 1n : 0n;
     const counter = await this.#updateCounter(key, NO_RECOVERY_MARK, (stored) =>

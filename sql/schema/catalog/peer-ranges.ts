@@ -8,6 +8,7 @@
 
 import { type Clock, hasFeature, type Key } from '../../../base/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import type { IdInterval, IdPeers, IdRangeOwner } from './id-allocator.ts';
 import { OrderedCounters } from './ordered-counters.ts';
 import type { GatewayRecord } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
@@ -15,18 +16,6 @@ import type { SchemaSync } from './schema-sync.ts';
 const RESPONSE_TIMEOUT_MS = 3000;
 /** This is longer than the schema lease, after which a dead gateway is evicted. */
 const MAX_WAIT_MS = 30_000;
-
-/** The ids from `first` to `last`, both included. It is empty if `first` is greater. */
-export interface IdInterval {
-  readonly first: bigint;
-  readonly last: bigint;
-}
-
-export interface IdRangeOwner {
-  /** Ensures that `id` is not generated from now on, and returns the reserved ids that remain. */
-  skip(key: Key, id: bigint): Promise<IdInterval>;
-  dropAllCachedRanges(): void;
-}
 
 interface SkipIdsRequest {
   readonly kind: 'skip-id';
@@ -40,7 +29,7 @@ interface ReleaseIdsRequest {
   readonly key: Key;
 }
 
-export class PeerIdRanges {
+export class PeerIdRanges implements IdPeers {
   readonly counters: OrderedCounters;
   readonly #sync: SchemaSync;
   readonly #clock: Clock;

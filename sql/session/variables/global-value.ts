@@ -1,8 +1,8 @@
 /** What follows from the assignment of a global variable. */
 
 import type { Datum } from '../../../engine/index.ts';
-import type { ServerContext } from '../state/server-context.ts';
 import type { VariableDefinition } from './variable-definition.ts';
+import type { GlobalVariables } from './variable-store.ts';
 
 type NamedValue = readonly [name: string, value: Datum];
 
@@ -20,9 +20,16 @@ export function withLinkedGlobals(values: Iterable<NamedValue>): readonly NamedV
   });
 }
 
+/** The parts of a server that depend on global variables. */
+interface GlobalsHost {
+  readonly globals: GlobalVariables;
+  readonly resources: { setConcurrencyLimit(limit: number): void };
+  readonly accounts: { invalidatePrivileges(): void };
+}
+
 /** Changes this server's copy of a variable. The caller notifies the logs. */
 export function applyGlobal(
-  { globals, resources, accounts }: ServerContext,
+  { globals, resources, accounts }: GlobalsHost,
   definition: VariableDefinition,
   value: Datum,
 ): void {
