@@ -5,6 +5,7 @@
 
 import { Client, type ClientWritableStream, connectivityState, Metadata, type requestCallback } from '@grpc/grpc-js';
 import type { Clock, Timers } from '../env/env.ts';
+import { systemDeadline } from '../env/real/wall-clock.ts';
 import type { Logger } from '../log.ts';
 import { withResource } from '../opened.ts';
 import { ClientSecurity } from './client-security.ts';
@@ -155,7 +156,8 @@ export class GrpcChannel {
   /** Resolves once the channel is connected. Rejects with 'unavailable' if the connection fails or times out. */
   ready(options: CallOptions): Promise<void> {
     const channel = this.#client.getChannel();
-    const deadline = this.#clock.nowMs() + options.timeoutMs;
+    // grpc-js compares this deadline with `new Date()`, and those of calls with `Date.now`, which a test may replace.
+    const deadline = systemDeadline(options.timeoutMs);
     return new Promise((resolve, reject) => {
       const refuse = (reason: string): void =>
         reject(new RpcError('unavailable', `no connection to ${this.address}: ${reason}`));

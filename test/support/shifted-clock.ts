@@ -19,4 +19,8 @@ if (path !== undefined) {
     }
     return systemNow() + shiftMs;
   };
+  globalThis.Date = new Proxy(Date, {
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length === 0 ? [Date.now()] : args, newTarget),
+  });
 }

@@ -14,3 +14,9 @@ export function wallClock(nowMs: () => number, monotonicMs: () => number): () =>
     return wall * 1000;
   };
 }
+
+/** Returns a deadline for a library that compares it with `new Date()`, whatever clock the caller has been given. */
+export function systemDeadline(timeoutMs: number): number {
+  const now = new Date();
+  return now.getTime() + timeoutMs;
+}

@@ -178,3 +178,10 @@ test('a stream that bypasses gRPC requires the same TLS certificate as gRPC', as
   const error = await new Promise<RpcError | undefined>((resolve) => stream.onClose(resolve));
   assert.equal(error?.message, 'call 1 by DirectStream');
 });
+
+test('a channel connects although Date.now has been replaced by a clock that is behind', async (context) => {
+  const channel = await connect(context, {});
+  const { now } = Date;
+  context.mock.method(Date, 'now', () => now() - 3_600_000);
+  await assert.doesNotReject(channel.ready({ timeoutMs: 30_000 }).then(() => check(channel)));
+});
