@@ -10,7 +10,12 @@ test('locking transactions are serializable, and two runs of one seed are the sa
 });
 
 test('on TiKV, locking transactions are serializable and foreign keys leave no orphan rows', async () => {
-  const { failure, tail, marks } = await runLocks(planLocks(3, 4), { isTikvOnly: true, raceShare: 0.5 });
-  assert.equal(failure, undefined, tail.join('\n'));
-  assert.ok(marks.has('commit rejected') && !marks.has('lockRanges'));
+  // Not every run has a conflict that only the commit finds.
+  for (let seed = 4; seed < 12; seed++) {
+    const { failure, tail, marks } = await runLocks(planLocks(seed, 4), { isTikvOnly: true, raceShare: 0.5 });
+    assert.equal(failure, undefined, tail.join('\n'));
+    assert.ok(!marks.has('lockRanges'));
+    if (marks.has('commit rejected')) return;
+  }
+  assert.fail('no run has rejected a commit');
 });
