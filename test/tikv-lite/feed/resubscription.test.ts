@@ -45,6 +45,7 @@ test('a subscriber that reconnects during a large transaction yields first, and 
   assert.equal(folding.failure, undefined);
   assert.deepEqual(
     registrations.map((registration) => registration.hasYielded),
-    [false, true, true],
+    // The later keys of a large commit are packed, and need no indexing.
+    [false, true, false],
   );
 });
