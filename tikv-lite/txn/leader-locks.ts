@@ -114,7 +114,9 @@ export class LeaderLocks {
         result = await this.#tryUnlatched(request);
         continue;
       }
-      if (result.kind !== 'busy' && waitMs <= 0)
+      // The client resolves such a lock sooner than the region's cleanup may reach it.
+      const isDecided = result.kind === 'blocked' && this.#context.locks.stored.isDecided(result.lock.startTs);
+      if (result.kind !== 'busy' && (waitMs <= 0 || isDecided))
         return this.#wakeNextWaiter(key, awaitedTs, this.#lockFailureReply(key, result));
       const holderTs =
         result.kind === 'busy' ? NO_TS : result.kind === 'blocked' ? result.lock.startTs : result.holderTs;

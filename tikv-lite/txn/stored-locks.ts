@@ -121,6 +121,10 @@ export class StoredLocks {
     return this.#spans.has(startTs);
   }
 
+  isDecided(startTs: Ts): boolean {
+    return this.#spans.get(startTs)?.commitTs !== undefined;
+  }
+
   decide(startTs: Ts, commitTs: Ts): void {
     const span = this.#spans.get(startTs);
     if (span !== undefined) span.commitTs ??= commitTs;

@@ -162,13 +162,15 @@ test('further requests join the cleanup of a region, and a row that a writer has
   assert.deepEqual(await contentsAt(host, (outcome.commitTs - 1n) as Ts), allRows(OLD));
 });
 
-test('readers and subscribers get a committed transaction while its cleanup stands still', async () => {
+test('readers, writers and subscribers pass a committed transaction while its cleanup stands still', async (t) => {
   const host = await Host.withRows();
   const folding = new Folding(host.lone.feed);
   const { promise: resumed, resolve: resume } = withResolvers();
   void host.lone.node.host.concurrency.oneLockCleanupAtATime(() => resumed);
   await host.commit(await host.update());
+  const waits = t.mock.method(host.lone.node.host.regions[0]!.waits, 'wait').mock;
   await host.write({ [KEYS[7]!]: 'later' }, 'pessimistic');
+  assert.equal(waits.callCount(), 0);
   const expected = { ...allRows(NEW), [KEYS[7]!]: 'later' };
   const subscribers = [folding, new Folding(host.lone.feed)];
   for (const isCleanedUp of [false, true]) {
