@@ -75,8 +75,7 @@ test('a change feed over gRPC delivers a large transaction with values, old valu
   const names = Array.from({ length: 5000 }, (_, i) => `row${i}`);
   await write(cluster, { ...Object.fromEntries(names.map((name) => [name, name])), row18: undefined });
   await folding.subscription.waitForResolvedTs(await storage.currentTs());
-  assert.equal(files.createdCount, 1);
-  assert.equal(files.fileCount, 0);
+  assert.equal(files.createdCount, 0, 'the changes are read from the locks, so nothing is spilled');
   const told = new Map(folding.told.slice(2).map((change) => [change.key, change]));
   assert.equal(told.size, 5000);
   const parts = (name: string) => {
