@@ -13,7 +13,7 @@ async function commit(cluster: Cluster, txn: Transaction): Promise<void> {
   await cluster.world.settle(Promise.resolve(txn.commit()));
 }
 
-/** More keys than async commit takes, so that the commit has two phases; half of them in each region, in two requests. */
+/** More keys than async commit takes, so that the commit has two phases; half of them in each region. */
 function fillTwoPhase(txn: Transaction, value: string): void {
   for (let i = 0; i < 150; i++) {
     txn.put(key(`a${1000 + i}`), bytes(value));
@@ -50,7 +50,7 @@ test('readers roll back a two-phase commit whose client crashed before committin
   await write(cluster, { a1000: 'old', n1000: 'old' });
   const txn = await cluster.begin('optimistic');
   fillTwoPhase(txn, 'new');
-  cluster.regions[0]!.failures.push(undefined, undefined, 'store-failed');
+  cluster.regions[0]!.failures.push(undefined, 'store-failed');
   await assert.rejects(commit(cluster, txn), { kind: 'undetermined' });
   await cluster.restart();
   assert.equal(cluster.storage.state.locks, 300);
@@ -66,7 +66,7 @@ test('readers complete a two-phase commit whose client crashed after committing 
   const cluster = await openCluster({ splits: ['m'] });
   const txn = await cluster.begin('optimistic');
   fillTwoPhase(txn, 'new');
-  cluster.regions[0]!.failures.push(undefined, undefined, 'store-failed');
+  cluster.regions[0]!.failures.push(undefined, 'store-failed');
   cluster.regions[0]!.appliesFailed = true;
   await assert.rejects(commit(cluster, txn), { kind: 'undetermined' });
   await cluster.restart();

@@ -65,18 +65,18 @@ async function halfCommitted(cluster: Cluster, host: RegionHost, keys: readonly 
   return startTs;
 }
 
-test('the leftover locks of a large transaction are cleaned up in batches, and the caller can stop early', async () => {
+test('leftover locks are cleaned up a transaction at a time, and the caller can stop early', async () => {
   const cluster = await openCluster();
   const { regions, oracle, machine, world } = cluster;
   const { clock, timers } = machine;
   const host = new RegionHost({ timers, oracle });
   const storage = await world.settle(openStorage({ host, regions, oracle, clock, timers }));
   const keys = names(1001);
-  const startTs = await halfCommitted(cluster, host, keys);
+  await halfCommitted(cluster, host, keys.slice(0, 600));
+  const startTs = await halfCommitted(cluster, host, keys.slice(600));
   const locks = async () => (await host.regions[0]!.scanLocks(EVERYTHING, keys.length, MAX_TS)).length;
-  let pages = 0;
-  await world.settle(storage.resolveLocks(EVERYTHING, startTs, () => ++pages < 2));
-  assert.equal(await locks(), 1000 - 2 * 256);
+  await world.settle(storage.resolveLocks(EVERYTHING, startTs, () => false));
+  assert.equal(await locks(), 400);
   await world.settle(storage.resolveLocks(EVERYTHING, startTs, () => true));
   assert.equal(await locks(), 0);
   assert.equal(await read(cluster, 'row1000'), 'row1000');
