@@ -1,6 +1,6 @@
 /** The second phase of a large or prepared transaction: one ResolveLock request without keys for each of its regions. */
 
-import { type Key, type KeyRange } from '../../base/index.ts';
+import type { Key, KeyRange } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { TransactionOutcome } from '../mvcc/commands/resolve-lock.ts';
 import type { RegionService } from '../txn/region-service.ts';

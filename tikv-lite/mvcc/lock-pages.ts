@@ -1,6 +1,6 @@
 /** Reads the prewrite locks of one large transaction from the lock column family (`l`), a page at a time. */
 
-import { type Key, type KeyRange, type Ts } from '../../base/index.ts';
+import type { Key, KeyRange, Ts } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from './keys.ts';
 import { decodeLockedChange, isPrewriteRecordOf, type LockedChange } from './lock.ts';

@@ -62,7 +62,7 @@ function written(space: KeySpace, given: readonly Mutation[]): readonly WriteOpe
 
 async function changesIn(space: KeySpace, withoutIndexes: boolean) {
   const range = { start: '' as Key };
-  const [first] = await space.engine.scan(familyRange(LOCK_FAMILY, range), 1, false);
+  const [first] = space.engine.scan(familyRange(LOCK_FAMILY, range), 1, false);
   const locked = { startTs: decodeLock(first!.value).startTs, commitTs: ts(200), range };
   const changes = [];
   for await (const page of lockedChanges(space.engine, locked, { range, withoutIndexes })) changes.push(...page);
