@@ -108,8 +108,11 @@ test('the disk space of many deleted keys is reclaimed without further writes', 
     { sync: false },
   );
   await engine.flush();
-  while (delays.length > 0) delays.shift()!();
-  while (engine.approximateSizeBytes(range) > 1 << 20) await yieldNow(realEnv.timers);
+  // Recent deletions postpone the compaction, which sets another timer.
+  while (engine.approximateSizeBytes(range) > 1 << 20) {
+    delays.shift()?.();
+    await yieldNow(realEnv.timers);
+  }
   assert.equal((await engine.scan(range, 1000, false)).length, 100);
   await engine.close();
   await directory.remove();
