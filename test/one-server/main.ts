@@ -36,17 +36,21 @@ async function compareSessions(run: Comparison): Promise<void> {
 const { values } = parseArgs({
   options: { ...RANDOM_RUN_OPTIONS, count: { type: 'string' }, verbose: { type: 'boolean' } },
 });
+const seeds = { passed: 0, failed: 0 };
 for (const seed of new RandomRun({ ...values, steps: values.count, defaultSteps: SHAPES.length }).seeds()) {
   const run = new Comparison(seed, SHAPES[seed % SHAPES.length] ?? 'nodes');
   const title = `seed ${seed} (${run.cluster.shape})`;
   try {
     await compareSessions(run);
+    seeds.passed++;
     if (values.verbose === true) console.log(run.history.join('\n'));
     console.log(`ok ${title}: ${run.counts.compared} outcomes agree, of which ${run.counts.errors} are errors`);
   } catch (error) {
     process.exitCode = 1;
+    seeds.failed++;
     console.log(run.history.slice(values.verbose === true ? 0 : -REPORTED_LINES).join('\n'));
     console.log(`not ok ${title}:`, error instanceof assert.AssertionError ? error.message : error);
     console.log(repeatLine('test:one-server', { seed, count: 1 }));
   }
 }
+console.log(`${seeds.passed} passed, ${seeds.failed} failed`);
