@@ -8,6 +8,7 @@ import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
 import { runBrowser } from './browser/main.ts';
+import { runCapacity } from './capacity/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
 import { runContention } from './contention/main.ts';
@@ -28,7 +29,6 @@ import { runRaft } from './raft/main.ts';
 import { runReplicaBench } from './replica/main.ts';
 import { runReplication } from './replication/main.ts';
 import { runRpc } from './rpc/main.ts';
-import { runScaleOut } from './scale-out/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTikv } from './tikv/main.ts';
@@ -66,7 +66,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   replication: runReplication,
   reports: (argv) => runAnalytics(reports, argv),
   rpc: runRpc,
-  'scale-out': runScaleOut,
+  capacity: runCapacity,
   statements: runStatements,
   'schema-changes': runSchemaChanges,
   steady: runSteady,

@@ -4,14 +4,13 @@
  * PD moves the leaders. The single server and MySQL always keep the table in one piece and all clients on one server.
  */
 
-import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ResourceStack } from '../../base/index.ts';
 import { connect, connectToEmpty, median } from '../oltp/side-by-side.ts';
-import { prepare, run, type Target } from '../oltp/sysbench.ts';
+import { prepare, run } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
-import { CLUSTERS, type Deployment, openNodes, openSingle } from './deployments.ts';
-import { type Costs, costsOf, total } from './process-costs.ts';
+import { CLUSTERS, type Deployment, openNodes, openSingle, targetOf } from './deployments.ts';
+import { type Costs, type Counts, costsOf, countsOf, countsPer, total } from './process-costs.ts';
 
 /** go-tpc runs for a number of transactions, and gets this many for each second of a round. */
 const TPCC_TRANSACTIONS_PER_SECOND = 100;
@@ -39,23 +38,15 @@ interface Workload {
 }
 
 /** Everything but `perSecond` is for one transaction. */
-interface Round {
+interface Round extends Counts {
   readonly perSecond: number;
   readonly byProcess: Costs;
-  readonly writeCalls: number;
-  /** An entry counts once, although each replica applies it. */
-  readonly raftEntries: number;
-  readonly logSyncs: number;
 }
 
 export interface CostReport {
   readonly name: string;
   /** For each deployment, the round with the median CPU time relative to the first deployment. */
   readonly deployments: readonly (Round & { readonly name: string; readonly ratio: number })[];
-}
-
-function targetOf({ name, ports }: Deployment): Target {
-  return { name, host: '127.0.0.1', port: ports[0] ?? 0, pid: undefined };
 }
 
 async function splitTable(deployment: Deployment, rows: number): Promise<void> {
@@ -98,17 +89,6 @@ function workloadsOf({ threads: threadCounts, rows: tableSize }: CostOptions): r
   ];
 }
 
-/** Returns the numbers of write calls, Raft entries and log syncs so far. */
-async function countsOf({ pids, storePorts }: Deployment): Promise<readonly number[]> {
-  const sum = (texts: readonly string[], pattern: RegExp): number =>
-    texts.reduce((count, text) => count + Number(pattern.exec(text)?.[1]), 0);
-  const io = [...pids.values()].map((pid) => readFileSync(`/proc/${pid}/io`, 'latin1'));
-  const pages = storePorts.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text());
-  const metrics = await Promise.all(pages);
-  const entries = sum(metrics, /^shoal_raft_applied_entries (\d+)/m) / Math.max(1, storePorts.length);
-  return [sum(io, /syscw: (\d+)/), entries, sum(metrics, /^shoal_raft_log_writes (\d+)/m)];
-}
-
 async function measure(deployment: Deployment, workload: Workload, seconds: number): Promise<Round> {
   const before = await countsOf(deployment);
   let [count, perSecond] = [0, 0];
@@ -119,9 +99,7 @@ async function measure(deployment: Deployment, workload: Workload, seconds: numb
     await deployment.catchUp?.();
     return count;
   });
-  const each = (await countsOf(deployment)).map((after, at) => (after - before[at]!) / count);
-  const [writeCalls = 0, raftEntries = 0, logSyncs = 0] = each;
-  return { perSecond, byProcess, writeCalls, raftEntries, logSyncs };
+  return { perSecond, byProcess, ...countsPer(count, before, await countsOf(deployment)) };
 }
 
 /** The first deployment is the baseline. */

@@ -5,11 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { ResourceStack } from '../../base/index.ts';
-import { startNodes } from '../../test/support/node-cluster.ts';
+import { untilReplicated } from '../../test/support/cluster-view.ts';
+import { type NodeCluster, startNodes } from '../../test/support/node-cluster.ts';
 import { PlaygroundProcess } from '../../test/support/playground-process.ts';
 import { startServer } from '../../test/support/server-process.ts';
 import { openPeer } from '../oltp/peer.ts';
 import { connect } from '../oltp/side-by-side.ts';
+import { capture, type Target } from '../oltp/sysbench.ts';
 
 export interface Deployment {
   readonly name: string;
@@ -20,20 +22,36 @@ export interface Deployment {
   readonly storePorts: readonly number[];
   /** Resolves when the replicas have applied all transactions, so that their work is counted. */
   catchUp?(): Promise<void>;
+  /** Makes PD spread the leaders evenly, whatever the load. */
+  scatterLeaders?(): Promise<void>;
 }
 
+export function targetOf({ name, ports }: Deployment): Target {
+  return { name, host: '127.0.0.1', port: ports[0] ?? 0, pid: undefined };
+}
+
+const PROGRAM = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
+export const REPLICAS = 3;
 const ER_CANT_OPEN_LIBRARY = 1126;
 
-export async function openSingle(opened: ResourceStack): Promise<Deployment> {
-  const { sqlPort, statusPort, child } = opened.add(await startServer(), (it) => it.stop());
+export async function openSingle(opened: ResourceStack, checkout?: string): Promise<Deployment> {
+  const { sqlPort, statusPort, child } = opened.add(await startServer({ checkout }), (it) => it.stop());
   return { name: 'one server', ports: [sqlPort], pids: new Map([['shoal', child.pid]]), storePorts: [statusPort] };
 }
 
+async function ignoreLoad({ pd }: NodeCluster): Promise<void> {
+  for (const scheduler of ['leader-affinity', 'balance-hot-region'])
+    await capture(process.execPath, [PROGRAM, 'ctl', '--pd', `${pd.host}:${pd.port}`, 'scheduler', 'pause', scheduler]);
+}
+
 /** `checkout` is another built version of Shoal. */
-export async function openNodes(opened: ResourceStack, checkout?: string): Promise<Deployment> {
-  const { nodes } = opened.add(await startNodes(3, checkout === undefined ? {} : { checkout }), (it) => it.stop());
+export async function openNodes(opened: ResourceStack, checkout?: string, count = REPLICAS): Promise<Deployment> {
+  const cluster = opened.add(await startNodes(count, { checkout }), (it) => it.stop());
+  await untilReplicated(cluster, REPLICAS);
+  const { nodes } = cluster;
   return {
-    name: checkout === undefined ? 'three nodes' : 'baseline nodes',
+    name: `${count} ${checkout === undefined ? 'nodes' : 'baseline nodes'}`,
+    scatterLeaders: () => ignoreLoad(cluster),
     ports: nodes.map(({ sqlPort }) => sqlPort),
     pids: new Map(nodes.map(({ name, process }) => [name, process?.child.pid])),
     storePorts: nodes.map(({ statusPort }) => statusPort),

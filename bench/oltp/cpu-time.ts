@@ -18,6 +18,11 @@ export function cpuMicros(pid: number | undefined): number | undefined {
   }
 }
 
+/** The CPU time of the thread that runs a process's event loop. */
+export function mainThreadMicros(pid: number | undefined): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1'), 10) / 1000;
+}
+
 function childrenOf(pid: number): readonly number[] {
   return readdirSync(`/proc/${pid}/task`).flatMap((task) => {
     const children = readFileSync(`/proc/${pid}/task/${task}/children`, 'latin1');

@@ -14,6 +14,8 @@ export interface Target {
 }
 
 export interface Load {
+  /** The default is `sbtest`. */
+  readonly database?: string;
   readonly threads: number;
   readonly tableSize: number;
   readonly seconds: number;
@@ -40,7 +42,7 @@ const DATABASE = 'sbtest';
 const BULK_DATABASE = 'sbtest_bulk';
 const BULK_SCRIPT = 'bulk_insert';
 
-function commonArguments(target: Target, load: Load, database = DATABASE): string[] {
+function commonArguments(target: Target, load: Load, database = load.database ?? DATABASE): string[] {
   return [
     '--db-driver=mysql',
     `--mysql-host=${target.host}`,
@@ -88,7 +90,7 @@ async function createDatabase(target: Target, name: string): Promise<void> {
 
 /** Creates and fills the tables, with INSERTs of some thousand rows each. */
 export async function prepare(target: Target, load: Load): Promise<void> {
-  await createDatabase(target, DATABASE);
+  await createDatabase(target, load.database ?? DATABASE);
   await capture('sysbench', ['oltp_read_write', ...commonArguments(target, load), 'prepare']);
 }
 
@@ -113,7 +115,7 @@ export async function reset(script: string, target: Target, load: Load): Promise
 }
 
 export async function run(script: string, target: Target, load: Load): Promise<Report> {
-  const database = script === BULK_SCRIPT ? BULK_DATABASE : DATABASE;
+  const database = script === BULK_SCRIPT ? BULK_DATABASE : undefined;
   const args = commonArguments(target, load, database);
   const output = await capture('sysbench', [script, ...args, 'run']);
   return {

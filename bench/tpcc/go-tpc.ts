@@ -20,17 +20,17 @@ export class GoTpc {
   readonly #program: string;
   readonly #options: readonly string[];
 
-  private constructor(program: string, warehouses: number, threads: number) {
+  private constructor(program: string, warehouses: number, threads: number, database: string) {
     this.#program = program;
-    this.#options = ['--db', DATABASE, '--warehouses', `${warehouses}`, '--threads', `${threads}`, '--interval', '1h'];
+    this.#options = ['--db', database, '--warehouses', `${warehouses}`, '--threads', `${threads}`, '--interval', '1h'];
   }
 
-  static async install(warehouses: number, threads: number): Promise<GoTpc> {
+  static async install(warehouses: number, threads: number, database = DATABASE): Promise<GoTpc> {
     const folder = join(folders.cache, `go-tpc-${VERSION}`);
     const program = join(folder, 'go-tpc');
     const module = `github.com/pingcap/go-tpc/cmd/go-tpc@${VERSION}`;
     if (!existsSync(program)) await capture('env', [`GOBIN=${folder}`, 'CGO_ENABLED=0', 'go', 'install', module]);
-    return new GoTpc(program, warehouses, threads);
+    return new GoTpc(program, warehouses, threads, database);
   }
 
   async load(target: Target): Promise<void> {

@@ -15,6 +15,8 @@ export interface ServerOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** Arguments of node itself, e.g. a profiler. */
   readonly nodeArguments?: readonly string[];
+  /** Another built version of Shoal. */
+  readonly checkout?: string | undefined;
 }
 
 export interface ServerProcess {
@@ -40,6 +42,7 @@ export async function startServer(options: ServerOptions = {}): Promise<ServerPr
   const { child, roles, end } = await startRole('start', args, {
     nodeArguments: options.nodeArguments,
     environment: options.environment,
+    checkout: options.checkout,
   });
   const sql = roles.get('sql');
   const status = roles.get('status');
