@@ -45,7 +45,7 @@ export {
   type StoreActivity,
   type StoreCpu,
 } from './protocol/activity.ts';
-export { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from './protocol/load.ts';
+export { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite, MAX_INDEPENDENT_PARTS } from './protocol/load.ts';
 export {
   type GcState,
   PdError,

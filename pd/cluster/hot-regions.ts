@@ -5,7 +5,7 @@
  */
 
 import { type Key, type RegionId, SECOND_MS, type StoreId } from '../../base/index.ts';
-import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from '../protocol/load.ts';
+import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite, MAX_INDEPENDENT_PARTS } from '../protocol/load.ts';
 import type { RegionTraffic, StoreHeartbeat } from '../protocol/messages.ts';
 import type { Region } from '../protocol/meta.ts';
 import type { RegionInfo } from './region-info.ts';
@@ -36,6 +36,9 @@ export interface HotRegion {
   /** The keys of the last report at which the region could be split. See `RegionTraffic`. */
   readonly loadKeys: readonly Key[];
   readonly spanningWrites: number;
+  readonly boundaries: readonly Key[];
+  /** Those of `boundaries` that the report before had too. */
+  readonly steadyBoundaries: readonly Key[];
   /** The rates of the last report alone. */
   readonly latest: Rates;
   /**
@@ -150,6 +153,7 @@ export class HotRegions {
         write,
         noise,
         loadKeys: [],
+        steadyBoundaries: [],
         change: 'split',
         isEstimated: true,
       });
@@ -174,8 +178,11 @@ export class HotRegions {
         : Math.max(known.isEstimated ? POST_SPLIT_REPORT_WEIGHT : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
     const noise = known?.noise ?? 0;
     const difference = known === undefined ? 0 : Math.abs(leaderOnlyLoad(rates) - leaderOnlyLoad(known));
+    const boundaries = flow.boundaries?.slice(0, MAX_INDEPENDENT_PARTS) ?? [];
     const next: HotRegion = {
       ...place,
+      boundaries,
+      steadyBoundaries: boundaries.filter((key) => known?.boundaries.includes(key) === true),
       loadKeys: flow.loadKeys?.slice(0, LOAD_SAMPLE_KEY_COUNT) ?? [],
       spanningWrites: flow.spanningWrites ?? 0,
       latest: rates,

@@ -5,6 +5,8 @@
 
 /** The number of keys in `RegionTraffic.loadKeys`. It is divisible by the usual numbers of parts. */
 export const LOAD_SAMPLE_KEY_COUNT = 36;
+/** The limit for the parts into which `RegionTraffic.boundaries` divide a region. */
+export const MAX_INDEPENDENT_PARTS = 12;
 
 const KEYS_PER_LOAD_UNIT = 10;
 const BYTES_PER_LOAD_UNIT = 4096;

@@ -60,6 +60,8 @@ export interface RegionTraffic extends ReadWriteTraffic {
   readonly loadKeys?: readonly Key[];
   /** The fraction of the writes that have keys on both sides of the middle one of `loadKeys`. The default is 0. */
   readonly spanningWrites?: number;
+  /** Ascending region keys between busy tables that are not written together. */
+  readonly boundaries?: readonly Key[];
 }
 
 /** The traffic of the regions that a store leads, since its previous heartbeat. */

@@ -155,6 +155,7 @@ function trafficStatsToProto({ intervalMs, total, regions }: StoreTraffic): Part
       writtenKeys: BigInt(flow.keysWritten),
       queryStats: requestCountsToProto(flow),
       loadKeys: flow.loadKeys?.map(keyToBytes) ?? [],
+      boundaries: flow.boundaries?.map(keyToBytes) ?? [],
       spanningWritesPercent: Math.round(100 * (flow.spanningWrites ?? 0)),
     })),
   };
@@ -192,6 +193,7 @@ function trafficStatsFromProto(stats: pdpb.StoreStats): StoreTraffic | undefined
       keysWritten: Number(peer.writtenKeys),
       ...requestCountsFromProto(peer.queryStats),
       ...(peer.loadKeys.length === 0 ? {} : { loadKeys: peer.loadKeys.map(keyFromBytes) }),
+      ...(peer.boundaries.length > 0 && { boundaries: peer.boundaries.map(keyFromBytes) }),
       ...(peer.spanningWritesPercent > 0 && { spanningWrites: peer.spanningWritesPercent / 100 }),
     })),
   };

@@ -11,6 +11,8 @@ import { type ClusterView, mayLead } from './cluster-view.ts';
 const HEADROOM_RATIO = 0.8;
 /** On a machine with fewer idle cores, a store could only take CPU time from the other processes. */
 const MIN_IDLE_CORES = 0.5;
+/** Other nodes read their own replicas, so the few requests that they send stand for much of a leader's work. */
+const OWN_REQUESTS_PER_SERVED = 4;
 
 export function cpuOf({ config, stores, activities }: ClusterView, storeId: StoreId): StoreCpu | undefined {
   if (config.hotRegionStoreCpu === 0) return undefined;
@@ -35,9 +37,9 @@ export function isSaturated(view: ClusterView, storeId: StoreId): boolean {
 }
 
 /** Returns whether a node works mostly for its own clients. A remote request would cost it more than a local one. */
-export function servesLocalClients({ activities }: ClusterView, storeId: StoreId): boolean {
+export function servesLocalClients({ activities }: ClusterView, storeId: StoreId, ratio = 1): boolean {
   const last = activities.recentActivityByStore.get(storeId)?.last;
-  return last !== undefined && last.gatewayRequests > last.servedRequests;
+  return last !== undefined && last.gatewayRequests > ratio * last.servedRequests;
 }
 
 /** The reason why no load is moved off a store. */
@@ -45,7 +47,7 @@ export type NoOffloadReason = 'not-saturated' | 'own-clients' | 'no-room';
 
 export function whyNotOffloadStore(view: ClusterView, storeId: StoreId): NoOffloadReason | undefined {
   if (cpuOf(view, storeId) !== undefined && !isSaturated(view, storeId)) return 'not-saturated';
-  if (servesLocalClients(view, storeId)) return 'own-clients';
+  if (servesLocalClients(view, storeId, OWN_REQUESTS_PER_SERVED)) return 'own-clients';
   for (const [id, store] of view.stores)
     if (id !== storeId && mayLead(view, store) && hasCpuHeadroom(view, id)) return undefined;
   return 'no-room';

@@ -16,9 +16,9 @@ import { regionKeyOf } from './region-keys.ts';
 /** The initial load per sample. It doubles whenever the samples reach their limit. */
 const INITIAL_SAMPLING_STRIDE = 4;
 const MAX_SAMPLES = 512;
-const MIN_SAMPLES = 2 * LOAD_SAMPLE_KEY_COUNT;
+export const MIN_SAMPLES = 2 * LOAD_SAMPLE_KEY_COUNT;
 /** Longer keys are truncated, which bounds the size of a heartbeat. A prefix is a valid split key too. */
-const MAX_KEY_BYTES = 256;
+export const MAX_KEY_BYTES = 256;
 /** A split is useful if neither side keeps more than this fraction of the load. */
 const MAX_LOAD_SHARE_AFTER_SPLIT = 0.8;
 /** Multiples of the golden ratio vary the stride, so that the samples do not follow the period of a workload. */

@@ -8,6 +8,7 @@ import {
   type RegionTraffic,
   type StoreTraffic,
 } from '../../pd/index.ts';
+import { independentBoundaries, withAlignedMiddle } from '../raftstore/load-boundaries.ts';
 import { loadQuantileKeys, writesSpanningSplit } from '../raftstore/load-sampler.ts';
 import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
@@ -21,7 +22,9 @@ const MAX_REPORTED_REGIONS = 1000;
 /** The number of regions, from the busiest, for which a heartbeat has the keys of a load-based split. */
 const MAX_SPLITTABLE_REGIONS = 8;
 
-/** Receives, at each store heartbeat, the flow of the regions that the store leads and that had requests. */
+const NO_WRITES = { bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
+
+/** Receives, at each store heartbeat, the flow of the store's leaders and the local reads of its followers. */
 export type FlowListener = (regions: readonly SampledFlow[], intervalMs: number) => void;
 
 export class StoreFlowMeter {
@@ -45,7 +48,11 @@ export class StoreFlowMeter {
     const active: SampledFlow[] = [];
     for (const region of regions) {
       const sampled = region.statistics.takeFlow();
-      if (sampled === undefined || !region.isLeader) continue;
+      if (sampled === undefined) continue;
+      if (!region.isLeader) {
+        if (sampled.flow.readRequests > 0) active.push({ ...sampled, flow: { ...sampled.flow, ...NO_WRITES } });
+        continue;
+      }
       active.push(sampled);
       const { flow } = sampled;
       total.bytesRead += flow.bytesRead;
@@ -59,10 +66,12 @@ export class StoreFlowMeter {
     this.#listener?.(active, intervalMs);
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
     const reported = busy.slice(0, MAX_REPORTED_REGIONS).map(({ regionId, flow, samples }, rank): RegionTraffic => {
-      const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadQuantileKeys(samples) : [];
+      if (rank >= MAX_SPLITTABLE_REGIONS) return { regionId, ...flow };
+      const loadKeys = withAlignedMiddle(loadQuantileKeys(samples), samples);
       const middle = loadKeys[loadKeys.length >> 1];
       if (middle === undefined) return { regionId, ...flow };
-      return { regionId, ...flow, loadKeys, spanningWrites: writesSpanningSplit(samples, middle) };
+      const spanningWrites = writesSpanningSplit(samples, middle);
+      return { regionId, ...flow, loadKeys, spanningWrites, boundaries: independentBoundaries(samples) };
     });
     return { intervalMs, total, regions: reported };
   }

@@ -18,7 +18,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
   const places = new Map<RegionId, StoreId>();
   const projected = new Map<StoreId, number>();
   for (const group of findCommitGroups(view)) {
-    // A local call saves more than a shared message, so the clients of nodes take precedence.
+    // `client-demand.ts` and `shared-groups.ts` place the regions that the clients of nodes use.
     if (group.some(({ region }) => view.activities.wasAccessedFromAnyNode(region.regionId))) continue;
     const [to, members] = bestStore(view, group) ?? [];
     const cpu = to === undefined ? undefined : cpuOf(view, to);
@@ -32,7 +32,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
   return places;
 }
 
-function* findCommitGroups({ activities, regions }: ClusterView): Generator<RegionsCommittedTogether> {
+export function* findCommitGroups({ activities, regions }: ClusterView): Generator<RegionsCommittedTogether> {
   const partners = new Map<RegionInfo, Set<RegionInfo>>();
   for (const { last } of activities.recentActivityByStore.values()) {
     for (const { regionId, primary } of last.commitLinks) {

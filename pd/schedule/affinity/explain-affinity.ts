@@ -11,6 +11,7 @@ import { whyAffinityIsOff } from './leader-homes.ts';
 const LEADER_MOVE_CAUSE_MESSAGES = {
   clients: 'the clients of that node use it',
   commits: 'it commits together with regions that are led there',
+  shared: 'that store leads the regions with which it commits, as its share of the load of all nodes',
   unreported: 'that store has sent no heartbeat to this PD leader yet',
 } as const;
 

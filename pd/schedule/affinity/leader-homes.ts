@@ -11,8 +11,9 @@ import { type ClusterView, mayLead } from '../cluster-view.ts';
 import type { ScheduleConfig } from '../config.ts';
 import type { LeaderDemand } from './client-demand.ts';
 import { placeCommitGroups } from './commit-groups.ts';
+import { placeSharedGroups } from './shared-groups.ts';
 
-export type Affinity = 'clients' | 'commits';
+export type Affinity = 'clients' | 'commits' | 'shared';
 
 export interface PreferredStore {
   readonly storeId: StoreId;
@@ -21,9 +22,9 @@ export interface PreferredStore {
 
 /** The time for which each kind of affinity leaves a leader alone, by the cause of its last move. */
 const COOLDOWN_MS = {
-  affinity: { clients: 30_000, commits: 60_000 },
-  admin: { clients: 15_000, commits: 600_000 },
-  relief: { clients: 600_000, commits: 600_000 },
+  affinity: { clients: 30_000, commits: 60_000, shared: 60_000 },
+  admin: { clients: 15_000, commits: 600_000, shared: 15_000 },
+  relief: { clients: 600_000, commits: 600_000, shared: 600_000 },
 } as const;
 
 export type MoveCause = keyof typeof COOLDOWN_MS;
@@ -55,6 +56,7 @@ export class LeaderPreferences {
   readonly #recentLeaderMoves = new LruCache<RegionId, { readonly cause: MoveCause; readonly atMs: number }>(
     MAX_REGIONS,
   );
+  #sharedRegions: ReadonlyMap<RegionId, StoreId> = new Map();
   #lastGroupPlacementMs = Number.NEGATIVE_INFINITY;
 
   recordDemand(storeId: StoreId, claims: LeaderDemand, atMs: number): void {
@@ -72,10 +74,13 @@ export class LeaderPreferences {
       if (nowMs - atMs > DEMAND_TTL_MS) this.#demandByStore.delete(storeId);
     if (nowMs - this.#lastGroupPlacementMs < GROUP_PLACEMENT_INTERVAL_MS) return;
     this.#colocationTargets.clear();
-    for (const [regionId, storeId] of placeCommitGroups(view)) {
+    const previous = (regionId: RegionId): StoreId | undefined => {
       const known = this.#commitGroupStores.get(regionId);
-      if (known?.storeId === storeId && known.atMs === this.#lastGroupPlacementMs)
-        this.#colocationTargets.set(regionId, storeId);
+      return known?.atMs === this.#lastGroupPlacementMs ? known.storeId : undefined;
+    };
+    this.#sharedRegions = placeSharedGroups(view, previous);
+    for (const [regionId, storeId] of [...placeCommitGroups(view), ...this.#sharedRegions]) {
+      if (previous(regionId) === storeId) this.#colocationTargets.set(regionId, storeId);
       this.#commitGroupStores.set(regionId, { storeId, atMs: nowMs });
     }
     this.#lastGroupPlacementMs = nowMs;
@@ -105,7 +110,9 @@ export class LeaderPreferences {
     const claim = this.demandFor(regionId);
     if (claim !== undefined) return { storeId: claim.storeId, affinity: 'clients' };
     const storeId = this.#colocationTargets.get(regionId);
-    return storeId === undefined ? undefined : { storeId, affinity: 'commits' };
+    return storeId === undefined
+      ? undefined
+      : { storeId, affinity: this.#sharedRegions.has(regionId) ? 'shared' : 'commits' };
   }
 
   /** Returns the time until the leader may move to its home, or 0. */
@@ -120,6 +127,7 @@ export class LeaderPreferences {
     if (store === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
     const { storeId } = store.store;
     if (store.heartbeat === undefined) return mayLead(view, store) ? 'unreported' : undefined;
+    if (this.#sharedRegions.get(regionId) === storeId) return 'shared';
     if (view.activities.wasAccessedFromNode(storeId, regionId)) return 'clients';
     const group = this.#commitGroupStores.entries.get(regionId);
     return group?.storeId === storeId && view.nowMs - group.atMs < LEADER_COLOCATION_TTL_MS ? 'commits' : undefined;

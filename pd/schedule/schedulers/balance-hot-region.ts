@@ -16,6 +16,7 @@ import { canTakePeer } from '../scores.ts';
 import { isSplitWorthwhile } from '../split-trials.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
 import { leastLoaded } from './scatter.ts';
+import { splitIndependentTables } from './split-independent.ts';
 
 /**
  * TOLERANCE is the accepted load above the average. MIN_LOAD_GAP is the margin by which a move must improve on the
@@ -40,6 +41,7 @@ interface LoadMovePlan {
 
 export function* balanceHotRegion(view: ClusterView): Generator<OperatorPlan> {
   if (view.hot.size === 0) return;
+  yield* splitIndependentTables(view);
   const loads = projectedLoads(view);
   for (const [storeId, store] of view.stores) if (!isServing(view, store)) loads.delete(storeId);
   const average = [...loads.values()].reduce((sum, load) => sum + load, 0) / Math.max(1, loads.size);

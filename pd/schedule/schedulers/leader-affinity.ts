@@ -15,7 +15,7 @@ import { isMovable, isValidMove, planMove } from './balance-region.ts';
 
 /** Fewer requests per second do not justify copying a region. */
 const REPLICA_MOVE_MIN_QPS = 1;
-const OPERATOR_DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
+const OPERATOR_DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders', shared: 'share-load' } as const;
 
 export function* leaderAffinity(view: ClusterView): Generator<OperatorPlan> {
   for (const { info, from, home } of misplacedLeaders(view)) {
@@ -92,7 +92,9 @@ function mayMoveReplicaTo(view: ClusterView, info: RegionInfo, to: StoreId): boo
   const { config, homes, stores } = view;
   const [from, store] = [info.leader?.storeId, stores.get(to)];
   if (from === undefined || store === undefined) return false;
-  if ((homes.demandFor(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
+  const { regionId } = info.region;
+  const isShared = homes.preferredStoreOf(regionId)?.affinity === 'shared';
+  if (!isShared && (homes.demandFor(regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
   if (config.pausedSchedulers.includes('balance-region')) return false;
   if (
     view.operators.count('region') >= config.regionScheduleLimit ||

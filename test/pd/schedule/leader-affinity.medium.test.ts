@@ -18,6 +18,8 @@ interface Load {
   requests: (storeId: number, at: number) => number;
   /** The number of regions, from the first, that commit together. */
   together: number;
+  /** Divides them into groups of this size. */
+  groupSize: number;
   /** The requests per second that each store gets from separate gateways. */
   separate: number;
   busy: number;
@@ -28,7 +30,7 @@ async function start(initial: Partial<Load>, schedule: Partial<ScheduleConfig> =
   const world = new SimulatedWorld(1);
   const cluster = await SyntheticCluster.make(world, stores, schedule);
   cluster.spread(30, (at) => [0, 1, 2].map((n) => 1 + ((at + n) % stores)));
-  const load: Load = { requests: () => 0, together: 0, separate: 0, busy: 0.1, ...initial };
+  const load: Load = { requests: () => 0, together: 0, groupSize: 30, separate: 0, busy: 0.1, ...initial };
   const { clock } = world.machine('stores');
   let times = { loopMs: 0, idleMs: 0 };
   const meters = Array.from({ length: stores }, () => new ActivityMeter(clock, { cpuTimes: () => times }));
@@ -39,7 +41,7 @@ async function start(initial: Partial<Load>, schedule: Partial<ScheduleConfig> =
       for (const [at, region] of regions.entries()) {
         for (let n = load.requests(index + 1, at) + (at === 0 ? 4 : 0); n > 0; n--)
           meter.countGatewayRequest(region.regionId);
-        if (at === 0 || at >= load.together || cluster.leaderOf(region) !== index + 1) continue;
+        if (at % load.groupSize === 0 || at >= load.together || cluster.leaderOf(region) !== index + 1) continue;
         for (let n = 0; n < 3; n++) meter.countCrossRegionCommit(region.regionId, regions[at - 1]!.range.start);
       }
       for (let n = 0; n < load.separate; n++) meter.countServedRequest();
@@ -85,7 +87,8 @@ test('when clients switch to another node, region leaders move there only after 
 
 const STILL: Readonly<Record<string, readonly [Partial<Load>, Partial<ScheduleConfig>?]>> = {
   'there is only background traffic': [{}],
-  'clients are spread about evenly': [{ requests: (storeId) => 6 + 2 * storeId, together: 30 }],
+  'a light load is spread about evenly': [{ requests: (storeId) => 6 + 2 * storeId, together: 30 }],
+  'no node has room for all that spread clients commit together': [{ requests: () => 20, together: 30, busy: 0.6 }],
   'separate gateways make most requests': [{ requests: clientsOn(2), separate: 200 }],
   'leader-affinity is paused': [{ requests: clientsOn(2) }, { pausedSchedulers: ['leader-affinity'] }],
   'balance-leader is paused': [{ requests: clientsOn(2) }, { pausedSchedulers: ['balance-leader'] }],
@@ -160,6 +163,32 @@ test('leaders of regions that share transactions move to one store, but not with
   assert.equal(new Set(leaders(6)).size, 3);
   await run(30);
   assert.equal(new Set(leaders(6)).size, 1);
+});
+
+for (const stores of [3, 6]) {
+  test(`with clients on all of ${stores} saturated nodes, each group of regions gets one node, and the nodes equally many`, async () => {
+    const { cluster, leaders, run } = await start(
+      { requests: () => 20, together: 30, groupSize: 5, busy: 0.95 },
+      {},
+      stores,
+    );
+    await run(120);
+    for (const [at, storeId] of leaders().entries()) assert.equal(storeId, leaders()[at - (at % 5)]);
+    for (let storeId = 1; storeId <= stores; storeId++) assert.equal(cluster.leadersOn(storeId), 30 / stores);
+    const { instructions } = cluster;
+    await run(120);
+    assert.equal(cluster.instructions, instructions);
+  });
+}
+
+test('a node without clients takes over a share of the groups', async () => {
+  const { cluster, run } = await start(
+    { requests: (storeId) => (storeId < 4 ? 20 : 0), together: 30, groupSize: 5 },
+    {},
+    4,
+  );
+  await run(120);
+  assert.ok([5, 10].includes(cluster.leadersOn(4)));
 });
 
 test('staggered load reports from equally loaded nodes do not make PD prefer one node for Raft leaders', () => {

@@ -182,3 +182,21 @@ test('a split that lowers the throughput is undone, and tried again only after a
   assert.match(await cluster.why(), /did not help/);
   assert.ok(await reaches(2, 4));
 });
+
+for (const [nodes, regions] of [
+  [1, 1],
+  [3, 3],
+] as const) {
+  test(`three independent tables with clients on ${nodes} of the nodes end in ${regions} regions`, async () => {
+    const cluster = await measured({});
+    const flowOf = cluster.flowOf ?? assert.fail();
+    cluster.flowOf = (region) => ({ ...flowOf(region), boundaries: ['00030000', '00060000'] as Key[] });
+    cluster.activityOf = (storeId) => {
+      const usedRegions = storeId <= nodes ? cluster.regions.map(({ regionId }) => regionId) : [];
+      return anActivity({ usedRegions, demand: new Map(usedRegions.map((regionId) => [regionId, 10_000])) });
+    };
+    await cluster.world.run(2 * MINUTE_MS);
+    assert.equal(cluster.regions.length, regions);
+    assert.equal(new Set(cluster.regions.map((region) => cluster.leaderOf(region))).size, regions);
+  });
+}

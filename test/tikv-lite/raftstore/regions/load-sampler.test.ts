@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, SeededRandom } from '../../../../base/index.ts';
+import { type Key, SeededRandom, type TableId } from '../../../../base/index.ts';
+import { tablePrefix } from '../../../../engine/index.ts';
 import { LOAD_SAMPLE_KEY_COUNT } from '../../../../pd/index.ts';
+import { independentBoundaries, withAlignedMiddle } from '../../../../tikv-lite/raftstore/load-boundaries.ts';
 import { LoadSampler, loadQuantileKeys, writesSpanningSplit } from '../../../../tikv-lite/raftstore/load-sampler.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 
@@ -65,4 +67,30 @@ test('only writes with keys on both sides of a split key count as spanning it', 
     [1, 5, 6].map((i) => writesSpanningSplit(samples, regionKeyOf(rowKey(i)))),
     [0, 1, 0],
   );
+});
+
+test('boundaries separate the tables that are not written together', () => {
+  const [sampler, random] = [new LoadSampler(), new SeededRandom(1)];
+  for (let i = 0; i < 2000; i++) {
+    const first = 2 * random.below(3);
+    commit(
+      sampler,
+      [first, first + 1].map((table) => tablePrefix(table as TableId) + rowKey(i)),
+    );
+  }
+  assert.deepEqual(
+    independentBoundaries(sampler.take()),
+    [2, 4].map((table) => regionKeyOf(tablePrefix(table as TableId))),
+  );
+});
+
+test('the middle split key does not divide the rows of one leading key value', () => {
+  const [sampler, random] = [new LoadSampler(), new SeededRandom(1)];
+  const tenant = (n: number) => `${tablePrefix(1 as TableId)}_r${n}` as Key;
+  for (let i = 0; i < 2000; i++)
+    sampler.noteRead((tenant(random.below(5)) + rowKey(random.below(1000))) as Key, 1, 100, false);
+  const samples = sampler.take();
+  const keys = withAlignedMiddle(loadQuantileKeys(samples), samples);
+  assert.ok([2, 3].map((n) => regionKeyOf(tenant(n))).includes(keys[LOAD_SAMPLE_KEY_COUNT / 2]!));
+  assert.deepEqual(keys, [...keys].sort());
 });
