@@ -94,6 +94,8 @@ export const FEATURES = {
   'claimed-gtids': 27,
   /** Statements that wait for table locks publish their place in the queue. */
   'lock-tickets': 27,
+  /** Stores serve ReadIndexes, with which a node reads its own followers. */
+  'local-reads': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

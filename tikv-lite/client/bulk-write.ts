@@ -116,7 +116,7 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
 async function tryIngestInOneRequest(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
   context.garbage.require(asOf);
   const { range, shortcuts }: RegionService = await context.router.locate(pairs.first);
-  if (shortcuts === undefined || !rangeContains(range, pairs.last)) return false;
+  if (shortcuts?.ingestEven === undefined || !rangeContains(range, pairs.last)) return false;
   try {
     if (!(await shortcuts.ingestEven(pairs))) return false;
   } catch (error) {

@@ -3,9 +3,11 @@
 import {
   type Clock,
   type InterruptibleWaits,
+  MAX_TS,
   type Random,
   reportIfBug,
   type Timers,
+  type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
@@ -30,6 +32,8 @@ export interface PushdownCounts {
 
 export interface ClientContext {
   readonly router: RegionRouter;
+  /** On a node, returns a router for snapshot reads of its own replicas, once all stores support them. */
+  readonly localReadRouter?: ((ts: Ts) => RegionRouter | undefined) | undefined;
   /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv: boolean;
   /** See `StoreClient.tikvDialect`. */
@@ -64,10 +68,13 @@ export interface ClientContext {
 }
 
 /** Returns a context that routes the reads of one snapshot according to the read options. */
-export function contextForReads(context: ClientContext, reads: ReadOptions | undefined): ClientContext {
+export function contextForReads(context: ClientContext, ts: Ts, reads: ReadOptions | undefined): ClientContext {
   if (reads?.isWaitedFor === true) return { ...context, garbage: new SafePointLease() };
-  if (reads === undefined || (reads.isStale !== true && (reads.replicaRead ?? 'leader') === 'leader')) return context;
-  const router = context.router.replicaReadRouter?.(reads);
+  if (reads === undefined) return context;
+  let router: RegionRouter | undefined;
+  if (reads.isStale === true || (reads.replicaRead ?? 'leader') !== 'leader')
+    router = context.router.replicaReadRouter?.(reads);
+  else if (reads.prefersLocal === true && ts !== MAX_TS) router = context.localReadRouter?.(ts);
   return router === undefined ? context : { ...context, router };
 }
 

@@ -122,7 +122,7 @@ export class ClientStorage implements Storage {
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
-    return new SnapshotReader(contextForReads(this.context, reads), ts, reads?.checkInterrupted);
+    return new SnapshotReader(contextForReads(this.context, ts, reads), ts, reads?.checkInterrupted);
   }
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {

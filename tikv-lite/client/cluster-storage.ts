@@ -9,6 +9,7 @@ import { ClusterFeatures } from './cluster-features.ts';
 import { clusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { COLOCATED_LOCK_TTL_MS, HeartBeats } from './heart-beats.ts';
+import { LocalReads } from './local-reads/local-reads.ts';
 import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
@@ -76,12 +77,15 @@ export class ClusterStorage extends ClientStorage {
     const { pd, clock, timers, random, gc, isTikv = false, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new SameZoneStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
-    const node = options.ownStore && new NodeStores({ ...options, own: options.ownStore });
+    const own = options.ownStore;
+    const node = own && new NodeStores({ ...options, own });
     const stores = isTikv ? new TikvStores(options.stores) : (node ?? options.stores);
     const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
     const features = new ClusterFeatures(pd);
+    const localReads = own && node && new LocalReads({ own, stores: node, leaders: regions, clock, timers });
     super({
       router: regions,
+      localReadRouter: localReads && ((ts) => (features.has('local-reads') ? localReads.routerAt(ts) : undefined)),
       isTikv,
       tikvDialect: options.stores.tikvDialect,
       recordsOrder: options.recordsOrder === true,

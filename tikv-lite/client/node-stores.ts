@@ -11,6 +11,7 @@ import {
   GcFriendlySet,
   isBug,
   isPromise,
+  type RegionId,
   type StoreId,
   type TimerHandle,
   type Timers,
@@ -87,21 +88,26 @@ export class NodeStores implements StoreClient {
     args: RegionArguments<M>,
     limits?: CallLimits,
   ): ValueOrPromise<RegionReply<M>> {
-    if (context.replicaRead !== true && context.staleRead !== true)
-      this.#localStore.activity?.countGatewayRequest(context.regionId);
-    if (storeId !== this.#localStore.storeId) {
-      this.calls.remote++;
-      return this.#remoteStores.call(storeId, context, method, args, limits);
-    }
+    if (storeId === this.#localStore.storeId)
+      return this.callLocally(context, () => this.#localStore.call(context, method, args), limits);
+    if (method !== 'readIndexes') this.#countDemand(context);
+    this.calls.remote++;
+    return this.#remoteStores.call(storeId, context, method, args, limits);
+  }
+
+  #countDemand({ regionId, replicaRead, staleRead }: RequestContext): void {
+    if (replicaRead !== true && staleRead !== true) this.#localStore.activity?.countGatewayRequest(regionId);
+  }
+
+  /** Runs a request to the store of this node. */
+  callLocally<T>(context: RequestContext, run: () => ValueOrPromise<T>, limits?: CallLimits): ValueOrPromise<T> {
+    this.#countDemand(context);
     this.calls.local++;
     const nowMs = this.#clock.monotonicMs();
     if (this.#timer === undefined) this.#startTimer(nowMs);
-    let reply: ValueOrPromise<RegionReply<M>>;
+    let reply: ValueOrPromise<T>;
     try {
-      reply =
-        nowMs > this.#yieldsAfterMs
-          ? yieldNow(this.#timers).then(() => this.#localStore.call(context, method, args))
-          : this.#localStore.call(context, method, args);
+      reply = nowMs > this.#yieldsAfterMs ? yieldNow(this.#timers).then(run) : run();
     } catch (error) {
       return Promise.reject(toRetryableRegionError(error, context));
     }
@@ -111,10 +117,14 @@ export class NodeStores implements StoreClient {
 
   fastPathsOf(context: RequestContext): RegionFastPaths | undefined {
     const shortcuts = this.#localStore.findServingRegion(context)?.shortcuts;
-    if (shortcuts === undefined) return undefined;
-    this.calls.local++;
-    this.#localStore.activity?.countGatewayRequest(context.regionId);
+    if (shortcuts !== undefined) this.countLocalCall(context.regionId);
     return shortcuts;
+  }
+
+  /** Counts the use of a fast path. */
+  countLocalCall(regionId: RegionId): void {
+    this.calls.local++;
+    this.#localStore.activity?.countGatewayRequest(regionId);
   }
 
   /** A statement that goes row by row through remote regions turns this off after a few rows. */

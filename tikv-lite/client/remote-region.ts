@@ -14,14 +14,16 @@ import type { BypassedLocks, ReadTs } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '../txn/kv-service.ts';
 import type { GcCursor, RegionFastPaths, RegionService } from '../txn/region-service.ts';
 
-const TIMEOUT_MS = 5000;
+export const CALL_TIMEOUT_MS = 5000;
 /** The timeout for calls that process much data. */
 const LONG_TIMEOUT_MS = 60_000;
+
+export type RegionCaller = Pick<StoreClient, 'call' | 'fastPathsOf'>;
 
 export class RemoteRegion implements RegionService {
   readonly range: KeyRange;
   readonly region: Region;
-  readonly #stores: StoreClient;
+  readonly #stores: RegionCaller;
   /** The replicas that can become leader. */
   readonly #candidates: readonly PeerDescriptor[];
   #leader: PeerDescriptor;
@@ -29,7 +31,7 @@ export class RemoteRegion implements RegionService {
   #triedReplicaCount = 0;
 
   /** `range` is in user keys. */
-  constructor(stores: StoreClient, region: Region, range: KeyRange, leader: PeerDescriptor | undefined) {
+  constructor(stores: RegionCaller, region: Region, range: KeyRange, leader: PeerDescriptor | undefined) {
     this.#stores = stores;
     this.range = range;
     this.region = region;
@@ -80,7 +82,7 @@ export class RemoteRegion implements RegionService {
   #call<M extends RegionMethod>(
     method: M,
     args: RegionArguments<M>,
-    timeoutMs = TIMEOUT_MS,
+    timeoutMs = CALL_TIMEOUT_MS,
   ): ValueOrPromise<RegionReply<M>> {
     const { regionId, epoch } = this.region;
     const peer = this.#leader;
@@ -158,11 +160,11 @@ export class RemoteRegion implements RegionService {
   }
 
   resolveLock(...args: RegionArguments<'resolveLock'>) {
-    return this.#call('resolveLock', args, args[0].keys.length === 0 ? LONG_TIMEOUT_MS : TIMEOUT_MS);
+    return this.#call('resolveLock', args, args[0].keys.length === 0 ? LONG_TIMEOUT_MS : CALL_TIMEOUT_MS);
   }
 
   pessimisticLock(...args: RegionArguments<'pessimisticLock'>) {
-    return this.#call('pessimisticLock', args, TIMEOUT_MS + Math.max(0, args[1]));
+    return this.#call('pessimisticLock', args, CALL_TIMEOUT_MS + Math.max(0, args[1]));
   }
 
   pessimisticLockAll(...args: RegionArguments<'pessimisticLockAll'>) {
@@ -174,7 +176,7 @@ export class RemoteRegion implements RegionService {
   }
 
   lockRanges(...args: RegionArguments<'lockRanges'>) {
-    return this.#call('lockRanges', args, TIMEOUT_MS + Math.max(0, args[1]));
+    return this.#call('lockRanges', args, CALL_TIMEOUT_MS + Math.max(0, args[1]));
   }
 
   async checkRanges(...args: RegionArguments<'checkRanges'>) {

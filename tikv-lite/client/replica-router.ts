@@ -18,7 +18,7 @@ import { RegionError } from '../raftstore/region-kv.ts';
 import { type StoreClient, StoreUnreachableError } from '../txn/kv-service.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { RegionRouter } from './region-router.ts';
-import { RemoteRegion } from './remote-region.ts';
+import { type RegionCaller, RemoteRegion } from './remote-region.ts';
 import type { ReadOptions } from './storage.ts';
 
 /** The region cache and the state of the stores. */
@@ -84,10 +84,9 @@ export class ReplicaRouter implements RegionRouter {
     const { region, range } = origin;
     const { stores, reads } = this.#options;
     const flags = reads.isStale === true ? { staleRead: true } : { replicaRead: true };
-    const flagged: StoreClient = {
+    const flagged: RegionCaller = {
       call: (storeId, context, method, args, options) =>
         stores.call(storeId, { ...context, ...flags }, method, args, options),
-      close: () => Promise.resolve(),
     };
     const view = new RemoteRegion(flagged, { ...region, peers: [peer] }, range, peer);
     this.#regionByReplicaService.set(view, origin);

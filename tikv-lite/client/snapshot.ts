@@ -224,7 +224,7 @@ export class SnapshotReader implements Snapshot {
   countRecords(table: TableId): RecordCount | undefined {
     const range = recordRange(table);
     return this.#tryFastPath(range.start, (region) =>
-      isWithin(range, region.range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
+      isWithin(range, region.range) ? region.shortcuts?.countRecords?.(table, this.#at) : undefined,
     );
   }
 

@@ -180,6 +180,11 @@ export interface ReadOptions {
    * false.
    */
   readonly isStale?: boolean | undefined;
+  /**
+   * A node reads its own replicas in place of the leaders, with the same result. Only a bulk write that ends after the
+   * timestamp was issued may be missed. Default false.
+   */
+  readonly prefersLocal?: boolean | undefined;
   /** Skips the safe point check, because garbage collection waits for this reader (the binlog). Default false. */
   readonly isWaitedFor?: boolean | undefined;
   /** Called periodically while a read waits. If it throws, the read ends with that error. */

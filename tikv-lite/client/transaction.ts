@@ -70,7 +70,11 @@ export class ClientTransaction extends UnionReader implements Transaction {
   #readerAtStartTs: Reader | undefined;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
-    const snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
+    const snapshot = new SnapshotReader(
+      contextForReads(context, startTs, options.reads),
+      startTs,
+      options.checkInterrupted,
+    );
     super(snapshot, new Membuffer(options.maxMemoryBytes, options.spill));
     this.#context = context;
     this.startTs = startTs;

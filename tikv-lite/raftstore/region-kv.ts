@@ -18,6 +18,7 @@ import type {
   RegionHeartbeat,
   SplitIds,
 } from '../../pd/index.ts';
+import type { EntryId } from '../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { LoadSample } from './load-sampler.ts';
 import type { FlowMeter } from './peer/region-report.ts';
@@ -80,6 +81,7 @@ export interface RegionKv {
 export interface RegionReplica extends RegionKv {
   /** The last entry that was applied here. */
   readonly appliedIndex: number;
+  readonly lastApplied: EntryId;
   /** A snapshot is replacing the data, which cannot be read meanwhile. */
   readonly isInstalling: boolean;
   /** The number of snapshot installations begun. An asynchronous read is valid only if this has not changed. */
@@ -93,6 +95,10 @@ export interface RegionReplica extends RegionKv {
    * RegionError.
    */
   readApplied(): KvReader;
+  /** Tells a follower that another replica has applied this entry. */
+  learnCommitted(id: EntryId): void;
+  /** Waits until a committed entry is applied. Returns undefined if it is not in the log. Rejects with RegionError. */
+  untilApplied(id: EntryId): Promise<void> | undefined;
   /**
    * Renews the expired lease of a serving leader, and resolves when it may `read` again. Rejects with 'not-leader' on a
    * timeout. Returns undefined if there is nothing to wait for.

@@ -46,6 +46,7 @@ class MemoryRegion implements RegionReplica {
   readonly hasLease = true;
   readonly term = INITIAL_TERM;
   readonly appliedIndex = INITIAL_INDEX;
+  readonly lastApplied = { index: INITIAL_INDEX, term: INITIAL_TERM };
   readonly isInstalling = false;
   readonly isMerging = false;
   readonly installation = { count: 0 };
@@ -72,6 +73,12 @@ class MemoryRegion implements RegionReplica {
   }
 
   confirmLeadership(): undefined {}
+
+  learnCommitted(): void {}
+
+  untilApplied(): Promise<void> {
+    return RESOLVED_PROMISE;
+  }
 
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
     const delay = this.#delay?.();

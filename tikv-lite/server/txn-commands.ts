@@ -39,6 +39,7 @@ import {
   releaseRangesFromProto,
   reserveCommitFromProto,
 } from './convert/range-locks.ts';
+import { readIndexesRequestFromProto, readIndexesToProto } from './convert/read-indexes.ts';
 import { pagesToProto, scanRangesFromProto } from './convert/scan-ranges.ts';
 import { txnStatusToProto } from './convert/txn-status.ts';
 import { lockPessimistically } from './pessimistic-lock-command.ts';
@@ -233,6 +234,11 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
 
     checkRanges: answering(kvrpcpb.CheckRangesResponse, async (request: kvrpcpb.CheckRangesRequest) =>
       errorOf(await kv.handle(contextFromProto(request.context), 'checkRanges', [checkRangesFromProto(request)])),
+    ),
+    readIndexes: answering(kvrpcpb.ReadIndexesResponse, async (request: kvrpcpb.ReadIndexesRequest) =>
+      readIndexesToProto(
+        await kv.handle(contextFromProto(request.context), 'readIndexes', [readIndexesRequestFromProto(request)]),
+      ),
     ),
     reserveCommit: answering(kvrpcpb.ReserveCommitResponse, async (request: kvrpcpb.ReserveCommitRequest) => ({
       minCommitTs: await kv.handle(contextFromProto(request.context), 'reserveCommit', [

@@ -8,6 +8,8 @@ import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ActivityMeter } from './activity-meter.ts';
+import type { LocalReplica } from './local-replica.ts';
+import type { ReadIndexesRequest, RegionReadIndex } from './read-indexes.ts';
 import type { RegionFastPaths, RegionService } from './region-service.ts';
 
 /** Which replica of which region the caller believes it talks to (kvrpcpb's Context). */
@@ -28,9 +30,14 @@ export interface RequestContext {
 }
 
 /** The commands that can be sent over the network. */
-export type RegionMethod = Exclude<keyof RegionService, 'range' | 'shortcuts' | 'leaderStoreId'>;
-export type RegionArguments<M extends RegionMethod> = Parameters<RegionService[M]>;
-export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<RegionService[M]>>;
+interface Commands extends Omit<RegionService, 'range' | 'shortcuts' | 'leaderStoreId'> {
+  /** Concerns the whole store, whatever region the context names. Only stores with the feature 'local-reads' know it. */
+  readIndexes(request: ReadIndexesRequest): readonly RegionReadIndex[];
+}
+
+export type RegionMethod = keyof Commands;
+export type RegionArguments<M extends RegionMethod> = Parameters<Commands[M]>;
+export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<Commands[M]>>;
 
 /** The server's side: one per store. */
 export interface KvService {
@@ -58,6 +65,8 @@ export interface OwnStore {
   ): ValueOrPromise<RegionReply<M>>;
   /** Returns the region if the context is current and names a leader of this store that can serve without waiting. */
   findServingRegion(context: RequestContext): RegionService | undefined;
+  /** Returns undefined unless the store has a replica with this range. */
+  openLocalReplica?(regionId: RegionId, epoch: RegionEpoch): LocalReplica | undefined;
 }
 
 export interface CallLimits {

@@ -21,6 +21,7 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import type { CoprocessorRegion } from '../coprocessor/endpoint.ts';
+import type { BoundedRange } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
@@ -149,6 +150,13 @@ export class LeaderReads implements CoprocessorRegion {
     checkRange(this.#kv, range);
     this.#getReader();
     return !this.#locks.mayBlock(range, ts);
+  }
+
+  /** Returns ranges outside of which everything that will ever be committed at or below `ts` is applied. */
+  lockedRangesAt(ts: Ts): readonly BoundedRange[] {
+    this.#maxTs.advance(ts);
+    this.#getReader();
+    return this.#locks.hasWritten ? this.#locks.blockedRanges(ts) : [];
   }
 
   /** Reads up to the first blocking lock. Returns undefined if `scan` is as fast or has to report a lock. */

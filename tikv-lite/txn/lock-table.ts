@@ -7,8 +7,8 @@
  *   transaction's prewrite detects.
  */
 
-import { assert, type Key, type KeyRange, type Ts } from '../../base/index.ts';
-import { endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
+import { assert, type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import { type BoundedRange, endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
 import { type Lock, type LockedKey, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
@@ -22,6 +22,8 @@ import { StoredLocks } from './stored-locks.ts';
 const MAX_INLINE_VALUE_BYTES = 255;
 /** A one-phase commit of at least this many keys stores one shared guard. */
 const SHARED_ENTRY_MIN_KEYS = 32;
+/** More locks than this are reported to followers as one range. */
+const MAX_LISTED_LOCKS = 256;
 
 export class LockTable implements LockView {
   readonly #writtenLocksByKey: KeyTree<Lock> = newKeyTree<Lock>();
@@ -98,6 +100,20 @@ export class LockTable implements LockView {
   /** Returns whether a lock could block a read of the range at `ts`. */
   mayBlock(range: KeyRange, ts: Ts): boolean {
     return this.stored.size > 0 || this.firstBlocking(range, ts, undefined, false) !== undefined;
+  }
+
+  /** Returns ranges that cover all locks that could block a read at `ts`. */
+  blockedRanges(ts: Ts): readonly BoundedRange[] {
+    const ranges = this.#onePhase.blockedRanges(ts);
+    for (const { startTs, first, last } of this.stored.transactions())
+      if (startTs <= ts) ranges.push({ start: first, end: nextKey(last) });
+    const written = this.#writtenLocksByKey;
+    if (written.size > MAX_LISTED_LOCKS) ranges.push({ start: written.minKey()!, end: nextKey(written.maxKey()!) });
+    else {
+      for (const [key, lock] of written.entries())
+        if (blocksRead(lock, key, ts, undefined)) ranges.push({ start: key, end: nextKey(key) });
+    }
+    return ranges;
   }
 
   /** Like `mayBlock`, for one key. */

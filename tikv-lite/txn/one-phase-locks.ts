@@ -4,8 +4,8 @@
  * itself.
  */
 
-import { type Key, type KeyRange, lowerBound, type Ts } from '../../base/index.ts';
-import { endOf } from '../kv/key-tree.ts';
+import { type Key, type KeyRange, lowerBound, nextKey, type Ts } from '../../base/index.ts';
+import { type BoundedRange, endOf } from '../kv/key-tree.ts';
 import type { Lock, LockedKey } from '../mvcc/lock.ts';
 import { type BypassedLocks, blocksRead } from '../mvcc/read.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
@@ -63,6 +63,14 @@ export class OnePhaseLocks {
       }
     }
     return first;
+  }
+
+  /** Returns one range for each commit that a read at `ts` has to wait for. */
+  blockedRanges(ts: Ts): BoundedRange[] {
+    const ranges: BoundedRange[] = [];
+    for (const { lock, keys } of this.#commits.values())
+      if (blocksRead(lock, keys[0]!, ts, undefined)) ranges.push({ start: keys[0]!, end: nextKey(keys.at(-1)!) });
+    return ranges;
   }
 
   /** Yields the first `limit` keys of each commit in the range. */

@@ -79,6 +79,10 @@ export class RegionHost implements RegionObserver {
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
   }
 
+  get timers(): Timers {
+    return this.#options.timers;
+  }
+
   get hasFastPaths(): boolean {
     return this.#options.shortcuts !== false;
   }

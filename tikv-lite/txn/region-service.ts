@@ -109,7 +109,7 @@ export type RecordCount =
 
 /**
  * Cheaper ways to do what the commands of `RegionService` also do. They have no network messages. A read returns undefined when the
- * caller has to use the ordinary command.
+ * caller has to use the ordinary command. A follower lacks the optional ones.
  */
 export interface RegionFastPaths {
   /** Returns the pairs of several ranges if all of them are cached and there are at most `limit`. */
@@ -117,9 +117,9 @@ export interface RegionFastPaths {
   /** Returns the pairs of the keys that exist if all keys are cached. */
   getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined;
   /** Returns the stored row count of a table that lies entirely in this region. */
-  countRecords(table: TableId, at: ReadTs): RecordCount | undefined;
+  countRecords?(table: TableId, at: ReadTs): RecordCount | undefined;
   /** Returns whether the transaction still has the pessimistic lock that it was granted at `forUpdateTs`. */
-  isLockedBy(key: Key, startTs: Ts, forUpdateTs: Ts): boolean;
+  isLockedBy?(key: Key, startTs: Ts, forUpdateTs: Ts): boolean;
   /** Like `scanCached`, into one buffer. */
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined;
   /** Scans forward into one buffer. */
@@ -130,7 +130,7 @@ export interface RegionFastPaths {
     bypass: BypassedLocks,
   ): ValueOrPromise<PackedScanPage | undefined>;
   /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
-  ingestEven(pairs: FixedWidthPairs): Promise<boolean>;
+  ingestEven?(pairs: FixedWidthPairs): Promise<boolean>;
 }
 
 export interface RegionService extends RegionReads {

@@ -17,7 +17,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { Region } from '../../pd/index.ts';
+import type { Region, RegionEpoch } from '../../pd/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import { LockedRead, type ScanPage } from '../mvcc/read.ts';
@@ -25,6 +25,8 @@ import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/reg
 import type { ActivityMeter } from './activity-meter.ts';
 import { withLookedUpRows } from './index-lookup.ts';
 import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
+import { LocalReplica } from './local-replica.ts';
+import { readIndexesOf } from './read-indexes.ts';
 import { newRegionError } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
 import type { RegionService } from './region-service.ts';
@@ -88,6 +90,8 @@ export class StoreKvService implements KvService, OwnStore {
     method: M,
     args: RegionArguments<M>,
   ): ValueOrPromise<RegionReply<M>> {
+    if (method === 'readIndexes')
+      return readIndexesOf(this.#store, this.#host, ...(args as RegionArguments<'readIndexes'>)) as RegionReply<M>;
     const region = this.findServingRegion(context);
     if (region === undefined) return this.#callOnSlowPath(context, method, args);
     return this.#run(this.requireReplica(context), region, method, args);
@@ -98,6 +102,13 @@ export class StoreKvService implements KvService, OwnStore {
     if (kv?.peer.peerId !== peer.peerId || kv.epoch.version !== epoch.version || staleRead === true) return undefined;
     const region = kv.isLeader && kv.hasLease ? this.#host.region(regionId) : undefined;
     return region?.lifecycle.isStarting === false ? region : undefined;
+  }
+
+  openLocalReplica(regionId: RegionId, { version }: RegionEpoch): LocalReplica | undefined {
+    const kv = this.#store.region(regionId);
+    return this.#host.hasFastPaths && kv?.epoch.version === version
+      ? new LocalReplica(kv, this.#host.timers)
+      : undefined;
   }
 
   /** Waits until the region serves, reads from a follower, or rejects with the reason why neither is possible. */
@@ -139,7 +150,7 @@ export class StoreKvService implements KvService, OwnStore {
   }
 
   #dispatch(kv: RegionKv, region: RegionService, method: RegionMethod, args: unknown[]): unknown {
-    const command = region[method] as (...values: unknown[]) => unknown;
+    const command = region[method as keyof RegionService] as (...values: unknown[]) => unknown;
     switch (method) {
       case 'ingest':
         return this.#ingest(kv, region, args[0] as IngestRequest);

@@ -225,7 +225,7 @@ export class StoredLocks {
   }
 
   /** One entry for each transaction. */
-  transactions(): Iterable<Readonly<Pick<LockSpan, 'startTs' | 'primary' | 'commitTs'>>> {
+  transactions(): Iterable<Readonly<Pick<LockSpan, 'startTs' | 'primary' | 'commitTs' | 'first' | 'last'>>> {
     return this.#spans.values();
   }
 

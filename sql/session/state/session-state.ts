@@ -80,7 +80,7 @@ export class SessionState {
   maxExecutionMs = 0;
   /** `long_query_time`. */
   longQueryMs = Number.POSITIVE_INFINITY;
-  /** `tidb_replica_read`, or undefined to read from leaders. */
+  /** `tidb_replica_read` and `shoal_local_reads`. */
   reads: ReadOptions | undefined;
   /** The binlog metadata that is attached to each change, or undefined if the binlog is disabled. */
   changeNotes: ChangeMetadata | undefined;
@@ -134,7 +134,10 @@ export class SessionState {
     this.selectLimit = Number(this.variables.getByName('sql_select_limit'));
     this.maxExecutionMs = this.numericVariable('max_execution_time');
     this.longQueryMs = this.numericVariable('long_query_time') * 1000;
-    this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
+    this.reads = readOptions(
+      this.variables.getByName('tidb_replica_read') as string,
+      this.variables.getByName('shoal_local_reads') === 1,
+    );
     this.changeNotes = changeMetadataOf(this.variables, this.#shared.kinds, this.clientCollation);
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
     if (this.variables.getByName('tidb_snapshot') === '') this.snapshot = undefined;
@@ -238,7 +241,7 @@ export class SessionState {
 }
 
 /** closest-adaptive is treated as closest-replicas, because the choice of replica ignores load. */
-function readOptions(name: string): ReadOptions | undefined {
-  if (name === 'leader') return undefined;
+function readOptions(name: string, prefersLocal: boolean): ReadOptions {
+  if (name === 'leader') return { prefersLocal };
   return { replicaRead: name === 'closest-adaptive' ? 'closest-replicas' : (name as ReplicaRead) };
 }

@@ -147,7 +147,7 @@ export class TransactionControl implements StatementTransaction {
 
   get readsNewest(): boolean {
     const { ts, locksReads } = this.#statement;
-    return ts === undefined && !locksReads && this.isAutocommit && this.#settings.reads() === undefined;
+    return ts === undefined && !locksReads && this.isAutocommit && this.#settings.reads()?.replicaRead === undefined;
   }
 
   get locksReads(): boolean {

@@ -567,6 +567,7 @@ shoal_cdc_mode|s|bool|OFF
 shoal_copied_rows|s|bool|OFF
 shoal_coprocessor|b|enum|AUTO|AUTO,OFF,ON
 shoal_disabled_optimizer_rules|b|set||${OPTIMIZER_RULES.join(',')}
+shoal_local_reads|b|bool|ON
 shoal_strict_compatibility|b|bool|OFF
 shoal_vector_format|b|enum|AUTO|TEXT,BINARY,AUTO
 shoal_vector_search_effort|b|int|100|1|10000

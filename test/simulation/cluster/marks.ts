@@ -57,11 +57,22 @@ export const TRANSACTION_MARKS = [
 export const RANGE_MARKS = ['lockRanges', 'checkRanges', 'releaseRanges', 'reserveCommit'] as const;
 
 /** Events between the gateway and the store of a node. */
-export const NODE_MARKS = ['local reply at once', 'local reply later', 'local call refused', 'local shortcut'] as const;
+export const NODE_MARKS = [
+  'local reply at once',
+  'local reply later',
+  'local call refused',
+  'local shortcut',
+  'readIndexes',
+] as const;
 
 type Mark = (typeof REGION_MARKS | typeof TRANSACTION_MARKS | typeof NODE_MARKS)[number];
 
-const MARKS: ReadonlySet<string> = new Set<string>([...REGION_MARKS, ...TRANSACTION_MARKS, ...RANGE_MARKS]);
+const MARKS: ReadonlySet<string> = new Set<string>([
+  ...REGION_MARKS,
+  ...TRANSACTION_MARKS,
+  ...RANGE_MARKS,
+  ...NODE_MARKS,
+]);
 
 export class ClusterMarks {
   readonly #trace: Trace;
@@ -112,6 +123,7 @@ export class ClusterMarks {
     return {
       storeId: own.storeId,
       activity: own.activity,
+      openLocalReplica: (regionId, epoch) => own.openLocalReplica?.(regionId, epoch),
       call: (context, method, args) => {
         this.called(method, args);
         const reply = own.call(context, method, args);

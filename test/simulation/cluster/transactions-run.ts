@@ -6,7 +6,8 @@
  * With `hasNodes`, each machine is a node, whose clients call its store and its PD member directly.
  */
 
-import { type Key, keyOf, NO_TS } from '../../../base/index.ts';
+import { type Key, keyOf, NEWEST_FEATURE_VERSION, NO_TS, reportIfBug } from '../../../base/index.ts';
+import { localPdClient } from '../../../pd/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { checkPercolator } from '../check/percolator.ts';
@@ -128,6 +129,7 @@ class TransactionsRun {
   async run(): Promise<void> {
     const { cluster } = this;
     await cluster.start();
+    if (cluster.nodes.length > 0) await this.#activateFeatures();
     if (this.#plan.seed % 2 === 1) this.#feed = new FeedProcess(cluster, NO_TS);
     for (const client of this.#clients) client.boot();
     this.#look();
@@ -154,6 +156,19 @@ class TransactionsRun {
     cluster.restartAll();
     await this.#requireProgress();
     await this.#verify();
+  }
+
+  /** A SQL layer would do this. Nodes read their followers only afterwards. */
+  async #activateFeatures(): Promise<void> {
+    const { cluster } = this;
+    const untilMs = cluster.nowMs + SET_UP_LIMIT_MS;
+    while (cluster.pd.driver?.features.has('local-reads') !== true) {
+      check(cluster.nowMs < untilMs, () => 'PD does not activate the newest features');
+      const { driver } = cluster.pd;
+      if (driver !== undefined)
+        localPdClient(driver).ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }).catch(reportIfBug);
+      await cluster.run(100);
+    }
   }
 
   async #setUp(): Promise<void> {

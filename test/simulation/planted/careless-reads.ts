@@ -8,6 +8,7 @@ import type {
   RegionMethod,
   RegionReply,
 } from '../../../tikv-lite/txn/kv-service.ts';
+import type { RegionReadIndex } from '../../../tikv-lite/txn/read-indexes.ts';
 import { ReplicaRegion, readTsOfCall } from '../../../tikv-lite/txn/replica-region.ts';
 
 /**
@@ -50,6 +51,24 @@ export function localReadsWithoutLease(own: OwnStore): OwnStore {
       const reply = own.call(context, method, args);
       if (reply instanceof Uint8Array) latest.set(key, reply);
       return reply;
+    },
+  };
+}
+
+/** The leader reports a read index that is too low, or omits its locks, so that nodes read stale data from their followers. */
+export function carelessReadIndexes(omitted: 'entries' | 'locks', service: KvService): KvService {
+  const falsify = (index: RegionReadIndex): RegionReadIndex =>
+    omitted === 'locks' ? { ...index, locked: [] } : { ...index, applied: { index: 0, term: 0 } };
+  return {
+    requireReplica: (context) => service.requireReplica(context),
+    requireLeader: (context) => service.requireLeader(context),
+    async handle<M extends RegionMethod>(
+      context: RequestContext,
+      method: M,
+      args: RegionArguments<M>,
+    ): Promise<RegionReply<M>> {
+      const reply = await service.handle(context, method, args);
+      return method === 'readIndexes' ? ((reply as RegionReply<'readIndexes'>).map(falsify) as typeof reply) : reply;
     },
   };
 }

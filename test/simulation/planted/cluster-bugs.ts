@@ -20,7 +20,7 @@ import type { RawAccess } from '../cluster/raw-clients.ts';
 import { type RegionsOptions, runRegions } from '../cluster/regions-run.ts';
 import type { StoreComponents, StoreProcess } from '../cluster/store-process.ts';
 import { runTransactions, type TransactionsOptions } from '../cluster/transactions-run.ts';
-import { carelessReads, localReadsWithoutLease } from './careless-reads.ts';
+import { carelessReadIndexes, carelessReads, localReadsWithoutLease } from './careless-reads.ts';
 import { feedThatRepeats, feedWithGaps } from './faulty-feeds.ts';
 import { diskWithoutSnapshotSyncs, forgetfulLog, skippingDisk } from './faulty-parts.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -251,6 +251,13 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     'local reads of a node without the lease',
     { own: localReadsWithoutLease },
     { firstSeed: 7, hasNodes: true, kinds: ['pause'], thinkingMs: 200 },
+  ),
+  ...(['entries', 'locks'] as const).map((omitted) =>
+    cluster(
+      `read indexes for a node that omit ${omitted}`,
+      { service: (service) => carelessReadIndexes(omitted, service) },
+      { firstSeed: 1, hasNodes: true, kinds: ['cut'] },
+    ),
   ),
   cluster('a change feed with gaps', { told: feedWithGaps() }, { firstSeed: 7, kinds: ['cut'] }),
   cluster('a change feed that repeats itself', { told: feedThatRepeats() }, { firstSeed: 7, kinds: ['cut'] }),

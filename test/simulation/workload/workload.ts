@@ -67,7 +67,7 @@ export function readsOf(random: Random): ReadOptions | undefined {
   const dice = random.below(8);
   if (dice === 0) return { replicaRead: 'follower' };
   if (dice === 1) return { replicaRead: 'leader-and-follower' };
-  return dice < 4 ? { isStale: true } : undefined;
+  return dice < 4 ? { isStale: true } : { prefersLocal: dice < 7 };
 }
 
 export const TRANSACTION_MEMORY = 1 << 26;

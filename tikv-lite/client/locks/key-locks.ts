@@ -283,7 +283,7 @@ export class KeyLocks implements LockPrefetcher {
     const value = own === undefined ? this.#cachedValues?.get(key) : own.value;
     if (value === undefined) return false;
     const region = this.#context.router.locate(key);
-    if (isPromise(region) || region.shortcuts?.isLockedBy(key, this.#startTs, this.#locked!.get(key)!) === false)
+    if (isPromise(region) || region.shortcuts?.isLockedBy?.(key, this.#startTs, this.#locked!.get(key)!) === false)
       return false;
     if (value !== null) values.set(key, value);
     return true;

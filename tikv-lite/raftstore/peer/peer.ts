@@ -9,7 +9,7 @@
 
 import type { Key, KeyRange, PeerId, RegionId, Ts } from '../../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
-import { type Entry, electionTiming, mapFailureDetector, RawNode } from '../../../raft/index.ts';
+import { type Entry, type EntryId, electionTiming, mapFailureDetector, RawNode } from '../../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS, TICK_MS } from '../limits.ts';
@@ -157,6 +157,10 @@ export class Peer implements RegionAdmin, PeerView {
     return this.applier.index;
   }
 
+  get lastApplied(): EntryId {
+    return this.applier.last;
+  }
+
   get isInstalling(): boolean {
     return this.installation.isActive;
   }
@@ -181,6 +185,15 @@ export class Peer implements RegionAdmin, PeerView {
 
   readApplied(): KvReader {
     return this.#readIndex.readApplied();
+  }
+
+  learnCommitted(id: EntryId): void {
+    this.raft.learnCommitted(id);
+  }
+
+  untilApplied(id: EntryId): Promise<void> | undefined {
+    this.learnCommitted(id);
+    return this.#readIndex.untilApplied(id.index);
   }
 
   confirmLeadership(): Promise<void> | undefined {

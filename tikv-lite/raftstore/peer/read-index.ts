@@ -98,6 +98,18 @@ export class ReadIndex<R extends PeerView> {
     return this.#waitForReadIndex(readTs === MAX_TS ? NO_TS : readTs).then(() => this.#host.engine);
   }
 
+  /** Like `read`, for a known index. Returns undefined if this replica does not know it to be committed. */
+  untilApplied(index: number): Promise<void> | undefined {
+    if (this.#node.committed < index || this.#waitingReadCount >= MAX_WAITING_READS) return undefined;
+    if (this.#replica.appliedIndex >= index) return Promise.resolve();
+    const { version } = this.#replica.epoch;
+    return new Promise((resolve, reject) => {
+      const untilMs = this.#host.monotonicMs() + READ_TIMEOUT_MS;
+      this.#waitingReadCount++;
+      this.#awaitingApply.push({ readTs: NO_TS, version, untilMs, resolve, reject, index });
+    });
+  }
+
   /** Returns the error, if any, for a read that began at this region version. */
   #readRejection(version: number): RegionError | undefined {
     const replica = this.#replica;

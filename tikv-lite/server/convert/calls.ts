@@ -32,6 +32,7 @@ import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
 import { checkRangesToProto, lockRangesToProto, releaseRangesToProto, reserveCommitToProto } from './range-locks.ts';
+import { readIndexesFromProto, readIndexesRequestToProto } from './read-indexes.ts';
 import { regionErrorFromProto } from './region-error.ts';
 import { pagesFromProto, scanRangesToProto } from './scan-ranges.ts';
 import { txnStatusFromProto } from './txn-status.ts';
@@ -122,6 +123,7 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
 
   scan: defineWireCall('scan', scanToProto, scanPageFromProto),
 
+  readIndexes: defineWireCall('readIndexes', readIndexesRequestToProto, readIndexesFromProto),
   scanRanges: defineWireCall('scanRanges', scanRangesToProto, pagesFromProto),
 
   prewrite: defineWireCall('prewrite', prewriteToProto, ({ errors, minCommitTs, onePcCommitTs }) => {
