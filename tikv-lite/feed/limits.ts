@@ -27,6 +27,9 @@ export const MAX_CONCURRENT_SCANS = 2;
 export const SCAN_PAGE_SIZE = 512;
 /** How long committed changes are batched before they are delivered. */
 export const BATCH_DELAY_MS = 20;
+/** Each batch costs a message from every store to every subscriber, so a cluster batches frequent commits for longer. */
+export const BUSY_BATCH_DELAY_MS = 100;
+export const BUSY_COMMITS_PER_SECOND = 10;
 /** How often an idle store sends its resolved ts. */
 export const IDLE_RESOLVED_TS_INTERVAL_MS = 5000;
 /** The longest backoff between attempts to register a range. */

@@ -29,11 +29,14 @@ import { RegionError, type RegionKv, type RegionObserver, type RegionReplica } f
 import type { RegionHost } from '../txn/region-host.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import type { CommittedChange } from './change-feed.ts';
+import { CommitRate } from './commit-rate.ts';
 import { AppliedWrite, committedVersions } from './committed-versions.ts';
 import { areReadFromLocks, lockedChanges } from './large-transactions.ts';
 import {
   BATCH_DELAY_MS,
+  BUSY_BATCH_DELAY_MS,
   IDLE_RESOLVED_TS_INTERVAL_MS,
+  MAX_BATCH_BYTES,
   MAX_CHECKPOINT_BACKLOG_BYTES,
   MAX_CONCURRENT_SCANS,
   MAX_SHUTDOWN_BACKLOG_BYTES,
@@ -101,12 +104,13 @@ export class RegionFeeds implements RegionObserver {
   #regionsWithoutLease: RegionId[] = [];
   #isConfirmingLeaders = false;
   #timer: TimerHandle | undefined;
-  /** Whether the timer is set to the short batching delay instead of the idle interval. */
-  #isAdvanceScheduled = false;
+  /** The delay to which the timer is set. Infinity stands for the idle interval. */
+  #batchDelayMs = Number.POSITIVE_INFINITY;
   #isFetchingTs = false;
   #needsAnotherTs = false;
   /** A subscriber is waiting for a timestamp that was committed elsewhere. */
   #isAdvanceUrgent = false;
+  readonly #commitRate = new CommitRate();
   #isClosed = false;
 
   constructor(options: RegionFeedsOptions) {
@@ -152,6 +156,7 @@ export class RegionFeeds implements RegionObserver {
       deregister: (requestId) => stream.deregister(requestId),
       requestResolvedTs: () => {
         this.#isAdvanceUrgent = true;
+        this.#options.host.concurrency.deferredCommits?.flush();
         this.#advanceResolvedTs(stream);
       },
       notifyMinCommitTsPushed: (transactions) => {
@@ -201,11 +206,15 @@ export class RegionFeeds implements RegionObserver {
     const registrations = hasCommits ? this.#registrationsByRegion.get(regionId) : undefined;
     if (registrations === undefined) return;
     const write = new AppliedWrite(entry, operations);
+    this.#commitRate.countCommit();
     for (const registration of [...registrations]) {
       const { readFromLocks, stream } = registration;
       if (readFromLocks.length === 0 || !areReadFromLocks(readFromLocks, operations)) stream.add(registration, write);
+      // A large backlog does not wait for the longer delay.
+      if (registration.waitingBytes > MAX_BATCH_BYTES) this.#advanceResolvedTsSoon();
     }
-    this.#advanceResolvedTsSoon();
+    const fansOut = registrations.length > 1 && (this.#store?.region(regionId)?.region.peers.length ?? 1) > 1;
+    this.#advanceResolvedTsSoon(fansOut && this.#commitRate.isBusy ? BUSY_BATCH_DELAY_MS : BATCH_DELAY_MS);
   }
 
   lostLeadership(regionId: RegionId): void {
@@ -242,11 +251,11 @@ export class RegionFeeds implements RegionObserver {
 
   // Timestamps.
 
-  #advanceResolvedTsSoon(): void {
-    if (this.#isAdvanceScheduled || this.#isClosed) return;
+  #advanceResolvedTsSoon(delayMs = BATCH_DELAY_MS): void {
+    if (this.#batchDelayMs <= delayMs || this.#isClosed) return;
     this.#timer?.cancel();
-    this.#isAdvanceScheduled = true;
-    this.#timer = this.#options.timers.after(BATCH_DELAY_MS, () => this.#advanceResolvedTs());
+    this.#batchDelayMs = delayMs;
+    this.#timer = this.#options.timers.after(delayMs, () => this.#advanceResolvedTs());
   }
 
   /** Admits pending registrations, advances the resolved ts, and flushes the queued changes. */
@@ -272,6 +281,7 @@ export class RegionFeeds implements RegionObserver {
   #advanceResolvedTsTo(freshTs: Ts, only?: StoreStream): void {
     if (this.#isClosed) return;
     this.#recentWrites.note(freshTs);
+    this.#commitRate.advanceTo(freshTs);
     for (const one of this.#pending.splice(0)) this.#startRegistration(one, freshTs);
     this.#regionsWithoutLease = [];
     const states = new Map<RegionId, ResolvedState | undefined>();
@@ -298,7 +308,7 @@ export class RegionFeeds implements RegionObserver {
 
   #scheduleAdvance(delayMs: number): void {
     this.#isFetchingTs = false;
-    this.#isAdvanceScheduled = false;
+    this.#batchDelayMs = Number.POSITIVE_INFINITY;
     this.#timer?.cancel();
     if (this.#needsAnotherTs) this.#advanceResolvedTsSoon();
     else if (this.#streams.size > 0) this.#timer = this.#options.timers.after(delayMs, () => this.#advanceResolvedTs());

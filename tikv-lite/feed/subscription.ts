@@ -32,9 +32,11 @@ import {
   type FeedStall,
   type FeedSubscription,
 } from './change-feed.ts';
+import { CommitRate } from './commit-rate.ts';
 import { findResolvedTsStall } from './hold-up.ts';
 import {
   BATCH_DELAY_MS,
+  BUSY_BATCH_DELAY_MS,
   FAILURES_BEFORE_WARNING,
   INDEXED_VERSIONS_PER_TURN,
   MAX_RESETS_PER_CHECK,
@@ -123,6 +125,7 @@ export class Subscription implements FeedSubscription {
   #waiters: ResolvedTsWaiter[] = [];
   #tsRequestTimer: TimerHandle | undefined;
   #tsRequestDelayMs = BATCH_DELAY_MS;
+  readonly #commitRate = new CommitRate();
   /** Set while the listener is processing changes. */
   #eventProcessing: Promise<void> | undefined;
   #closeReason: Error | undefined;
@@ -163,7 +166,9 @@ export class Subscription implements FeedSubscription {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ ts, resolve, reject });
       this.#tsRequestDelayMs = BATCH_DELAY_MS;
-      this.#requestResolvedTs();
+      this.#tsRequestTimer?.cancel();
+      this.#tsRequestTimer = undefined;
+      this.#requestResolvedTs(ts);
     });
   }
 
@@ -398,7 +403,9 @@ export class Subscription implements FeedSubscription {
         for (const change of event.changes) {
           if (!registered.takes(change)) continue;
           changes.push(change);
-          if (change.commitTs > this.#deliveredTs) this.#deliveredTs = change.commitTs;
+          if (change.commitTs <= this.#deliveredTs) continue;
+          this.#deliveredTs = change.commitTs;
+          this.#commitRate.countCommit();
         }
       } else if (event.kind === 'rows') this.#handleFeedRows(registered, event.rows, changes);
       else if (event.kind === 'initialized') {
@@ -532,6 +539,7 @@ export class Subscription implements FeedSubscription {
     if (least > this.#resolvedTs && least !== MAX_TS) {
       this.#resolvedTs = least;
       this.#tsRequestDelayMs = BATCH_DELAY_MS;
+      this.#commitRate.advanceTo(least);
       this.#request.listener.resolved(least);
       const reached = this.#waiters.filter(({ ts }) => ts <= least);
       if (reached.length > 0) this.#waiters = this.#waiters.filter(({ ts }) => ts > least);
@@ -545,16 +553,23 @@ export class Subscription implements FeedSubscription {
   /** Idle regions would otherwise send their resolved ts only every few seconds. */
   #scheduleTsRequest(): void {
     if (this.#tsRequestTimer !== undefined || this.#stores.tikv !== undefined) return;
-    this.#tsRequestTimer = this.#timers.after(this.#tsRequestDelayMs, () => {
+    const wantedTs = this.#waiters.reduce((highest, { ts }) => (ts > highest ? ts : highest), this.#deliveredTs);
+    // Busy stores advance by themselves within their batching delay.
+    const isPatient = this.#waiters.length === 0 && this.#commitRate.isBusy && this.#streams.size > 1;
+    this.#tsRequestTimer = this.#timers.after(this.#tsRequestDelayMs + (isPatient ? BUSY_BATCH_DELAY_MS : 0), () => {
       this.#tsRequestTimer = undefined;
       this.#tsRequestDelayMs = Math.min(MAX_RETRY_MS, this.#tsRequestDelayMs * 2);
-      if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#requestResolvedTs();
+      if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#requestResolvedTs(wantedTs);
     });
   }
 
-  #requestResolvedTs(): void {
+  /** Asks the stores that have not reached `ts`. */
+  #requestResolvedTs(ts: Ts): void {
     if (this.#stores.tikv !== undefined) return;
-    for (const stream of this.#streams.values()) stream.requestResolvedTs();
+    const lagging = new Set<FeedStream>();
+    for (const { stream, parts } of this.#subscriptionsByRequestId.values())
+      if (!lagging.has(stream) && leastResolvedTs(parts) < ts) lagging.add(stream);
+    for (const stream of lagging) stream.requestResolvedTs();
     this.#scheduleTsRequest();
   }
 }

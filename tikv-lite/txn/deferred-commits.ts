@@ -10,7 +10,7 @@ import type { TimerHandle, Timers } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 
-const MAX_DELAY_MS = 10;
+const MAX_DELAY_MS = 30;
 /** With this much waiting, everything is proposed. A larger commit is not deferred at all. */
 const MAX_BYTES = 64 << 10;
 
