@@ -1,13 +1,13 @@
 /**
- * Delayed broadcast of the commit index. Followers normally learn it from the next append message, which follows soon
- * under load. If none follows, it is sent after a short delay, which costs one message per follower instead of one per
- * group commit.
+ * Delayed broadcast of the commit index. Followers normally learn it from the next append or heartbeat of their region, or
+ * from a read index. It is sent separately only when the whole store has stopped writing, because a store that writes to
+ * many regions in turn would otherwise send two more messages for each entry and follower.
  */
 
 import type { Timers } from '../../base/index.ts';
 
 /** How long a new commit index waits for an append message to carry it. */
-const BROADCAST_DELAY_MS = 20;
+const BROADCAST_DELAY_MS = 50;
 
 /** The part of a replica that the broadcast uses. */
 export interface BroadcastingPeer {
@@ -19,8 +19,8 @@ export class CommitBroadcast<Peer extends BroadcastingPeer> {
   readonly #timers: Timers;
   readonly #wake: (peer: Peer) => void;
   #peers = new Set<Peer>();
-  /** The peers that have sent entries, and with them their commit index, since the timer was set. */
-  #recentlyActive = new Set<Peer>();
+  /** Whether the store has written entries since the timer was set. */
+  #isWriting = false;
 
   constructor(timers: Timers, wake: (peer: Peer) => void) {
     this.#timers = timers;
@@ -29,18 +29,18 @@ export class CommitBroadcast<Peer extends BroadcastingPeer> {
 
   /** Called after each round of a replica. */
   note(peer: Peer, hadEntries: boolean): void {
-    if (hadEntries && this.#peers.has(peer)) this.#recentlyActive.add(peer);
+    this.#isWriting ||= hadEntries && this.#peers.size > 0;
     if (!peer.raft.hasUnsentCommit || this.#peers.has(peer)) return;
     this.#peers.add(peer);
     if (this.#peers.size === 1) this.#timers.after(BROADCAST_DELAY_MS, () => this.#broadcast());
   }
 
   #broadcast(): void {
-    const [peers, talking] = [this.#peers, this.#recentlyActive];
+    const [peers, isWriting] = [this.#peers, this.#isWriting];
     this.#peers = new Set();
-    this.#recentlyActive = new Set();
+    this.#isWriting = false;
     for (const peer of peers) {
-      if (talking.has(peer)) this.note(peer, false);
+      if (isWriting) this.note(peer, false);
       else if (peer.raft.hasUnsentCommit) {
         peer.raft.announceCommit();
         this.#wake(peer);

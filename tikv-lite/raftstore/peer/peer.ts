@@ -275,7 +275,9 @@ export class Peer implements RegionAdmin, PeerView {
     this.forceLeader.membersChanged();
     if (this.published.isSoleVoter) this.leadership.lease.resolveWaiters(true);
     if (!this.published.isOnlyReplica) this.#host.wake(this);
-    if (hasNewMembers && this.#node.isLeader) this.#node.ping();
+    if (!this.#node.isLeader) return;
+    this.raft.announceCommit();
+    if (hasNewMembers) this.#node.ping();
   }
 
   /** Reports activity: a hibernating peer wakes up, and an idle one stays awake for longer. */

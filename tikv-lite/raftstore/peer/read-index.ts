@@ -190,6 +190,7 @@ export class ReadIndex<R extends PeerView> {
     const { id, term, committed } = this.#node;
     const response = newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries });
     this.#host.loop.send(this.#replica, [response]);
+    if (this.#node.hasUnsentCommit) this.#node.announceCommit();
   }
 
   /** Calls `answer` when the observers are done, if this replica is still the leader. Otherwise the sender retries. */
