@@ -84,6 +84,8 @@ export const FEATURES = {
   'extended-logged-keys': 26,
   /** A column definition may name its VECTOR FORMAT, and SHOW CREATE TABLE prints it. */
   'declared-vector-formats': 26,
+  /** Transactions in a cluster commit binlog notes of format 2. */
+  'notes-beside-rows': 27,
   /** Global variables are stored, and gateways load them under their lease. */
   'stored-globals': 27,
   /** After an unsafe recovery, the binlog forks and continues under a new server UUID. */

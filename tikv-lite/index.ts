@@ -6,6 +6,7 @@ export { ChangeNotices, LOST_NOTICE_MS, noticeTriggeredTask } from './client/cha
 export { ClusterStorage, openClusterStorage } from './client/cluster-storage.ts';
 export { type ClusterClock, openClusterClock } from './client/cluster-time.ts';
 export { type ClusterView, clusterViewOf, type RegionStatus, type StoreStatus } from './client/cluster-view.ts';
+export { BINLOG_NOTE_FORMAT, BINLOG_NOTE_PREFIX, noteOfTableKey } from './client/commit/table-notes.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES } from './client/key-list-scanner.ts';
 export { LocalDagStream } from './client/local-dag-stream.ts';

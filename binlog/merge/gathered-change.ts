@@ -13,7 +13,13 @@ import {
   writeBinary,
 } from '../../base/index.ts';
 import { metadataPositionOfKey } from '../../sql/index.ts';
-import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
+import {
+  type CommittedChange,
+  decodeOrderRecord,
+  isOrderRecord,
+  noteOfTableKey,
+  orderRecordContents,
+} from '../../tikv-lite/index.ts';
 
 export interface BufferedChange extends TransactionTimestamps {
   readonly order: number;
@@ -27,7 +33,8 @@ export interface BufferedChange extends TransactionTimestamps {
 
 /** Returns undefined for the cleanup of an order record. */
 export function toBufferedChange(change: CommittedChange): BufferedChange | undefined {
-  const { commitTs, startTs, order, key, value, oldValue } = change;
+  const { commitTs, startTs, order, oldValue } = change;
+  const { key, value } = noteOfTableKey(change.key) ?? change;
   if (isOrderRecord(key)) {
     const contents = orderRecordContents(key, value);
     const [first] = contents === undefined ? [] : decodeOrderRecord(contents);

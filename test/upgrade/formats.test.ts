@@ -26,7 +26,7 @@ import { FORMAT as TABLE_STATISTICS } from '../../sql/schema/statistics/collecte
 import { FORMAT as PLAN_BINDINGS } from '../../sql/session/plan-bindings/binding-store.ts';
 import { FORMAT as REPLICATION_CHANNELS } from '../../sql/session/replication/channels/channel-records.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
-import { ORDER_RECORD_FORMAT } from '../../tikv-lite/index.ts';
+import { BINLOG_NOTE_FORMAT, ORDER_RECORD_FORMAT } from '../../tikv-lite/index.ts';
 import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/command-codec.ts';
 import { LOG_FORMAT_VERSION as RAFT_LOG } from '../../tikv-lite/raftstore/log/segment-format.ts';
 import { STORE_FORMAT_VERSION as STORE_DIRECTORY } from '../../tikv-lite/raftstore/open-store.ts';
@@ -57,6 +57,7 @@ const FORMATS = {
   'XA records': XA_RECORDS,
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
   'Plan bindings': PLAN_BINDINGS,
+  'Binlog notes': BINLOG_NOTE_FORMAT,
   'Order records on TiKV': ORDER_RECORD_FORMAT,
   'Replication channels': REPLICATION_CHANNELS,
   'Node record': NODE_RECORD,

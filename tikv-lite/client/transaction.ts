@@ -341,6 +341,8 @@ export class ClientTransaction extends UnionReader implements Transaction {
       bound: this.#commitTsBound,
       writesNewKeys: this.#writesNewKeys,
       hasUnlockedInserts: this.#hasUnlockedInserts,
+      movesNotes:
+        this.#context.router.isRemote && !this.#context.isTikv && this.#locks.features.has('notes-beside-rows'),
       sharesKeys: this.#locks.sharesKeys,
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,

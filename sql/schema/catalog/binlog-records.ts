@@ -5,7 +5,7 @@
  */
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
-import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
+import { BINLOG_NOTE_PREFIX, type StatementOrder, type Transaction } from '../../../tikv-lite/index.ts';
 import type {
   ChangeMetadata,
   SessionMetadata,
@@ -158,11 +158,10 @@ export function decodeBinlogSettings(value: Uint8Array): BinlogSettings {
   return decodeRecord<BinlogSettings>(value);
 }
 
-const METADATA_KEY_PREFIX = 'mshoal:binlog:notes:';
 /** The key range of the metadata records of all transactions. */
-export const binlogMetadataRange: KeyRange = prefixRange(keyOf(METADATA_KEY_PREFIX));
+export const binlogMetadataRange: KeyRange = prefixRange(keyOf(BINLOG_NOTE_PREFIX));
 const TS_BYTES = 8;
-const KEY_TAG_OFFSET = METADATA_KEY_PREFIX.length + 2 * TS_BYTES;
+const KEY_TAG_OFFSET = BINLOG_NOTE_PREFIX.length + 2 * TS_BYTES;
 /** The key tag of row images. Other records use the first letter of their kind. */
 const ROW_IMAGE_KEY_TAG = 'i';
 
@@ -269,7 +268,7 @@ export interface MetadataRecordPosition {
  */
 export function binlogMetadataKey({ startTs, order }: MetadataRecordPosition, note: BinlogMetadataRecord): Key {
   const name = note.kind === 'image' ? `${ROW_IMAGE_KEY_TAG}${note.key}` : (note.kind[0] as string);
-  return `${METADATA_KEY_PREFIX}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
+  return `${BINLOG_NOTE_PREFIX}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
 }
 
 export function putBinlogMetadata(transaction: Transaction, order: StatementOrder, note: BinlogMetadataRecord): void {
@@ -301,18 +300,18 @@ export function statementLogger(
 
 /** Returns the key range of one transaction's records. */
 export function binlogMetadataRangeOf(startTs: Ts): KeyRange {
-  return prefixRange(`${METADATA_KEY_PREFIX}${encodeUint64(startTs)}` as Key);
+  return prefixRange(`${BINLOG_NOTE_PREFIX}${encodeUint64(startTs)}` as Key);
 }
 
 /** Returns the key that the same record would have in the transaction `startTs`. */
 export function metadataKeyInTransaction(key: Key, startTs: Ts): Key {
-  return `${METADATA_KEY_PREFIX}${encodeUint64(startTs)}${key.slice(METADATA_KEY_PREFIX.length + TS_BYTES)}` as Key;
+  return `${BINLOG_NOTE_PREFIX}${encodeUint64(startTs)}${key.slice(BINLOG_NOTE_PREFIX.length + TS_BYTES)}` as Key;
 }
 
 /** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
 export function metadataPositionOfKey(key: Key): MetadataRecordPosition | undefined {
-  if (!key.startsWith(METADATA_KEY_PREFIX)) return undefined;
-  const numbers = Buffer.from(key.slice(METADATA_KEY_PREFIX.length, KEY_TAG_OFFSET), 'latin1');
+  if (!key.startsWith(BINLOG_NOTE_PREFIX)) return undefined;
+  const numbers = Buffer.from(key.slice(BINLOG_NOTE_PREFIX.length, KEY_TAG_OFFSET), 'latin1');
   return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };
 }
 

@@ -29,6 +29,8 @@ export interface CommittingTransaction extends Writes, TransactionStart {
    * theirs.
    */
   readonly sharesKeys?: boolean | undefined;
+  /** Its binlog notes may be committed beside its rows (`table-notes.ts`). */
+  readonly movesNotes?: boolean | undefined;
   /** The transaction is only prewritten, and its primary lock never expires. */
   readonly isPrepared?: boolean | undefined;
   /** The transaction's range locks, which may have to be validated. */

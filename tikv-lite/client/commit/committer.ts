@@ -18,6 +18,7 @@ import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from '../storage.ts';
 import { type CommitResult, CommitState, type CommittingTransaction, FEW_COMMITTED_KEYS } from './commit-state.ts';
 import { type LargeMutationList, largeMutationListOf, type Mutations, mutationsOf } from './mutations.ts';
 import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
+import { withNotesBesideRows } from './table-notes.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
 /** The batch size for new keys that no reader can see yet. */
@@ -29,7 +30,7 @@ export function commitTransaction(committing: CommittingTransaction): ValueOrPro
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few) return commitInChunks(committing);
   const mutations = mutationsOf(committing);
   if (mutations.length === 0) return { commitTs: startTs };
-  return commitOrIngest(committing, mutations);
+  return commitOrIngest(committing, committing.movesNotes === true ? withNotesBesideRows(mutations) : mutations);
 }
 
 function commitOrIngest(
