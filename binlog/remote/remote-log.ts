@@ -68,6 +68,8 @@ interface Node {
 const CALL_OPTIONS = { timeoutMs: CATCH_UP_TIMEOUT_MS + 5000 } as const;
 const CONNECT_OPTIONS = { timeoutMs: 2000 } as const;
 const STATUS_POLL_MS = 1000;
+/** Notices that several nodes publish at the same time share a request. */
+const NOTICE_DELAY_MS = 20;
 const UNREAD_METADATA_RETENTION_MS = 60_000;
 /** The maximum number of attempts of a request that finds its node unavailable. */
 const MAX_ATTEMPTS = 5;
@@ -99,6 +101,7 @@ export class RemoteLog implements BinaryLog {
       timers,
       notices: isPassive === true ? undefined : storage.notices,
       topics: ['binlog'],
+      delayMs: NOTICE_DELAY_MS,
       pollMs: STATUS_POLL_MS,
       notifiedMs: () => (this.#nodePublishesStatus ? LOST_NOTICE_MS : STATUS_POLL_MS),
       round: () => this.status().then(() => undefined),
