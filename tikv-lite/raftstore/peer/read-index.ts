@@ -190,7 +190,9 @@ export class ReadIndex<R extends PeerView> {
     const { id, term, committed } = this.#node;
     const response = newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries });
     this.#host.loop.send(this.#replica, [response]);
-    if (this.#node.hasUnsentCommit) this.#node.announceCommit();
+    if (!this.#node.hasUnsentCommit) return;
+    this.#node.announceCommit();
+    this.#host.wake(this.#replica);
   }
 
   /** Calls `answer` when the observers are done, if this replica is still the leader. Otherwise the sender retries. */
