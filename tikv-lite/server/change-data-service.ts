@@ -12,6 +12,7 @@ import type { RegionFeeds } from '../feed/region-feeds.ts';
 import { userRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { feedEventsToProto, type WireRegistration } from './convert/feed-events.ts';
+import { ResolvedTsDeltas } from './resolved-ts-deltas.ts';
 
 export interface ChangeDataServiceOptions {
   readonly feeds: Pick<RegionFeeds, 'connect'>;
@@ -36,6 +37,8 @@ class FeedConnection implements FeedSubscriber {
   readonly #wireRegistrations = new Map<number, WireRegistration>();
   readonly #requestIdsByName = new Map<string, number>();
   #lastRequestId = 0;
+  /** Set if the subscriber accepts batches of resolved timestamps. */
+  #deltas: ResolvedTsDeltas | undefined;
   #onStreamDrained: (() => void) | undefined;
 
   constructor(stream: Stream, { feeds, clusterId }: ChangeDataServiceOptions) {
@@ -53,7 +56,11 @@ class FeedConnection implements FeedSubscriber {
 
   take(events: readonly FeedEvent[]): void | Promise<void> {
     let isTaken = true;
-    for (const message of feedEventsToProto(events, (requestId) => this.#wireRegistrations.get(requestId)))
+    for (const message of feedEventsToProto(
+      events,
+      (requestId) => this.#wireRegistrations.get(requestId),
+      this.#deltas,
+    ))
       isTaken = this.#stream.send(message);
     for (const event of events) if (event.kind === 'failed') this.#removeRegistration(event.requestId);
     if (isTaken) return undefined;
@@ -101,6 +108,7 @@ class FeedConnection implements FeedSubscriber {
 
   #register(request: cdcpb.ChangeDataRequest, name: string): void {
     const { regionId, startKey, endKey, regionEpoch, checkpointTs, extraOp, withoutIndexes } = request;
+    if (request.acceptsResolvedBatch) this.#deltas ??= new ResolvedTsDeltas();
     const requestId = ++this.#lastRequestId;
     const region = Number(regionId) as RegionId;
     const withOldValues = extraOp === kvrpcpb.ExtraOp.ReadOldValue;
@@ -127,6 +135,7 @@ class FeedConnection implements FeedSubscriber {
     this.#stream.send({
       events: [{ regionId, index: 0n, requestId, event: { $case: 'error', value: error } }],
       resolvedTs: undefined,
+      resolvedBatch: [],
     });
   }
 }

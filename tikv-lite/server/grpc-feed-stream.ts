@@ -17,6 +17,7 @@ import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { rangeToProto } from './convert/basics.ts';
 import { errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
+import { ResolvedTsDeltas } from './resolved-ts-deltas.ts';
 import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 import type { StoreNode } from './store-node.ts';
 
@@ -66,6 +67,7 @@ class GrpcFeedStream implements FeedStream {
   readonly #registrations = new Map<string, SentRegistration>();
   /** On TiKV, the last request id of each region. Rows of a scan may follow its error, so an id is not used again. */
   readonly #lastWireIds = new Map<RegionId, bigint>();
+  readonly #deltas = new ResolvedTsDeltas();
   readonly #options: GrpcFeedOptions;
   readonly #storeId: StoreId;
   #channel: GrpcChannel | undefined;
@@ -101,6 +103,7 @@ class GrpcFeedStream implements FeedStream {
       requestId: wireId,
       request: { $case: 'register', value: {} },
       withoutIndexes,
+      acceptsResolvedBatch: !this.#options.storage.isTikv,
     });
   }
 
@@ -182,7 +185,7 @@ class GrpcFeedStream implements FeedStream {
     }
   }
 
-  #eventsOf({ events, resolvedTs }: cdcpb.ChangeDataEvent): readonly FeedEvent[] {
+  #eventsOf({ events, resolvedTs, resolvedBatch }: cdcpb.ChangeDataEvent): readonly FeedEvent[] {
     const converted: FeedEvent[] = [];
     for (const { regionId, requestId, event } of events) {
       const name = registrationKey(requestId, regionId);
@@ -200,6 +203,7 @@ class GrpcFeedStream implements FeedStream {
       } else converted.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));
     }
     if (resolvedTs !== undefined) converted.push(this.#toResolvedTsEvent(resolvedTs));
+    for (const part of resolvedBatch) converted.push(this.#toResolvedTsEvent(this.#deltas.decode(part)));
     return converted;
   }
 

@@ -3,16 +3,17 @@
  * to other stores.
  */
 
-import { NO_TS, type RegionId, type StoreId } from '../../base/index.ts';
+import type { StoreId } from '../../base/index.ts';
 import { type GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
 import type { LeaderCheckClient, LeaderCheckReply, LeaderClaim } from '../txn/leader-check.ts';
-import { claimToProto } from './convert/leader-claim.ts';
+import { LeaderCheckSender } from './leader-check-deltas.ts';
 import { LEADER_CHECK_TIMEOUT_MS } from './limits.ts';
 import { channelToStore, liveStore, type StoreConnections } from './store-addresses.ts';
 
 export class GrpcLeaderCheckClient implements LeaderCheckClient {
   readonly #options: StoreConnections;
   readonly #channels = new Map<StoreId, GrpcChannel>();
+  readonly #senders = new WeakMap<GrpcChannel, LeaderCheckSender>();
   #isClosed = false;
 
   constructor(options: StoreConnections) {
@@ -21,13 +22,13 @@ export class GrpcLeaderCheckClient implements LeaderCheckClient {
 
   async checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<LeaderCheckReply> {
     const channel = this.#channels.get(storeId) ?? (await this.#open(storeId));
+    const sender = this.#senders.get(channel) ?? new LeaderCheckSender();
+    this.#senders.set(channel, sender);
     try {
-      const request = { regions: claims.map(claimToProto), ts: NO_TS };
-      const timeoutMs = LEADER_CHECK_TIMEOUT_MS;
-      const { regions, hasStaleReads } = await channel
-        .client(tikvpb.TikvDefinition)
-        .checkLeader(request, { timeoutMs });
-      return { agreed: regions.map((regionId) => Number(regionId) as RegionId), hasStaleReads };
+      const client = channel.client(tikvpb.TikvDefinition);
+      return await sender.check(claims, (request) =>
+        client.checkLeader(request, { timeoutMs: LEADER_CHECK_TIMEOUT_MS }),
+      );
     } catch (error) {
       // The store may have moved, so resolve its address again next time.
       channel.close();

@@ -38,9 +38,9 @@ import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { type CommandTable, serveBatchCommands } from './batch-commands.ts';
 import { clusterIdOf, commandWrapper, type RegionsOfStore } from './command-support.ts';
 import { contextFromProto, NO_BYTES } from './convert/basics.ts';
-import { claimFromProto } from './convert/leader-claim.ts';
 import { FORWARDED_HOST_HEADER, Forwarder } from './forwarding.ts';
 import { addDeadlockService, type DeadlockHandler, waitToProto } from './grpc-deadlock-client.ts';
+import { LeaderCheckReceiver } from './leader-check-deltas.ts';
 import { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
 import { rawCommands } from './raw-commands.ts';
 import { splitInSteps } from './split-in-steps.ts';
@@ -163,6 +163,7 @@ function txnMethods(txn: TxnCommands): TikvHandlers {
 
 function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }: TikvServiceOptions): TikvHandlers {
   const answering = commandWrapper(logger);
+  const leaderChecks = new LeaderCheckReceiver((claims) => confirmLeaderClaims(store, safe, claims));
   return {
     splitRegion: answering(kvrpcpb.SplitRegionResponse, async (request: kvrpcpb.SplitRegionRequest) => {
       const context = contextFromProto(request.context);
@@ -202,10 +203,7 @@ function storeMethods({ store, kv, safe, pd, clock, timers, lockWaits, logger }:
       return { readIndex: BigInt(region.appliedIndex) };
     }),
 
-    checkLeader({ regions, ts }) {
-      const { agreed, hasStaleReads } = confirmLeaderClaims(store, safe, regions.map(claimFromProto));
-      return { regions: agreed.map(BigInt), ts, hasStaleReads };
-    },
+    checkLeader: (request) => leaderChecks.respond(request),
     getStoreSafeTS({ keyRange }) {
       const range = rangeFromProto(keyRange?.startKey ?? NO_BYTES, keyRange?.endKey ?? NO_BYTES);
       safe.noteStaleRead();

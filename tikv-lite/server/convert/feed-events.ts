@@ -5,6 +5,7 @@ import { cdcpb, errorpb } from '../../../base/rpc/index.ts';
 import type { CommittedChange } from '../../feed/change-feed.ts';
 import type { FeedEvent, FeedRow, OpenTransaction } from '../../feed/region-feed.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
+import type { ResolvedTsDeltas } from '../resolved-ts-deltas.ts';
 import { NO_BYTES } from './basics.ts';
 import { regionErrorFromProto, regionErrorToProto } from './region-error.ts';
 
@@ -84,25 +85,35 @@ function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
   };
 }
 
-/** Yields the messages for `events` in order, skipping the events of unknown registrations. */
+/**
+ * Yields the messages for `events` in order, skipping the events of unknown registrations. With `deltas`, resolved
+ * timestamps share the message of the changes before them.
+ */
 export function* feedEventsToProto(
   events: readonly FeedEvent[],
   nameOf: (requestId: number) => WireRegistration | undefined,
+  deltas?: ResolvedTsDeltas,
 ): Generator<cdcpb.ChangeDataEvent> {
+  const resolved: cdcpb.ResolvedTs[] = [];
   let pending: cdcpb.Event[] = [];
   let sizeBytes = 0;
   const message = (): cdcpb.ChangeDataEvent => {
-    const full = { events: pending, resolvedTs: undefined };
+    const full = { events: pending, resolvedTs: undefined, resolvedBatch: resolved.splice(0) };
     pending = [];
     sizeBytes = 0;
     return full;
   };
   for (const event of events) {
     if (event.kind === 'resolved') {
-      if (pending.length > 0) yield message();
-      yield* resolvedTsMessages(event, nameOf);
+      const parts = resolvedTsToProto(event, nameOf);
+      if (deltas !== undefined) resolved.push(...parts.map((part) => deltas.encode(part)));
+      else {
+        if (pending.length > 0) yield message();
+        yield* parts.map((resolvedTs) => ({ events: [], resolvedTs, resolvedBatch: [] }));
+      }
       continue;
     }
+    if (resolved.length > 0) yield message();
     const name = nameOf(event.requestId);
     if (name === undefined) continue;
     if (event.kind !== 'changes' && event.kind !== 'rows') {
@@ -124,7 +135,7 @@ export function* feedEventsToProto(
     }
     if (entries.length > 0) pending.push(newRegionEvent(name, { $case: 'entries', value: { entries } }));
   }
-  if (pending.length > 0) yield message();
+  if (pending.length + resolved.length > 0) yield message();
 }
 
 function newRegionEvent({ wireId, regionId }: WireRegistration, event: cdcpb.Event['event']): cdcpb.Event {
@@ -148,16 +159,16 @@ function eventPayloadToProto(
 }
 
 /** One message for all regions of a request. */
-function* resolvedTsMessages(
+function resolvedTsToProto(
   { requestIds, ts }: Extract<FeedEvent, { kind: 'resolved' }>,
   nameOf: (requestId: number) => WireRegistration | undefined,
-): Generator<cdcpb.ChangeDataEvent> {
+): readonly cdcpb.ResolvedTs[] {
   const regions = new Map<bigint, bigint[]>();
   for (const requestId of requestIds) {
     const name = nameOf(requestId);
     if (name !== undefined) appendTo(regions, name.wireId, BigInt(name.regionId));
   }
-  for (const [requestId, own] of regions) yield { events: [], resolvedTs: { regions: own, ts, requestId } };
+  return Array.from(regions, ([requestId, own]) => ({ regions: own, ts, requestId, baseList: 0 }));
 }
 
 /** A subscriber that lags is reported as congested. Other retryable errors are reported as server-is-busy. */
