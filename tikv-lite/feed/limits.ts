@@ -30,6 +30,12 @@ export const BATCH_DELAY_MS = 20;
 /** Each batch costs a message from every store to every subscriber, so a cluster batches frequent commits for longer. */
 export const BUSY_BATCH_DELAY_MS = 100;
 export const BUSY_COMMITS_PER_SECOND = 10;
+/** How much longer a subscriber waits for busy stores before it asks them. It covers a batch and the commits under way. */
+export const BUSY_REQUEST_DELAY_MS = 150;
+/** With more regions than this, registrations share their requests to PD and their rounds of the resolved ts. */
+export const MAX_UNBATCHED_REGIONS = 16;
+/** The number of registrations whose initialization one message reports. */
+export const MAX_BATCH_REGISTRATIONS = 64;
 /** How often an idle store sends its resolved ts. */
 export const IDLE_RESOLVED_TS_INTERVAL_MS = 5000;
 /** The longest backoff between attempts to register a range. */

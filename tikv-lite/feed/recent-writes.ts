@@ -163,14 +163,14 @@ export class RecentWrites {
     return this.#writtenKeyRanges.rangesWrittenAfter(range, after);
   }
 
-  /** All entries that may hold something of the region committed above `after`; undefined when some are missing. */
-  entriesSince(regionId: RegionId, after: Ts): readonly Uint8Array[] | undefined {
+  /** The blocks of entries that may hold commits of the region above `after`, or undefined if some are missing. */
+  entriesSince(regionId: RegionId, after: Ts): readonly (readonly Uint8Array[])[] | undefined {
     if (after < this.#maxTsBeforeFirstEntry || after < this.#maxEvictedCommitTs) return undefined;
     if (after < (this.#replacedAt.get(regionId) ?? NO_TS)) return undefined;
     const high = tsHigh(after);
     const low = tsLow(after);
     const first = this.#blocks.findIndex((block) => block.high > high || (block.high === high && block.low > low));
-    const blocks = first < 0 ? [] : this.#blocks.slice(first);
-    return [...blocks.flatMap(({ entries }) => entries), ...this.#entries];
+    const blocks = first < 0 ? [] : this.#blocks.slice(first).map(({ entries }) => entries);
+    return this.#entries.length === 0 ? blocks : [...blocks, [...this.#entries]];
   }
 }

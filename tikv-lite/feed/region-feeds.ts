@@ -24,13 +24,13 @@ import {
 import type { TimestampOracle } from '../../pd/index.ts';
 import { isWithin } from '../kv/key-tree.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
-import { decodeCommand } from '../raftstore/command-codec.ts';
 import { RegionError, type RegionKv, type RegionObserver, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { CommitRate } from './commit-rate.ts';
-import { AppliedWrite, committedVersions } from './committed-versions.ts';
+import { AppliedWrite } from './committed-versions.ts';
+import { EntryReplay } from './entry-replay.ts';
 import { areReadFromLocks, lockedChanges } from './large-transactions.ts';
 import {
   BATCH_DELAY_MS,
@@ -41,6 +41,7 @@ import {
   MAX_CONCURRENT_SCANS,
   MAX_SHUTDOWN_BACKLOG_BYTES,
   MAX_SUBSCRIBER_QUEUE_BYTES,
+  MAX_UNBATCHED_REGIONS,
 } from './limits.ts';
 import {
   decodePersistedWrites,
@@ -92,6 +93,7 @@ export class RegionFeeds implements RegionObserver {
   readonly #registrationsByRegion = new Map<RegionId, Registration[]>();
   #pending: PendingRegistration[] = [];
   readonly #scanningRegistrations = new Set<Registration>();
+  readonly replay = new EntryReplay();
   /** The total number of incremental scans. */
   scans = 0;
   /** The total number of registrations dropped because their subscriber lagged. */
@@ -372,7 +374,13 @@ export class RegionFeeds implements RegionObserver {
   #queueRegistration(joining: PendingRegistration): void {
     if (!this.#streams.has(joining.stream)) return;
     this.#pending.push(joining);
-    this.#advanceResolvedTs();
+    this.#advanceForRegistration();
+  }
+
+  /** A round visits all registrations, so a round for each of them would take quadratic time. */
+  #advanceForRegistration(): void {
+    if (this.#registrationsByRegion.size > MAX_UNBATCHED_REGIONS) this.#advanceResolvedTsSoon();
+    else this.#advanceResolvedTs();
   }
 
   #rejectRegistration({ stream, request }: PendingRegistration, error: RegionError): void {
@@ -384,8 +392,10 @@ export class RegionFeeds implements RegionObserver {
     const { stream, request } = joining;
     const { regionId, range, after } = request;
     const replica = this.#requireStore().region(regionId);
-    // A leader without a lease may have been superseded and be missing entries.
-    const confirmed = replica?.hasLease === false ? replica.confirmLeadership() : undefined;
+    // A leader without a lease may be missing entries, but none at or below its safe ts. It is woken only if it has none.
+    const isServed = replica?.hasLease === true || this.#options.host.region(regionId)?.lifecycle.isStarting === false;
+    const state = isServed ? this.#resolvedState(regionId, freshTs) : undefined;
+    const confirmed = state === undefined && replica?.hasLease === false ? replica.confirmLeadership() : undefined;
     if (confirmed !== undefined) {
       confirmed.then(
         () => this.#queueRegistration(joining),
@@ -393,7 +403,6 @@ export class RegionFeeds implements RegionObserver {
       );
       return;
     }
-    const state = replica?.hasLease === true ? this.#resolvedState(regionId, freshTs) : undefined;
     if (replica === undefined || state === undefined || !matchesEpoch(replica, request)) {
       this.#rejectRegistration(joining, registrationError(replica, request));
       return;
@@ -420,13 +429,14 @@ export class RegionFeeds implements RegionObserver {
       registration,
       recent === undefined
         ? scanSnapshot(engine, (view) => versionsCommittedAfter(view, this.#recentWrites.rangesToScan(request), after))
-        : changesOf(recent),
+        : this.replay.changesOf(recent, request),
     );
   }
 
   #onScanFinished(registration: Registration): void {
-    this.#scanningRegistrations.delete(registration);
-    this.#advanceResolvedTs();
+    if (this.#store?.region(registration.regionId)?.hasLease === false) this.#isAdvanceUrgent = true;
+    if (this.#scanningRegistrations.delete(registration) && this.#pending.length > 0) this.#advanceResolvedTs();
+    else this.#advanceForRegistration();
   }
 
   #onRegistrationEnded(registration: Registration): void {
@@ -458,13 +468,6 @@ function scanSnapshot(
     },
     return: end,
   };
-}
-
-async function* changesOf(entries: readonly Uint8Array[]): AsyncGenerator<readonly CommittedChange[], void> {
-  for (const entry of entries) {
-    const command = decodeCommand(entry);
-    if (command.kind === 'write') yield committedVersions(command.operations);
-  }
 }
 
 function matchesEpoch(replica: RegionReplica, { epochVersion, range }: FeedRegistration): boolean {

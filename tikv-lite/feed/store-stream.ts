@@ -16,7 +16,7 @@ import type { DecidedLocks } from '../txn/stored-locks.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { AppliedWrite, CapturedChange } from './committed-versions.ts';
 import { isReadFromLocks } from './large-transactions.ts';
-import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, MAX_SCANNED_TRANSACTIONS } from './limits.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, MAX_BATCH_REGISTRATIONS, MAX_SCANNED_TRANSACTIONS } from './limits.ts';
 import type { FeedEvent, FeedRegistration, FeedSubscriber, OpenTransaction } from './region-feed.ts';
 
 /** The changes from before a registration (its initial scan). It is closed with the registration. */
@@ -245,7 +245,7 @@ export class StoreStream {
   async #flush(): Promise<void> {
     while (!this.#isClosed) {
       const events = this.#sendQueue.length > 0 ? await this.#nextEvents() : [];
-      if (this.#registrationsWithBacklog.length > 0) events.push(...(await this.#nextBacklogEvents()));
+      if (this.#registrationsWithBacklog.length > 0) events.push(...(await this.#nextBacklogBatch()));
       if (this.#lockScans.size > 0) events.push(...(await this.#nextLockScanEvents()));
       if (this.#isClosed) return;
       if (events.length > 0) await this.#subscriber.take(events);
@@ -319,6 +319,15 @@ export class StoreStream {
     this.#lockScans.delete(scan);
     scan.registration.lockScans.delete(scan.locked.startTs);
     void scan.changes.return?.();
+  }
+
+  /** Idle regions have an empty backlog, and share a message. */
+  async #nextBacklogBatch(): Promise<readonly FeedEvent[]> {
+    const events: FeedEvent[] = [];
+    for (;;) {
+      const next = await this.#nextBacklogEvents();
+      if (events.push(...next) >= MAX_BATCH_REGISTRATIONS || next[0]?.kind !== 'initialized') return events;
+    }
   }
 
   async #nextBacklogEvents(): Promise<readonly FeedEvent[]> {

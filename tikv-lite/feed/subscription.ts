@@ -36,11 +36,12 @@ import { CommitRate } from './commit-rate.ts';
 import { findResolvedTsStall } from './hold-up.ts';
 import {
   BATCH_DELAY_MS,
-  BUSY_BATCH_DELAY_MS,
+  BUSY_REQUEST_DELAY_MS,
   FAILURES_BEFORE_WARNING,
   INDEXED_VERSIONS_PER_TURN,
   MAX_RESETS_PER_CHECK,
   MAX_RETRY_MS,
+  MAX_UNBATCHED_REGIONS,
   REPEATED_RESET_DELAY_MS,
   RESOLVE_LOCKS_MS,
   STALL_CHECK_MS,
@@ -218,10 +219,13 @@ export class Subscription implements FeedSubscription {
         continue;
       }
       requireNotGarbageCollected(parts, safePoint);
-      for (let at = 0; at < parts.length; ) {
-        const first = at++;
-        while (at < parts.length && parts[at - 1]?.range.end === parts[at]?.range.start) at++;
-        await this.#locateBatch(parts.slice(first, at));
+      const runs = adjacentRuns(parts);
+      // The regions of a failed store are scattered over the key space, and one scan finds them all.
+      const isScattered = runs.length > MAX_UNBATCHED_REGIONS && this.#stores.tikv === undefined;
+      for (const group of isScattered ? [runs] : runs.map((run) => [run])) {
+        const found = this.#stores.regionsIn(joinedRange(group.flat()));
+        const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
+        for (const run of group) this.#registerRun(run, overlapping(regions, joinedRange(run)));
       }
     }
   }
@@ -237,10 +241,8 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Registers adjacent parts. Ranges without a leader are retried later. */
-  async #locateBatch(parts: readonly SubscribedRange[]): Promise<void> {
+  #registerRun(parts: readonly SubscribedRange[], regions: readonly RegionWithLeaderStore[]): void {
     const whole = joinedRange(parts);
-    const found = this.#stores.regionsIn(whole);
-    const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
     if (this.#closeReason !== undefined) return;
     for (const part of parts) this.#unregisteredRanges.delete(part);
     let { start } = whole;
@@ -556,7 +558,7 @@ export class Subscription implements FeedSubscription {
     const wantedTs = this.#waiters.reduce((highest, { ts }) => (ts > highest ? ts : highest), this.#deliveredTs);
     // Busy stores advance by themselves within their batching delay.
     const isPatient = this.#waiters.length === 0 && this.#commitRate.isBusy && this.#streams.size > 1;
-    this.#tsRequestTimer = this.#timers.after(this.#tsRequestDelayMs + (isPatient ? BUSY_BATCH_DELAY_MS : 0), () => {
+    this.#tsRequestTimer = this.#timers.after(this.#tsRequestDelayMs + (isPatient ? BUSY_REQUEST_DELAY_MS : 0), () => {
       this.#tsRequestTimer = undefined;
       this.#tsRequestDelayMs = Math.min(MAX_RETRY_MS, this.#tsRequestDelayMs * 2);
       if (this.#deliveredTs > this.#resolvedTs || this.#waiters.length > 0) this.#requestResolvedTs(wantedTs);
@@ -583,7 +585,21 @@ function requireNotGarbageCollected(parts: readonly SubscribedRange[], safePoint
 
 /** Returns what lies in `range` of the parts, which are disjoint and in key order. */
 function intersections(parts: readonly SubscribedRange[], range: KeyRange): SubscribedRange[] {
+  return overlapping(parts, range).flatMap((part) => part.intersect(range) ?? []);
+}
+
+function overlapping<T extends { readonly range: KeyRange }>(parts: readonly T[], range: KeyRange): readonly T[] {
   const from = partitionPoint(0, parts.length, (at) => endOf(parts[at]!.range) <= range.start);
   const end = partitionPoint(from, parts.length, (at) => parts[at]!.range.start < endOf(range));
-  return parts.slice(from, end).flatMap((part) => part.intersect(range) ?? []);
+  return parts.slice(from, end);
+}
+
+/** Splits parts in key order at the gaps between them. */
+function adjacentRuns(parts: readonly SubscribedRange[]): readonly (readonly SubscribedRange[])[] {
+  const runs: SubscribedRange[][] = [];
+  for (const [at, part] of parts.entries()) {
+    if (parts[at - 1]?.range.end === part.range.start) runs.at(-1)!.push(part);
+    else runs.push([part]);
+  }
+  return runs;
 }
