@@ -98,6 +98,8 @@ export const FEATURES = {
   'lock-tickets': 27,
   /** Stores serve ReadIndexes, with which a node reads its own followers. */
   'local-reads': 27,
+  /** Stores serve LockFreeRanges, with which garbage collection skips idle regions. */
+  'lock-free-ranges': 27,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

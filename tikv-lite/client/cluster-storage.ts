@@ -10,6 +10,7 @@ import { clusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { COLOCATED_LOCK_TTL_MS, HeartBeats } from './heart-beats.ts';
 import { LocalReads } from './local-reads/local-reads.ts';
+import { rangesToScanForLocks } from './lock-scan-ranges.ts';
 import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
@@ -94,7 +95,12 @@ export class ClusterStorage extends ClientStorage {
       timers,
       random,
       gc,
-      authority: { pd, graceMs: safePointTimes.graceMs },
+      authority: {
+        pd,
+        graceMs: safePointTimes.graceMs,
+        rangesToScan: (safePoint) =>
+          rangesToScanForLocks(regions, safePoint, { asksStores: !isTikv && features.has('lock-free-ranges') }),
+      },
       garbage: new SafePointLease(clock),
       heartBeats: new HeartBeats(
         timers,

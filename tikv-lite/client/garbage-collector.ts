@@ -18,7 +18,6 @@
 import {
   assert,
   earlierTs,
-  type Key,
   type KeyRange,
   MIN_KEY,
   NO_TS,
@@ -55,6 +54,8 @@ export interface SafePointAuthority {
   readonly pd: PdClient;
   /** The time until all reads below a new safe point have ended. */
   readonly graceMs: number;
+  /** Yields the ranges of the regions that may have locks to resolve. */
+  rangesToScan(safePoint: Ts): AsyncIterable<KeyRange>;
 }
 
 /** The total backoff for one region before it is skipped. */
@@ -190,15 +191,12 @@ export class GarbageCollector implements GarbageCollection {
       inParallel(ranges, PARALLEL_REGIONS, async (range) => {
         skipped.push(...(await this.#forEachRegion(range, resolve)));
       });
-    for (let start: Key | undefined = MIN_KEY; start !== undefined && !this.#isClosed; ) {
-      const batch: KeyRange[] = [];
-      while (start !== undefined && batch.length < REGIONS_PER_BATCH) {
-        const { end }: KeyRange = (await this.#context.router.locate(start)).range;
-        batch.push({ start, end });
-        start = end;
-      }
-      await visit(batch);
+    const batch: KeyRange[] = [];
+    for await (const range of this.#authority?.rangesToScan(safePoint) ?? [{ start: MIN_KEY }]) {
+      if (this.#isClosed) break;
+      if (batch.push(range) >= REGIONS_PER_BATCH) await visit(batch.splice(0));
     }
+    await visit(batch);
     const maxVisits = this.#authority === undefined ? 1 : MAX_REGION_VISITS;
     for (let visits = 1; visits < maxVisits && skipped.length > 0; visits++) await visit(skipped.splice(0));
     return isResolved && skipped.length === 0 && !this.#isClosed;

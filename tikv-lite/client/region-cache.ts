@@ -97,7 +97,7 @@ export class RegionCache implements KnownRegions {
     return this.#options.isNear?.(storeId) === true;
   }
 
-  locate(key: Key): ValueOrPromise<RegionService> {
+  locate(key: Key): ValueOrPromise<RemoteRegion> {
     return this.#cached(key) ?? suppressUnhandled(this.#locateViaPd(key));
   }
 
@@ -180,7 +180,7 @@ export class RegionCache implements KnownRegions {
    * Sends one PD request at a time; waiting callers check the cache again when it completes. A caller backs off if its
    * own request found nothing, or if PD failed.
    */
-  async #locateViaPd(key: Key): Promise<RegionService> {
+  async #locateViaPd(key: Key): Promise<RemoteRegion> {
     const { timers, random } = this.#options;
     const backOff = new BackOff({ timers, random });
     for (;;) {

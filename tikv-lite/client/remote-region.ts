@@ -191,6 +191,10 @@ export class RemoteRegion implements RegionService {
     return this.#call('txnHeartBeat', args);
   }
 
+  lockFreeRanges(...args: RegionArguments<'lockFreeRanges'>) {
+    return this.#call('lockFreeRanges', args);
+  }
+
   scanLocks(...args: RegionArguments<'scanLocks'>) {
     return this.#call('scanLocks', args);
   }

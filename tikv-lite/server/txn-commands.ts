@@ -29,6 +29,7 @@ import {
   keysFromBytes,
   NO_BYTES,
   pairToProto,
+  rangeToProto,
 } from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
@@ -268,6 +269,11 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
       const of = request.startVersion === 0n ? undefined : (request.startVersion as Ts);
       const locks = await kv.handle(context, 'scanLocks', [range, limit, request.maxVersion as Ts, of]);
       return { locks: locks.map(lockInfoToProto) };
+    }),
+
+    lockFreeRanges: answering(kvrpcpb.LockFreeRangesResponse, async (request: kvrpcpb.LockFreeRangesRequest) => {
+      const ranges = await kv.handle(contextFromProto(request.context), 'lockFreeRanges', [request.safePoint as Ts]);
+      return { ranges: ranges.map(rangeToProto) };
     }),
 
     deleteRange: answering(kvrpcpb.DeleteRangeResponse, async (request: kvrpcpb.DeleteRangeRequest) => {

@@ -3,7 +3,7 @@
  * command of tikvpb.Tikv; the simulator delivers the same call with delays and losses.
  */
 
-import type { RegionId, StoreId, ValueOrPromise } from '../../base/index.ts';
+import type { KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
@@ -33,6 +33,8 @@ export interface RequestContext {
 interface Commands extends Omit<RegionService, 'range' | 'shortcuts' | 'leaderStoreId'> {
   /** Concerns the whole store, whatever region the context names. Only stores with the feature 'local-reads' know it. */
   readIndexes(request: ReadIndexesRequest): readonly RegionReadIndex[];
+  /** Also concerns the whole store, and needs the feature 'lock-free-ranges'. */
+  lockFreeRanges(safePoint: Ts): readonly KeyRange[];
 }
 
 export type RegionMethod = keyof Commands;

@@ -26,6 +26,7 @@ import type { ActivityMeter } from './activity-meter.ts';
 import { withLookedUpRows } from './index-lookup.ts';
 import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { LocalReplica } from './local-replica.ts';
+import { lockFreeRangesOf } from './lock-free-ranges.ts';
 import { readIndexesOf } from './read-indexes.ts';
 import { newRegionError } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
@@ -90,6 +91,8 @@ export class StoreKvService implements KvService, OwnStore {
     method: M,
     args: RegionArguments<M>,
   ): ValueOrPromise<RegionReply<M>> {
+    if (method === 'lockFreeRanges')
+      return lockFreeRangesOf(this.#store, this.#host, this.#safeTimestamps, args[0] as Ts) as RegionReply<M>;
     if (method === 'readIndexes')
       return readIndexesOf(this.#store, this.#host, ...(args as RegionArguments<'readIndexes'>)) as RegionReply<M>;
     const region = this.findServingRegion(context);

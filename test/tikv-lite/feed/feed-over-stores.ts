@@ -17,6 +17,8 @@ export class WireFeeds {
   readonly #random: SeededRandom;
   readonly #connections = new Set<{ readonly storeId: StoreId; cut(): void }>();
   readonly feed: ChangeFeed;
+  /** The batches that stores have sent, and the requests for a resolved ts. */
+  readonly counts = { batches: 0, requests: 0 };
 
   constructor(stores: Stores, storage: ClusterStorage, random: SeededRandom) {
     this.#stores = stores;
@@ -65,6 +67,7 @@ export class WireFeeds {
       ? feeds.connect({
           take: (events) =>
             new Promise<void>((resolve) => {
+              this.counts.batches++;
               later(() => void Promise.resolve(follower.take(events)).then(resolve));
             }),
           onStreamLost: cut,
@@ -74,7 +77,10 @@ export class WireFeeds {
     return {
       register: (request) => later(() => stream?.register(request)),
       deregister: (requestId) => later(() => stream?.deregister(requestId)),
-      requestResolvedTs: () => later(() => stream?.requestResolvedTs()),
+      requestResolvedTs: () => {
+        this.counts.requests++;
+        later(() => stream?.requestResolvedTs());
+      },
       notifyMinCommitTsPushed: (transactions) => later(() => stream?.notifyMinCommitTsPushed(transactions)),
       close: () => {
         isOpen = false;

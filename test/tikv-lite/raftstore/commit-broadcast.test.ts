@@ -4,6 +4,27 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { CommitBroadcast } from '../../../tikv-lite/raftstore/commit-broadcast.ts';
+import { Stores } from '../client/stores.ts';
+
+test('a store that writes to several regions in turn sends no empty appends, and a quiet region still catches up', async () => {
+  const stores = await Stores.open({ seed: 5, stores: 3 });
+  const keys = [...'bcdefg'];
+  for (const key of keys) await stores.split(key);
+  const { storage } = stores.client();
+  for (const key of ['a', ...keys]) await stores.moveLeader(key, 1);
+  for (const key of [...keys, 'a']) await stores.write(storage, { [key]: '1' });
+  let emptyAppends = 0;
+  stores.cluster.onSend = ({ message }) => {
+    if (message?.type === 'MsgApp' && message.entries.length === 0) emptyAppends++;
+  };
+  for (let i = 0; i < 48; i++) {
+    await stores.write(storage, { [keys[i % keys.length]!]: '2' });
+    await stores.world.run(15);
+  }
+  assert.equal(emptyAppends, 0);
+  const applied = stores.cluster.nodes.map(({ store }) => store.region(stores.regionAt('a')!)!.appliedIndex);
+  assert.equal(new Set(applied).size, 1);
+});
 
 test('the commit index is broadcast once, after new entries have stopped', () => {
   const alarms: (() => void)[] = [];

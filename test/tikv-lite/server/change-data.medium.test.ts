@@ -4,9 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { keyOf, NO_TS, realEnv, TemporaryFiles } from '../../../base/index.ts';
+import { keyOf, NO_TS, type PeerId, prefixRange, type RegionId, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import { cdcpb, kvrpcpb } from '../../../base/rpc/index.ts';
 import { localPdClient } from '../../../pd/index.ts';
+import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { openGrpcFeed } from '../../../tikv-lite/server/index.ts';
 import { Folding } from '../feed/folding.ts';
 import { type NetworkedCluster, openNetworkedCluster } from './network.ts';
@@ -149,4 +150,28 @@ test('EventFeed serves a plain cdcpb client, and reports a wrong cluster, epoch 
   await until(() => errors().length === 4);
   assert.equal(errors()[3]?.regionNotFound?.regionId, 12345n);
   stream.cancel();
+});
+
+test('a change feed over gRPC follows many scattered regions', { timeout: 60_000 }, async (context) => {
+  const cluster = await openNetworkedCluster(context, 1);
+  const { storage, driver, nodes } = cluster;
+  await write(cluster, { other: 'a' });
+  const keys = Array.from({ length: 40 }, (_, i) => `row${10 + i}`);
+  await nodes[0]!.node.store.regions[0]!.admin.split(
+    keys.map((key, i) => ({
+      splitKey: regionKeyOf(keyOf(key)),
+      newRegionId: (5000 + i) as RegionId,
+      newPeerIds: [(6000 + i) as PeerId],
+    })),
+  );
+  const feed = openGrpcFeed({ ...realEnv, pd: localPdClient(driver), storage });
+  const followed = keys.filter((_, i) => i % 2 === 0);
+  const ranges = followed.map((key) => prefixRange(keyOf(key)));
+  const folding = new Folding({ subscribe: (request) => feed.subscribe({ ...request, ranges }) });
+  context.after(() => folding.subscription.close());
+  for (const value of ['a', 'b', 'c']) {
+    await write(cluster, Object.fromEntries(keys.map((key) => [key, value])));
+    await folding.subscription.waitForResolvedTs(await storage.currentTs());
+    assert.deepEqual(folding.contents(), Object.fromEntries(followed.map((key) => [key, value])));
+  }
 });

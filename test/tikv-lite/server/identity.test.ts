@@ -42,7 +42,7 @@ test('a store rejects RPCs that are addressed to another cluster id or store id'
   await assert.rejects(raft(foreign), MISMATCH);
   await assert.rejects(outcomeOf(foreign.directCall(tikvpb.TikvDefinition, 'batchCommands', timers)), MISMATCH);
   await assert.rejects(tikv.snapshot(CALL).response, MISMATCH);
-  await assert.rejects(tikv.checkLeader({ regions: [], ts: 0n }, CALL), MISMATCH);
+  await assert.rejects(tikv.checkLeader(kvrpcpb.CheckLeaderRequest.create(), CALL), MISMATCH);
   await assert.rejects(outcomeOf(foreign.client(cdcpb.ChangeDataDefinition).eventFeed()), MISMATCH);
 
   await assert.rejects(raft(channelFor({ clusterId, storeId: node.storeId + 1 })), /this is store \d+, not \d+/);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, keyToBytes, type Ts } from '../../../base/index.ts';
-import { type kvrpcpb, tikvpb } from '../../../base/rpc/index.ts';
+import { kvrpcpb, tikvpb } from '../../../base/rpc/index.ts';
 import { contextToProto } from '../../../tikv-lite/server/convert/basics.ts';
 import { openNetworkedCluster } from './network.ts';
 
@@ -12,7 +12,7 @@ const EVERYTHING = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
 test('a store serves read index, leader check, safe ts and stale read requests over gRPC', {
   timeout: 30_000,
 }, async (context) => {
-  const { storage, nodes } = await openNetworkedCluster(context, 1);
+  const { storage, stores, nodes } = await openNetworkedCluster(context, 1);
   const [first] = nodes;
   assert.ok(first !== undefined);
   const txn = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: 1 << 20 });
@@ -39,14 +39,24 @@ test('a store serves read index, leader check, safe ts and stale read requests o
     { ...info, peerId: info.peerId + 1n },
     { ...info, regionId: 999n },
   ];
-  assert.deepEqual(await client.checkLeader({ regions: [info, ...wrong], ts }, TIMEOUT), {
-    hasStaleReads: true,
-    regions: [info.regionId],
-    ts,
-  });
+  assert.deepEqual(
+    await client.checkLeader(kvrpcpb.CheckLeaderRequest.create({ regions: [info, ...wrong], ts }), TIMEOUT),
+    {
+      hasStaleReads: true,
+      listId: '',
+      refused: [],
+      regions: [info.regionId],
+      ts,
+    },
+  );
 
   let safeTs = 0n;
   while (safeTs < ts) ({ safeTs } = await client.getStoreSafeTS({ keyRange: EVERYTHING }, TIMEOUT));
+  const free = await stores.call(peer.storeId, { regionId, epoch, peer }, 'lockFreeRanges', [ts]);
+  assert.deepEqual(
+    free.map(({ start, end }) => [start, end]),
+    [['', undefined]],
+  );
   const stale = contextToProto({ regionId, epoch, peer, staleRead: true });
   const read = await client.kvGet(
     { context: stale, key: keyToBytes(keyOf('a')), version: ts, needCommitTs: false },

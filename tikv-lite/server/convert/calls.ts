@@ -270,6 +270,12 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
+  lockFreeRanges: defineWireCall(
+    'lockFreeRanges',
+    (safePoint) => ({ safePoint }),
+    ({ ranges }) => ranges.map(({ startKey, endKey }) => rangeFromProto(startKey, endKey)),
+  ),
+
   collectGarbage: defineWireCall(
     'gc',
     (safePoint, cursor) => ({ safePoint, cursor: keyToBytes(cursor) }),
