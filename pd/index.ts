@@ -75,6 +75,7 @@ export type { PossibleDataLoss, RecoveryRecord } from './protocol/recovery-recor
 export type { ReplicaId, StoreFault, StoreFaultKind } from './protocol/store-trouble.ts';
 export type { DataLossReport } from './recovery/recovery.ts';
 export type { ScheduleConfig } from './schedule/config.ts';
+export { MACHINE_LABEL } from './schedule/rules/isolation.ts';
 export type { RuleGroupJson, RuleJson } from './schedule/rules/rule-json.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';
 export {

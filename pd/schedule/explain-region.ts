@@ -182,7 +182,7 @@ function explainNoTargetStore(
     const refusal = whyCannotTakePeer(view, store);
     const free = meetsIsolationLevel(view, rule, store, present)
       ? 'is free'
-      : `shares a failure domain with another replica (${rule.isolationLevel})`;
+      : `shares a failure domain with another replica (${rule.isolationLevel ?? 'machine'})`;
     const why = refusal === undefined ? free : refusalText(view, store, refusal);
     return `store ${store.store.storeId} ${why}`;
   });

@@ -9,7 +9,7 @@ import { isVoterInNewConfig, type RegionInfo } from '../../cluster/region-info.t
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { whyReplaced } from '../replaced-peers.ts';
-import { isolationScore, locationLabelsOf, storesToIsolateFrom } from './isolation.ts';
+import { isolationScore, locationLabelsOf, sharesMachine, storesToIsolateFrom } from './isolation.ts';
 import { admitsStore, type PlacementRule } from './placement-rule.ts';
 
 export interface RuleFit {
@@ -199,6 +199,7 @@ export function rulesAllowMove(view: ClusterView, info: RegionInfo, from: StoreI
   const others = storesToIsolateFrom(fit.rule.role !== 'learner', info.region.peers).filter(
     (storeId) => storeId !== from,
   );
+  if (sharesMachine(view.stores, to, others)) return false;
   return isolationScore(view.stores, places, to, others) >= isolationScore(view.stores, places, from, others);
 }
 

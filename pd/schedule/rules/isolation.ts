@@ -14,14 +14,19 @@ type Stores = ClusterView['stores'];
 /** The weight of one label level. It is large enough that no number of replicas outweighs it at a lower level. */
 const LABEL_WEIGHT = 100;
 
+/** The local nodes of one server have the same value of this label. They hold at most one replica of a region. */
+export const MACHINE_LABEL = 'shoal-machine';
+
 const labelsOfStores = new WeakMap<Stores, readonly string[]>();
 
 /** Returns the cluster's `location-labels` or, if there are none, all store labels in their order. */
 function clusterLabels({ config, stores }: ClusterView): readonly string[] {
   if (config.locationLabels.length > 0) return config.locationLabels;
-  return memoized(labelsOfStores, stores, () => [
-    ...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key))),
-  ]);
+  return memoized(labelsOfStores, stores, () =>
+    [...new Set([...stores.values()].flatMap(({ store }) => store.labels.map(({ key }) => key)))].filter(
+      (key) => key !== MACHINE_LABEL,
+    ),
+  );
 }
 
 export function locationLabelsOf(view: ClusterView, { locationLabels }: PlacementRule): readonly string[] {
@@ -65,13 +70,21 @@ export function isolationScore(
   return isolation;
 }
 
-/** Returns whether the rule's isolation level allows a replica on this store, given the other replicas. */
+/** Returns whether the store and one of the others are local nodes of the same server. */
+export function sharesMachine(stores: Stores, storeId: StoreId, others: readonly StoreId[]): boolean {
+  const machineOf = (id: StoreId): string => labelOf(stores.get(id)?.store.labels ?? [], MACHINE_LABEL);
+  const machine = machineOf(storeId);
+  return machine !== '' && others.some((other) => machineOf(other) === machine);
+}
+
+/** Returns whether the machine and the rule's isolation level allow a replica on this store, given the other replicas. */
 export function meetsIsolationLevel(
   view: ClusterView,
   rule: PlacementRule,
   { store }: StoreView,
   others: readonly StoreId[],
 ): boolean {
+  if (sharesMachine(view.stores, store.storeId, others)) return false;
   if (rule.isolationLevel === undefined) return true;
   const places = locationLabelsOf(view, rule);
   const level = places.indexOf(rule.isolationLevel);

@@ -158,6 +158,18 @@ test('replicas move to a store that improves their isolation according to locati
   assert.ok(await made.world.run(10 * MINUTE_MS, byHost), 'by host there is one place that differs');
 });
 
+test('neither repair nor balancing puts two replicas on the local nodes of one machine', async () => {
+  const made = await SyntheticCluster.make(new SimulatedWorld(22), 0, swift);
+  for (const id of [1, 2, 3]) await made.addStore(id, 'shoal-machine=a');
+  made.spread(30, () => [1]);
+  const onMachine = () => made.peersOn(1) + made.peersOn(2) + made.peersOn(3);
+  await made.world.run(2 * MINUTE_MS);
+  assert.equal(onMachine(), 30);
+  for (const id of [4, 5]) await made.addStore(id);
+  await made.world.run(10 * MINUTE_MS);
+  assert.deepEqual([onMachine(), made.peersOn(4), made.peersOn(5)], [30, 30, 30]);
+});
+
 const REFUSED: readonly (readonly [name: string, rules: readonly RuleJson[], message: RegExp])[] = [
   [
     'an unknown label',
