@@ -53,6 +53,7 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--init <file>': 'server.init',
     '--binlog <mode>': 'binlog.mode',
     '--shortcuts <mode>': 'store.shortcuts',
+    '--cores <count>': 'server.cores',
     '--stores <count>': 'server.stores',
     '--gateways <count>': 'server.gateways',
     '--addr <host:port>': 'node.addr',

@@ -95,20 +95,24 @@ const server = z.strictObject({
   'sql-port': sqlKey(port.default(4000), 'The port for MySQL clients, or 0 for any free port.'),
   socket: sqlKey(
     path.default(''),
-    'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With several gateways, the first one listens on it.',
+    'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With `gateways`, the first one listens on it.',
   ),
   'status-port': sqlKey(port.default(10_080), STATUS_PORT_HELP),
   'data-dir': sqlKey(
     z.string().min(1).default('shoal-data'),
     'The data directory. A gateway stores no table data there, only its certificate, logs and temporary files.',
   ),
+  cores: startKey(
+    integer(0, 20).default(0),
+    'The number of cores to use for transactions, or 0 to keep the current number. The server runs as many [local nodes](operation.md#using-more-cores-on-one-machine) behind its MySQL port. A new data directory has one, and the number cannot be reduced.',
+  ),
   stores: startKey(
     integer(0, 20).default(0),
-    'The number of store processes, for a machine with many cores, or 0 to keep the current number. A new data directory has one store.',
+    'The number of local nodes if they do not share a MySQL port, or 0 to keep the current number.',
   ),
   gateways: startKey(
     integer(0, 10).default(0),
-    'The number of gateways when there are several stores (0 means one). They listen on consecutive ports from `sql-port`.',
+    'The number of local nodes that have their own MySQL port (0 means one). They listen on consecutive ports from `sql-port`.',
   ),
   memory: startKey(
     z.boolean().default(false),

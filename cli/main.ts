@@ -2,12 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { ConfigError, decodeTextFile, loadConfig, messageOf, version } from '../base/index.ts';
+import { ConfigError, decodeTextFile, loadConfig, messageOf, realEnv, version } from '../base/index.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
 import { flagValues, helpFor, parseCount, parseMegabytes, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
+import { readTopology, resolveTopology } from './local-nodes/server-directory.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import type { RecoverFlags } from './node/recover-node.ts';
 import { checkNodeSettings } from './node/settings.ts';
@@ -24,6 +25,7 @@ type CommonFlags = ChildFlags & RunOptions;
 interface StartFlags extends CommonFlags {
   readonly binlog?: string | undefined;
   readonly memory?: boolean;
+  readonly localNode?: boolean;
 }
 
 function readConfigFile(path: string): { path: string; text: string } {
@@ -67,21 +69,25 @@ function addServerCommand(name: ServerCommand, description: string): Command {
     .addOption(new Option('--end-with-input', 'exit when standard input is closed').hideHelp());
 }
 
-addServerCommand('start', 'run a complete database server, alone or as a node of a cluster').action(
-  async (given: StartFlags) => {
+addServerCommand('start', 'run a complete database server, alone or as a node of a cluster')
+  .addOption(new Option('--local-node', 'run as a child process of --cores').hideHelp())
+  .action(async (given: StartFlags) => {
     const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
     await withErrorReport(async () => {
+      if (flags.localNode === true) return (await import('./local-nodes/local-node.ts')).runLocalNode(flags);
       const config = configOf('start', flags);
       checkNodeSettings(config, flags);
+      const former = await readTopology(realEnv.disk, config);
+      const topology = resolveTopology(config, former);
+      if (topology.nodes > 1) {
+        await (await import('./local-nodes/supervisor.ts')).runLocalNodes({ config, topology, former }, flags);
+        // After an interrupted start, a request to PD may still be waiting.
+        process.exit();
+      }
       if (config.node.addr !== '') return runRole('start', config, flags, (await import('./node/node.ts')).openNode);
-      const { resolveStoreCount } = await import('./several-stores/store-count.ts');
-      const stores = await resolveStoreCount(config);
-      if (stores === 1) return runRole('start', config, flags, (await import('./single-server.ts')).openSingleServer);
-      const { runSeveralStores } = await import('./several-stores/run.ts');
-      await runSeveralStores(config, { stores, ...flags });
+      return runRole('start', config, flags, (await import('./single-server.ts')).openSingleServer);
     });
-  },
-);
+  });
 
 withConfigFlags(program.command('recover'), 'start')
   .summary('recover a stopped node from the loss of a majority, or give it new addresses')

@@ -139,3 +139,15 @@ export function withSharedBudget<
   const sizes = apportion(budgetMb, claims);
   return processes.map((one, at) => ({ ...one, words: [...one.words, '--memory-budget-mb', String(sizes[at])] }));
 }
+
+/**
+ * Returns the budget of each of a server's local nodes, which is at least a node's minimum. With `--cores`, a configured
+ * budget below that throws ConfigError. `--stores` needs only the minimum of its stores, and calls `warn`.
+ */
+export function localNodeBudgetMb(count: number, config: Config, host: Host, warn: (message: string) => void): number {
+  const subject = `a server of ${count} local nodes`;
+  const minMb = count * ROLES.node.minMb;
+  const budgetMb = budgetMbOf(config, host, subject, config.server.cores > 0 ? minMb : count * ROLES.store.minMb);
+  if (budgetMb < minMb) warn(`${subject} needs ${minMb} MiB of memory, but its budget is only ${budgetMb} MiB`);
+  return Math.floor(Math.max(budgetMb, minMb) / count);
+}

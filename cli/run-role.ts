@@ -53,6 +53,8 @@ export interface RunOptions {
   readonly json?: boolean;
   /** Shut down when standard input closes. Child processes use this to exit when their parent dies. */
   readonly endWithInput?: boolean;
+  /** Shut down when this resolves with a reason. */
+  readonly stopRequested?: Promise<string>;
 }
 
 /** `config` and `memory` come from `memorySettings`, and `env.host` is the budget's. */
@@ -143,7 +145,8 @@ export async function runRole(
   exitOnUncaughtError(log);
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
-  const stopped = untilStopped(options.endWithInput);
+  const signaled = untilStopped(options.endWithInput);
+  const stopped = Promise.race([signaled, options.stopRequested ?? signaled]);
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
   const pacing = startHeapGrowthTuning(env.host, env.timers);

@@ -6,6 +6,7 @@
 import { join, resolve } from 'node:path';
 import { BackupService, type GcHold } from '../backup/index.ts';
 import {
+  type Address,
   type Disk,
   keyOf,
   MEGABYTE,
@@ -54,7 +55,8 @@ import { loadPasswordKey, loadServerCertificate } from './tls-files.ts';
 const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
 
-export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost'> {
+export interface SqlFrontEndOptions
+  extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost' | 'advertisedPort' | 'sharesPort'> {
   /** The sections of the configuration that the process reports in addition to those of a gateway. */
   readonly moreTables?: LocalClusterMember['tables'] | undefined;
   readonly storage: Storage;
@@ -86,6 +88,10 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   readonly reportTo?: (own: () => LocalClusterMember) => void;
   /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
+  /** The directory of the server certificate and the RSA key. The default is the data directory. */
+  readonly keyDirectory?: string | undefined;
+  /** If this is set, another process listens on the MySQL port, and this function passes its clients to the server. */
+  readonly receiveConnections?: ((server: MySqlServer) => void) | undefined;
   /** Registers the metrics of the layers below SQL. */
   registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
   /** Throws if the process has failed and cannot serve until it is restarted. */
@@ -138,7 +144,7 @@ async function openConfiguredSqlLayer(
   let sqlTopics: ReportProviders = {};
   const own = (): LocalClusterMember => ({
     type: 'tidb',
-    instance: `${host}:${port}`,
+    instance: `${host}:${options.advertisedPort ?? port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
@@ -211,6 +217,13 @@ async function openConfiguredSqlLayer(
   return { ...layer, close };
 }
 
+async function acceptClients(server: MySqlServer, config: Config, options: SqlFrontEndOptions): Promise<Address> {
+  if (options.receiveConnections === undefined) return server.listen();
+  options.receiveConnections(server);
+  server.watchTimeouts();
+  return { host: config.server.host, port: config.server['sql-port'] };
+}
+
 /** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
   parts: ProcessContext,
@@ -224,7 +237,8 @@ export async function openSqlFrontEnd(
   const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, history));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
-  const certificate = await loadServerCertificate(keys, env.clock, settings['data-dir']);
+  const { keyDirectory = settings['data-dir'] } = options;
+  const certificate = await loadServerCertificate(keys, env.clock, keyDirectory);
   const server = new MySqlServer(env, sql.sessions, {
     host: settings.host,
     port: settings['sql-port'],
@@ -234,10 +248,10 @@ export async function openSqlFrontEnd(
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: certificate,
-    passwordKey: () => loadPasswordKey(keys, settings['data-dir']),
+    passwordKey: () => loadPasswordKey(keys, keyDirectory),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),
   });
-  const sqlAddress = await server.listen();
+  const sqlAddress = await acceptClients(server, config, options);
   opened.add(server);
   let isStopping = false;
   const metrics = new Metrics();

@@ -18,7 +18,7 @@ import { removeBinlogNode } from '../roles/binlog-members.ts';
 import { awaitSingleMemberElection, openPdComponent, type PdComponent, type PdRoleOptions } from '../roles/pd.ts';
 import type { RoleServer } from '../roles/role-server.ts';
 import type { StatusSource } from '../status/status-server.ts';
-import { writeRecord } from './node-directory.ts';
+import type { NodeRecord } from './node-directory.ts';
 import { memberNameAt } from './settings.ts';
 
 const INTERVAL_MS = 5000;
@@ -38,8 +38,10 @@ export function registerRolePlaceholders(grpc: GrpcServer): void {
 
 export interface MembershipOptions extends BinlogRoleOptions {
   readonly storeId: StoreId;
-  /** The node's address in its previous run. */
-  readonly formerAddress: string | undefined;
+  /** The addresses at which the node's binlog may have been served in earlier runs. */
+  readonly formerAddresses: readonly string[];
+  readonly mayJoinPd: boolean;
+  readonly saveRecord: (record: NodeRecord) => Promise<void>;
 }
 
 export class Membership {
@@ -102,7 +104,7 @@ export class Membership {
   /** Resolves after the first round. Rejects if the binlog of an existing member cannot be opened. */
   async start(place: MembershipOptions): Promise<void> {
     const { timers, logger } = this.#server.links;
-    this.#staleAddresses.add(this.#self.address).add(place.formerAddress ?? this.#self.address);
+    for (const address of [this.#self.address, ...place.formerAddresses]) this.#staleAddresses.add(address);
     await this.#openBinlog(place);
     this.#reconcileTask = new PeriodicTask({
       timers,
@@ -141,7 +143,7 @@ export class Membership {
   }
 
   async #reconcile(place: MembershipOptions): Promise<void> {
-    const { pd, storage, storeId, directory } = place;
+    const { pd, storage, storeId, mayJoinPd } = place;
     const { address } = this.#self;
     this.#pdMembers = await pd.members();
     const { members } = this.#pdMembers;
@@ -149,17 +151,18 @@ export class Membership {
     if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId))
       await this.#handlePdMemberRemoval();
     const state = (await pd.getStore(storeId))?.state;
-    if (this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
+    if (mayJoinPd && this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
     await this.#openBinlog(place);
     if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
-    const peers = members.map(addressOfMember);
+    // The list has this member's former address until it has replicated the new one.
+    const peers = members.map((member) => (Number(member.memberId) === ownId ? address : addressOfMember(member)));
     // Another node may have moved to this node's former address.
     for (const stale of this.#staleAddresses)
       if (stale === address || !peers.includes(stale)) await removeBinlogNode(pd, storage, stale);
     this.#staleAddresses.clear();
     if (state === 'tombstone' && this.#pd === undefined)
       this.#removal.resolve('its replicas have moved to other nodes');
-    await writeRecord(this.#server.process.env.disk, directory, { address, clusterId: String(pd.clusterId), peers });
+    await place.saveRecord({ address, clusterId: String(pd.clusterId), peers });
   }
 
   async #fillPdVacancy(leader: string, members: readonly pdpb.Member[]): Promise<void> {

@@ -4,15 +4,7 @@
  */
 
 import { join } from 'node:path';
-import {
-  ConfigError,
-  type Env,
-  type Logger,
-  ResourceStack,
-  recoverWith,
-  withCleanup,
-  withTimeout,
-} from '../../base/index.ts';
+import { type Env, type Logger, ResourceStack, recoverWith, withCleanup, withTimeout } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
   installReplacementStore,
@@ -20,19 +12,22 @@ import {
   refuseForeignDirectory,
   retryUntilPdResponds,
 } from '../../tikv-lite/index.ts';
+import { parseAddress } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
+import { type LocalNodePlan, unrecordedBinlogAddresses } from '../local-nodes/plan.ts';
+import { binlogDirectoryIn } from '../local-nodes/server-directory.ts';
 import { setBinlogGcBarrier } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
 import { openStoreComponent, type StoreComponent, type StoreRoleOptions } from '../roles/store.ts';
 import type { ProcessContext, RunningRole } from '../run-role.ts';
-import { readStoreCount } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
 import { openEarlyStatus } from '../status/early-status.ts';
 import { Discovery } from './discovery.ts';
-import { Membership } from './membership.ts';
+import { Membership, type MembershipOptions } from './membership.ts';
 import {
   type DirectoryState,
+  type NodeRecord,
   pdStateIn,
   planStart,
   readRecord,
@@ -54,6 +49,14 @@ const STORE_SERVICES = [
 const DEREGISTER_TIMEOUT_MS = 4000;
 /** The time for the handover and for closing the store, after which the process exits anyway. */
 const CLOSE_TIMEOUT_MS = 30_000;
+
+/** One of the nodes of `shoal start --cores`, which start and stop in step. */
+export interface LocalNode extends LocalNodePlan, Pick<SqlFrontEndOptions, 'receiveConnections'> {
+  /** The addresses of PD that the first node has found. */
+  readonly endpoints: readonly string[];
+  beforeGatewayOpens(endpoints: readonly string[]): Promise<void>;
+  beforeStoreCloses(): Promise<void>;
+}
 
 /** The parts that write to the cluster when they close. Without a quorum they are abandoned, so that the store closes. */
 class ClusterClients extends ResourceStack {
@@ -93,10 +96,6 @@ export async function lockAndVerifyDirectory(
 ): Promise<DirectoryState & Required<Pick<StoreRoleOptions, 'claimed'>>> {
   const { disk } = env;
   await refuseForeignDirectory(disk, directory);
-  if ((await readStoreCount(directory)) > 1)
-    throw new ConfigError(
-      `${directory} holds several stores, but a node has one: move the data with \`shoal backup\` and \`shoal restore\``,
-    );
   await installReplacementStore(disk, directory, join(directory, 'pd'));
   const claimed = opened.add(await lockStoreDirectory(env, { directory }), (it) => it.release());
   const storeClusterId = claimed.identity && BigInt(claimed.identity.clusterId);
@@ -109,8 +108,16 @@ async function enterCluster(
   discovery: Discovery,
   membership: Membership,
   state: DirectoryState,
+  local: LocalNode | undefined,
 ): Promise<StartPlan> {
   const { env, config } = server.process;
+  if (local?.isFirst === false) return { kind: 'resume', clusterId: state.storeClusterId, peers: local.endpoints };
+  if (local?.isInCluster === false) {
+    // There is no cluster to discover, and a held upgrade can still be rolled back.
+    const plan = planStart({ ...config, server: { ...config.server, 'hold-upgrade': false } }, state);
+    if (state.pd !== 'none' || plan.kind === 'create') await membership.openMember();
+    return { ...plan, clusterId: plan.clusterId ?? membership.pdMember?.clusterId };
+  }
   const record = ({ clusterId, peers }: StartPlan): Promise<void> =>
     writeRecord(env.disk, config.server['data-dir'], {
       address: server.advertisedAddress,
@@ -134,14 +141,39 @@ async function enterCluster(
   return { ...plan, clusterId };
 }
 
+function membershipOptions(
+  { env, config }: ProcessContext,
+  { pdMember }: Membership,
+  former: NodeRecord | undefined,
+  local: LocalNode | undefined,
+): Pick<MembershipOptions, 'directory' | 'formerAddresses' | 'mayJoinPd' | 'saveRecord'> {
+  const { 'data-dir': directory, 'hold-upgrade': holdsUpgrade } = config.server;
+  // In releases up to 0.15, `--stores` refuses a directory that has a record.
+  const mayRollBack = holdsUpgrade && local?.isInCluster === false && former === undefined;
+  const formerAddresses = former === undefined ? [] : [former.address];
+  if (local !== undefined && former === undefined && pdMember !== undefined)
+    formerAddresses.push(...unrecordedBinlogAddresses(config, pdMember.self.address));
+  return {
+    directory: local === undefined ? directory : binlogDirectoryIn(directory),
+    formerAddresses,
+    mayJoinPd: local?.isFirst !== false,
+    saveRecord: async (record) => (mayRollBack ? undefined : writeRecord(env.disk, directory, record)),
+  };
+}
+
 function gatewayOptions(
   server: RoleServer,
   { source }: StoreComponent,
   membership: Membership,
+  local: LocalNode | undefined,
 ): Partial<SqlFrontEndOptions> {
   const { config } = server.process;
   return {
     advertisedHost: gatewayHost(config),
+    advertisedPort: local?.isFirst === false && !local.hasOwnPort ? parseAddress(nodeAddress(config)).port : undefined,
+    sharesPort: local?.sharesPort,
+    keyDirectory: local?.keyDirectory,
+    receiveConnections: local?.receiveConnections,
     reportTo: (gateway) => Object.assign(server, { gateway }),
     moreTables: ['node'],
     copiesDirectory: join(config.server['data-dir'], 'columnar'),
@@ -159,7 +191,7 @@ function gatewayOptions(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openNode(parts: ProcessContext, opened: ResourceStack): Promise<RunningRole> {
+export async function openNode(parts: ProcessContext, opened: ResourceStack, local?: LocalNode): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
   const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
@@ -177,7 +209,7 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
     const address = await server.listen(opened);
     const known = state.record?.clusterId === undefined ? [] : state.record.peers;
     const earlyStatus = await openEarlyStatus(config, startingNode(server, membership, known), opened);
-    const { clusterId, peers } = await enterCluster(server, discovery, membership, state);
+    const { clusterId, peers } = await enterCluster(server, discovery, membership, state, local);
     const own = membership.pdMember === undefined ? [] : [reachedAt];
     // The only PD member needs no other address, and one that did not respond to the checks may lead to another PD.
     const named = membership.members.length === 1 && peers.length === 0 ? [] : config.node.join;
@@ -195,14 +227,16 @@ export async function openNode(parts: ProcessContext, opened: ResourceStack): Pr
     opened.add(ownStore, (it) => it.handOver());
     if (membership.members.length === 1 && config.binlog.mode === 'on')
       await retryUntilPdResponds(server.links, () => setBinlogGcBarrier(pd, reachedAt));
+    await local?.beforeGatewayOpens(endpoints);
     const access = { ...server.links, pd };
     const clients = await openGatewayClients(server.process, { ...access, endpoints, tlsStatus, ownStore }, ofClients);
     const { storage, feed, history } = clients;
     ofClients.add(membership, (it) => it.stop());
-    const formerAddress = state.record?.address;
-    await membership.start({ ...access, directory, storage, feed, history, storeId: ownStore.storeId, formerAddress });
-    const options = { ...gatewayOptions(server, store, membership), earlyStatus };
+    const place = membershipOptions(parts, membership, state.record, local);
+    await membership.start({ ...access, ...place, storage, feed, history, storeId: ownStore.storeId });
+    const options = { ...gatewayOptions(server, store, membership, local), earlyStatus };
     const gateway = await openGateway(server.process, clients, options, ofClients);
+    if (local !== undefined) opened.add(local, (it) => it.beforeStoreCloses());
     return {
       ...gateway,
       listeners: [...gateway.listeners, { role: 'node', address }],

@@ -26,6 +26,7 @@ import {
 } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
 import { outcomeOf, requireConfirmation, waitForRecovery } from '../ctl/recover.ts';
+import { readTopology } from '../local-nodes/server-directory.ts';
 import { memorySettings } from '../memory-settings.ts';
 import { openPdComponent, type PdRoleOptions } from '../roles/pd.ts';
 import { RoleServer } from '../roles/role-server.ts';
@@ -61,6 +62,10 @@ export async function recoverNode(given: Config, flags: RecoverFlags): Promise<v
   if (record?.clusterId === undefined)
     throw new ConfigError(
       `${directory} is not the directory of a node: correct --data-dir, or use \`shoal ctl recover\` for separate roles`,
+    );
+  if (flags.move === undefined && (await readTopology(realEnv.disk, given)).nodes > 1)
+    throw new ConfigError(
+      `${directory} holds several local nodes: run \`shoal store\` on it and on each of its store-N folders, and recover them as separate roles (see docs/nodes.md)`,
     );
   const node = { ...given.node, addr: given.node.addr || (record.moves?.[record.address] ?? record.address) };
   // The store's warnings about the lost nodes would bury the question.

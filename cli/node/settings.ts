@@ -49,7 +49,7 @@ export function checkNodeSettings(config: Config, flags: object): void {
     throw new ConfigError(`--addr ${node.addr}: the port must differ from --sql-port and --status-port`);
   if (server.memory) throw new ConfigError('--memory cannot be combined with --addr: a node keeps its data on disk');
   if (server.stores > 1 || server.gateways > 1)
-    throw new ConfigError('--stores and --gateways cannot be combined with --addr: start more nodes instead');
+    throw new ConfigError('--stores and --gateways cannot be combined with --addr: use --cores instead');
   if (pd['tikv-only'] === 'on' || store['tikv-only'] === 'on')
     throw new ConfigError('tikv-only cannot be combined with --addr: use separate roles');
 }

@@ -2,7 +2,7 @@
  * Starts and stops one child process of a playground, and forwards its log to standard error with its name as a prefix.
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -38,11 +38,26 @@ function logText(line: string): string {
  * The child gets its own process group, so that Ctrl+C reaches only the playground, which stops its children in order.
  * If the playground dies, their standard input closes and they exit.
  */
-function spawnShoal(words: readonly string[], { config, logLevel }: ChildFlags): ChildProcess {
+export function spawnShoal(
+  words: readonly string[],
+  { config, logLevel }: ChildFlags,
+  stdio: StdioOptions = 'pipe',
+): ChildProcess {
   const args = [...process.execArgv, process.argv[1] ?? '', ...words, '--json', '--end-with-input'];
   if (config !== undefined) args.push('--config', config);
   if (logLevel !== undefined) args.push('--log-level', logLevel);
-  return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+  return spawn(process.execPath, args, { stdio, detached: true });
+}
+
+export async function untilExit(child: ChildProcess): Promise<ExitReason> {
+  const [code, signal] = await once(child, 'close');
+  return signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`;
+}
+
+export function forwardLog(child: ChildProcess, name: string): void {
+  lines(child.stderr).on('line', (line) => {
+    if (!isTikvLogNoise(line)) process.stderr.write(`[${name}] ${logText(line)}\n`);
+  });
 }
 
 export class RoleProcess {
@@ -56,13 +71,10 @@ export class RoleProcess {
     this.plan = plan;
     this.#child = plan.tikv === undefined ? spawnShoal(plan.words, flags) : spawnTikvNode(plan.tikv);
     this.#child.stdin?.on('error', () => undefined);
-    this.#ended = once(this.#child, 'close').then(([code, signal]) => {
-      if (!this.#isStopRequested)
-        onEnd(this, signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`);
+    this.#ended = untilExit(this.#child).then((reason) => {
+      if (!this.#isStopRequested) onEnd(this, reason);
     });
-    lines(this.#child.stderr).on('line', (line) => {
-      if (!isTikvLogNoise(line)) process.stderr.write(`[${plan.name}] ${logText(line)}\n`);
-    });
+    forwardLog(this.#child, plan.name);
   }
 
   get pid(): number | undefined {

@@ -1,6 +1,6 @@
 /**
- * Manages the child processes of a local cluster, for the playground and for `shoal start --stores`. At shutdown, each
- * role is stopped before the roles that it depends on.
+ * Manages the child processes of a playground. At shutdown, each role is stopped before the roles that it
+ * depends on.
  */
 
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';

@@ -84,7 +84,9 @@ export function localProcesses({ server: { processes } }: VirtualContext): Proce
 }
 
 async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
-  const entries = localProcesses(context);
+  const { sharesPort, gateways } = context.server;
+  const entries: readonly ProcessEntry[] =
+    sharesPort && gateways ? await gateways.processes() : localProcesses(context);
   const states = await ddlProcessStates(context, entries);
   return entries.filter(visibleProcessFilter(context)).map((entry) => processRow(entry, states));
 }

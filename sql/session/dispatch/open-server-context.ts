@@ -46,6 +46,10 @@ export interface SessionLayerOptions extends ServerServices {
   readonly isShared?: boolean | undefined;
   /** The host under which the cluster lists this gateway. The default is `bind_address`. */
   readonly advertisedHost?: string | undefined;
+  /** See `ServerContext.sharesPort`. */
+  readonly sharesPort?: boolean | undefined;
+  /** Distinguishes gateways that have no MySQL port of their own. */
+  readonly advertisedPort?: number | undefined;
   /** Shoal's own version, with which the version string ends. */
   readonly version: string;
   /** Changes the MySQL version that the database announces. */
@@ -86,8 +90,9 @@ export interface SessionLayerOptions extends ServerServices {
 export function addressOf({
   variables,
   advertisedHost,
-}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost'>): string {
-  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
+  advertisedPort,
+}: Pick<SessionLayerOptions, 'variables' | 'advertisedHost' | 'advertisedPort'>): string {
+  return `${advertisedHost ?? variables['bind_address'] ?? 'localhost'}:${advertisedPort ?? variables['port'] ?? 0}`;
 }
 
 /** Creates the context, which loads the accounts and persisted variables. */
@@ -165,6 +170,7 @@ export async function openServerContext(
     }),
     clusterLocks: sync && new ClusterUserLocks({ env, storage, gateways: sync, local: userLocks, cut }),
     address: addressOf(options),
+    sharesPort: options.sharesPort === true,
     gateways:
       sync &&
       new GatewayGroup(sync, {

@@ -87,6 +87,8 @@ export interface ServerContext extends Required<ServerServices> {
   readonly clusterLocks: ClusterUserLocks | undefined;
   /** The host:port on which clients connect. */
   readonly address: string;
+  /** Clients cannot choose their gateway, so the process list covers all gateways. */
+  readonly sharesPort: boolean;
   /** The other gateways on the same storage; undefined when there are none. */
   readonly gateways: GatewayGroup | undefined;
   readonly sharedPlans: PlanCache;
