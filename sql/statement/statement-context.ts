@@ -65,6 +65,8 @@ export interface StatementTransaction {
   forUpdateTs(): ValueOrPromise<Ts>;
   /** `forUpdateTs` would ask PD, and a statement that only locks keys may use the transaction's start_ts instead. */
   readonly mayLockAtStartTs?: boolean;
+  /** The statement is certain to end by registering its write intents. */
+  readonly sendsWriteIntents?: boolean;
   /** The statement waits for a table before it reads, so it must not read at the timestamp with which it began. */
   noteWait?(): void;
   /** The statement has written or deleted a row of a table with indexes. */

@@ -17,6 +17,7 @@ import { BackOff, MAX_TIKV_BACK_OFF_MS } from './back-off.ts';
 import type { ClusterTime } from './cluster-time.ts';
 import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
+import type { IntentAttacher } from './locks/intent-attacher.ts';
 import type { RegionRouter } from './region-router.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
@@ -34,6 +35,8 @@ export interface ClientContext {
   readonly router: RegionRouter;
   /** On a node, returns a router for snapshot reads of its own replicas, once all stores support them. */
   readonly localReadRouter?: ((ts: Ts) => RegionRouter | undefined) | undefined;
+  /** Absent in a single process. */
+  readonly intentAttacher?: IntentAttacher | undefined;
   /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv: boolean;
   /** See `StoreClient.tikvDialect`. */

@@ -11,6 +11,7 @@ import type { GcOptions } from './garbage-collector.ts';
 import { COLOCATED_LOCK_TTL_MS, HeartBeats } from './heart-beats.ts';
 import { LocalReads } from './local-reads/local-reads.ts';
 import { rangesToScanForLocks } from './lock-scan-ranges.ts';
+import { IntentAttacher } from './locks/intent-attacher.ts';
 import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
@@ -86,6 +87,7 @@ export class ClusterStorage extends ClientStorage {
     const localReads = own && node && new LocalReads({ own, stores: node, leaders: regions, clock, timers });
     super({
       router: regions,
+      intentAttacher: new IntentAttacher(regions, own),
       localReadRouter: localReads && ((ts) => (features.has('local-reads') ? localReads.routerAt(ts) : undefined)),
       isTikv,
       tikvDialect: options.stores.tikvDialect,

@@ -586,6 +586,11 @@ export interface LockOptions {
    * and is validated at the commit. Other stores ignore this option, because `TransactionRangeLocks` has their shared locks.
    */
   readonly isShared?: boolean;
+  /**
+   * With `returnValues` and one key: returns the keys that the caller will write without locks if the key has this value.
+   * Their write intents may be registered with the lock, so the caller must take no other lock before `flushWriteIntents`.
+   */
+  readonly intentsFor?: ((key: Key, value: Uint8Array | undefined) => readonly Key[]) | undefined;
 }
 
 export interface LockResult {

@@ -14,7 +14,7 @@
  * and never on gaps, as in InnoDB. A shared lock on one row is a range lock on one key.
  */
 
-import { type KeyRange, type KvPair, nextKey, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, nextKey, type Ts } from '../../base/index.ts';
 
 /** From the weakest to the strongest. Each includes the ones before it. */
 export const RANGE_LOCK_MODES = ['gap', 'shared', 'exclusive'] as const;
@@ -50,4 +50,12 @@ export function areInConflict(a: RangeLockMode, b: RangeLockMode): boolean {
 
 export function includesMode(held: RangeLockMode, wanted: RangeLockMode): boolean {
   return held === wanted || held === 'exclusive' || wanted === 'gap';
+}
+
+/** Write intents in any regions of a store, which it registers after the lock request that carries them. */
+export interface AttachedIntents {
+  /** In ascending order. */
+  readonly keys: readonly Key[];
+  /** With a pessimistic lock, the intents apply only if it returns this value. */
+  readonly expectedValue?: Uint8Array | undefined;
 }

@@ -10,6 +10,7 @@ import type { KvService } from '../txn/kv-service.ts';
 import type { PessimisticLockReply } from '../txn/region-service.ts';
 import { clampToUint32, contextFromProto, NO_BYTES } from './convert/basics.ts';
 import { keyErrorToProto } from './convert/key-error.ts';
+import { attachedIntentsFromProto } from './convert/range-locks.ts';
 
 /** The wait timeout of a request that specifies none. */
 const DEFAULT_WAIT_MS = 1000;
@@ -40,6 +41,7 @@ export async function lockPessimistically(
       lockOnlyIfExists: request.lockOnlyIfExists,
       allowLockWithConflict,
       keepsPlace: request.keepsPlace,
+      attached: request.attached && attachedIntentsFromProto(request.attached),
       ...commonLockFields(request),
     };
     const reply = await kv.handle(context, 'pessimisticLock', [command, waitMs]);
@@ -49,9 +51,10 @@ export async function lockPessimistically(
     }
     taken.push(reply);
   }
+  const attachedCount = taken[0]?.attachedCount ?? 0;
   return allowLockWithConflict
-    ? response({ results: taken.map(keyResultToProto) })
-    : response(lockedValuesToProto(request, taken));
+    ? response({ attachedCount, results: taken.map(keyResultToProto) })
+    : response({ attachedCount, ...lockedValuesToProto(request, taken) });
 }
 
 /** Returns whether the request has several keys with the same options and needs no per-key results. */
@@ -104,5 +107,14 @@ function lockedValuesToProto(
 }
 
 function response(fields: Partial<kvrpcpb.PessimisticLockResponse>): kvrpcpb.PessimisticLockResponse {
-  return { errors: [], commitTs: 0n, value: NO_BYTES, values: [], notFounds: [], results: [], ...fields };
+  return {
+    errors: [],
+    commitTs: 0n,
+    value: NO_BYTES,
+    values: [],
+    notFounds: [],
+    results: [],
+    attachedCount: 0,
+    ...fields,
+  };
 }

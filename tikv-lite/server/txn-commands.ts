@@ -227,7 +227,9 @@ export function txnCommands(kv: KvService, store: RegionsOfStore, logger: Logger
     lockRanges: answering(kvrpcpb.LockRangesResponse, async (request: kvrpcpb.LockRangesRequest) => {
       const context = contextFromProto(request.context);
       const reply = await kv.handle(context, 'lockRanges', [lockRangesFromProto(request), request.waitMs]);
-      return reply.kind === 'locked' ? reply : { error: keyErrorToProto(reply.error), mayHaveChanged: false };
+      return reply.kind === 'locked'
+        ? { mayHaveChanged: reply.mayHaveChanged, attachedCount: reply.attachedCount ?? 0 }
+        : { error: keyErrorToProto(reply.error), mayHaveChanged: false, attachedCount: 0 };
     }),
     scanRanges: answering(kvrpcpb.ScanRangesResponse, async (request: kvrpcpb.ScanRangesRequest) =>
       pagesToProto(await kv.handle(contextFromProto(request.context), 'scanRanges', [scanRangesFromProto(request)])),

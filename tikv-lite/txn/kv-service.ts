@@ -3,7 +3,7 @@
  * command of tikvpb.Tikv; the simulator delivers the same call with delays and losses.
  */
 
-import type { KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
@@ -69,6 +69,8 @@ export interface OwnStore {
   findServingRegion(context: RequestContext): RegionService | undefined;
   /** Returns undefined unless the store has a replica with this range. */
   openLocalReplica?(regionId: RegionId, epoch: RegionEpoch): LocalReplica | undefined;
+  /** Returns the newest value in the store's replica if it can be read at once. It may be out of date, so it is only a hint. */
+  peek?(key: Key): Uint8Array | undefined;
 }
 
 export interface CallLimits {

@@ -26,7 +26,7 @@ import type { CleanupRequest } from '../mvcc/commands/rollback.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
-import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
+import type { AttachedIntents, RangeLock, RangeRead } from '../mvcc/range-lock.ts';
 import type { BypassedLocks, LockedRead, PointRead, ReadTs, RegionReads } from '../mvcc/read.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
@@ -54,6 +54,8 @@ export type PessimisticLockReply =
       readonly lockedWithConflictTs: Ts;
       /** The for_update_ts of the lock. */
       readonly forUpdateTs: Ts;
+      /** The number of leading attached intents that were registered. */
+      readonly attachedCount?: number | undefined;
     }
   | Failed;
 
@@ -71,10 +73,13 @@ export interface RangeLockRequest {
   readonly expires: boolean;
   /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
   readonly keepsPlace?: boolean | undefined;
+  readonly attached?: AttachedIntents | undefined;
 }
 
 /** `mayHaveChanged` is true if the request has waited, or if the ranges may have changed after its `readTs`. */
-export type RangeLockReply = { readonly kind: 'locked'; readonly mayHaveChanged: boolean } | Failed;
+export type RangeLockReply =
+  | { readonly kind: 'locked'; readonly mayHaveChanged: boolean; readonly attachedCount?: number | undefined }
+  | Failed;
 
 export interface CheckRangesRequest {
   readonly startTs: Ts;

@@ -13,6 +13,7 @@ import {
   type KvPair,
   NO_TS,
   type RegionId,
+  reportIfBug,
   type StoreId,
   type Ts,
   type ValueOrPromise,
@@ -20,9 +21,10 @@ import {
 import type { Region, RegionEpoch } from '../../pd/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { IngestRequest } from '../mvcc/commands/ingest.ts';
-import { LockedRead, type ScanPage } from '../mvcc/read.ts';
+import { LockedRead, readNewest, type ScanPage } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { ActivityMeter } from './activity-meter.ts';
+import { withAttachedIntents } from './attached-intents.ts';
 import { withLookedUpRows } from './index-lookup.ts';
 import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { LocalReplica } from './local-replica.ts';
@@ -30,7 +32,7 @@ import { lockFreeRangesOf } from './lock-free-ranges.ts';
 import { readIndexesOf } from './read-indexes.ts';
 import { newRegionError } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
-import type { RegionService } from './region-service.ts';
+import type { PessimisticLockReply, RangeLockReply, RegionService } from './region-service.ts';
 import { ReplicaRegion, readTsOfCall } from './replica-region.ts';
 import { SafeTimestamps } from './safe-timestamps.ts';
 import { sizeOfMutations, WriteQuota } from './write-quota.ts';
@@ -114,6 +116,17 @@ export class StoreKvService implements KvService, OwnStore {
       : undefined;
   }
 
+  peek(key: Key): Uint8Array | undefined {
+    const kv = this.#store.regionOf(key);
+    try {
+      const reader = kv && this.#store.region(kv.regionId)?.readApplied();
+      const value = reader === undefined || reader.isSlow === true ? undefined : readNewest(reader, key);
+      return isPromise(value) ? undefined : value;
+    } catch (error) {
+      return reportIfBug(error);
+    }
+  }
+
   /** Waits until the region serves, reads from a follower, or rejects with the reason why neither is possible. */
   async #callOnSlowPath<M extends RegionMethod>(
     context: RequestContext,
@@ -162,6 +175,13 @@ export class StoreKvService implements KvService, OwnStore {
       case 'scanRanges': {
         const [request] = args as RegionArguments<'scanRanges'>;
         return chain(region.scanRanges(request), (reply) => withLookedUpRows(this, this.#store, request, reply));
+      }
+      case 'pessimisticLock':
+      case 'lockRanges': {
+        const [{ startTs, attached }] = args as RegionArguments<'pessimisticLock' | 'lockRanges'>;
+        const reply = command.apply(region, args) as ValueOrPromise<PessimisticLockReply | RangeLockReply>;
+        if (attached === undefined) return reply;
+        return chain(reply, (ready) => withAttachedIntents(this, this.#store, startTs, attached, ready));
       }
       case 'checkTxnStatus': {
         const [request] = args as RegionArguments<'checkTxnStatus'>;

@@ -23,6 +23,7 @@ import {
 import { compileInitPlans, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import type { CatalogLookup } from './guarded-write.ts';
+import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
 import { eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
@@ -45,6 +46,7 @@ export class DeletePlan {
   readonly #openExecution: WriteContextFactory;
   readonly #targets: readonly TargetRows[];
   readonly #removesWhileReading: boolean;
+  readonly #hasPredictableIntents: boolean;
 
   constructor(bound: BoundWrite, catalogOf: CatalogLookup) {
     const { plan, slotCount } = bound.plan;
@@ -60,6 +62,7 @@ export class DeletePlan {
     const readsByKeyLocks =
       locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.accessesOnlyOwnRow());
     this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    this.#hasPredictableIntents = readsByKeyLocks && isUnfilteredPointGet(plan);
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(plan, NO_COLUMNS);
   }
 
@@ -71,6 +74,8 @@ export class DeletePlan {
     const session = new WriteSession(statement, context.evaluation, locksOf(context));
     const source = this.#createSourceOperator(context);
     const [target] = this.#targets;
+    const writer = this.#hasPredictableIntents ? target?.changer.writer : undefined;
+    if (writer !== undefined && mayPredictIntents(session, writer)) predictIntents(session, writer);
     if (!this.#removesWhileReading || target?.changer.hasNoSideEffects(session) !== true) {
       return withBufferedRows(source, context.evaluation, (held) => this.#removeAll(held, session));
     }

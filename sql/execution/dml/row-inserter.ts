@@ -59,6 +59,7 @@ import {
   isLargeJsonText,
 } from './assigned-value.ts';
 import { type AutoIncrementSource, InsertIds } from './insert-ids.ts';
+import { mayPredictIntents } from './predicted-intents.ts';
 import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */
@@ -645,8 +646,15 @@ export class RowInserter {
       return chain(this.#rowChanger.insertLocked(run.session, row), () => this.#countInserted(run));
     }
     if (this.#handlesDuplicates()) return this.#writeHandlingDuplicates(run, row, input);
+    if (this.#boundInsert.rowCount === 1) this.#predictIntents(run.session, row);
     const pending = this.#rowChanger.insert(run.session, row);
     return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
+  }
+
+  #predictIntents(session: WriteSession, { entries }: NewRow): void {
+    const { writer } = this.#rowChanger;
+    if (mayPredictIntents(session, writer) && !writer.codec.hasUniqueIndex && this.#rowChanger.needsOnlyKeys(session))
+      session.locks.intentsFor = () => entries.map(({ key }) => key);
   }
 
   #countInserted(run: InsertRun): void {

@@ -5,13 +5,21 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { assignLargeJson, type Batch, type Datum, mayTakeLong, SqlError, withIgnore } from '../../../engine/index.ts';
+import {
+  assignLargeJson,
+  type Batch,
+  type Datum,
+  type EvaluationContext,
+  mayTakeLong,
+  SqlError,
+  withIgnore,
+} from '../../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { positionsOf } from '../../planning/optimizer/resolve.ts';
 import { changedUniqueKeys, forEachLockingAhead, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { RowChangers } from '../../schema/table/row-changer.ts';
-import type { StoredRow } from '../../schema/table/stored-row.ts';
+import { isSameRow, type StoredRow } from '../../schema/table/stored-row.ts';
 import type { RowValue } from '../../schema/table/table-rules.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
@@ -30,6 +38,7 @@ import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subque
 import { readsWholeTable } from '../executor/select-plan.ts';
 import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, isLargeJsonText } from './assigned-value.ts';
 import type { CatalogLookup } from './guarded-write.ts';
+import { isUnfilteredPointGet, mayPredictIntents, predictIntents } from './predicted-intents.ts';
 import { allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
@@ -60,6 +69,7 @@ export class UpdatePlan {
   /** The change of a row involves no other row. */
   readonly #hasIndependentRows: boolean;
   readonly #hasExpensiveCall: boolean;
+  readonly #hasPredictableIntents: boolean;
   /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
   readonly #updatesWhileReading: boolean;
 
@@ -88,6 +98,11 @@ export class UpdatePlan {
     const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
     this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     const [target] = this.#targets;
+    this.#hasPredictableIntents =
+      readsByKeyLocks &&
+      isUnfilteredPointGet(plan) &&
+      !this.#hasExpensiveCall &&
+      this.#targets.every(changesIndexPredictably);
     this.#updatesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(plan, changedColumns(target));
   }
@@ -115,6 +130,7 @@ export class UpdatePlan {
       before: 0,
       seen: new Map(),
     };
+    if (this.#hasPredictableIntents) this.#predictIntents(session);
     const source = this.#createSourceOperator(execution);
     const isStreamed = this.#updatesWhileReading && this.#targets[0]?.rows.changer.hasNoSideEffects(session) === true;
     const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
@@ -124,6 +140,17 @@ export class UpdatePlan {
         ? withBufferedRows(source, evaluation, (held) => eachBatch(held.reader(), evaluation, updateBatch))
         : chain(allRows(source, evaluation), (rows) => this.#updateAll(run, rows));
     return chain(done, () => this.#buildOutcome(run));
+  }
+
+  #predictIntents(session: WriteSession): void {
+    const target = this.#targets[0] as UpdateTarget;
+    const { writer } = target.rows.changer;
+    if (!mayPredictIntents(session, writer)) return;
+    predictIntents(session, writer, (row) => {
+      const input: Datum[] = [];
+      target.rows.copyIntoPlanRow(input, row.values);
+      return predictValues(target, withoutWarnings(session.evaluation), input, row);
+    });
   }
 
   #buildOutcome({ session, matched, changed, idChanges }: UpdateExecution): StatementOutcome {
@@ -189,16 +216,7 @@ export class UpdatePlan {
       const input = (rows[at] as Row).slice();
       const row = target.rows.find(session, input);
       if (row === undefined) return [];
-      const values = row.values.slice();
-      for (const { offset, position, value, assign } of target.assignments) {
-        values[offset] =
-          value === undefined
-            ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, 1)
-            : assign(evaluation, value(input, evaluation) ?? null, 1);
-        if (position >= 0) input[position] = values[offset];
-      }
-      changer.computeGeneratedAndCheck({ evaluation }, values, 1);
-      return changedUniqueKeys(session, changer.writer, row, values);
+      return changedUniqueKeys(session, changer.writer, row, predictValues(target, evaluation, input, row));
     };
     await this.#processTargetRow(run, rows, 0, -1);
     await forEachLockingAhead(session, rows.length, {
@@ -336,6 +354,36 @@ function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index:
       position: target.positions[offset] ?? -1,
       ...assignedValue(value, assignedColumn(target.table, offset), new Map(), false),
     }));
+}
+
+/** Returns the values that the row will get, and assigns them in `input` too. */
+function predictValues(target: UpdateTarget, evaluation: EvaluationContext, input: Datum[], row: StoredRow): Datum[] {
+  const { changer } = target.rows;
+  const values = row.values.slice();
+  for (const { offset, position, value, assign } of target.assignments) {
+    values[offset] =
+      value === undefined
+        ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, 1)
+        : assign(evaluation, value(input, evaluation) ?? null, 1);
+    if (position >= 0) input[position] = values[offset];
+  }
+  if (isSameRow(row.values, values)) return values;
+  for (const { offset, value } of changer.rules.onUpdateNow)
+    if (!target.assigned.has(offset)) values[offset] = value(values, evaluation, 1);
+  changer.computeGeneratedAndCheck({ evaluation }, values, 1);
+  return values;
+}
+
+/** JSON may take long to parse, and the first vector of a column decides its format, so neither is assigned twice. */
+function changesIndexPredictably(target: UpdateTarget): boolean {
+  const { columns, indexes } = target.rows.changer.table;
+  const isRepeatable = ({ offset, isVolatile }: Assignment): boolean =>
+    isVolatile !== true && columns[offset]?.type.name !== 'json' && columns[offset]?.type.vector === undefined;
+  const changed = changedColumns(target);
+  return (
+    target.assignments.every(isRepeatable) &&
+    indexes.some((index) => index.columns.some(({ columnOffset }) => changed.has(columnOffset)))
+  );
 }
 
 /** Returns the columns that may change: assigned, generated and ON UPDATE columns. */

@@ -72,6 +72,7 @@ export class PointLocker {
       isShared: this.#lock.kind === 'share',
       returnValues: true,
       failsIfChanged: locks.readsMore,
+      intentsFor: locks.intentsFor,
       // Without gap locks, a pessimistic lock on the missing key has to keep others from inserting it.
       onlyIfExists: !locksGap || hasGapLocks,
     });

@@ -9,6 +9,7 @@
 import { chain, type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import {
   BatchTooLargeError,
+  type LockOptions,
   type RangeLock,
   type Reader,
   type ScanFilter,
@@ -59,6 +60,8 @@ export class StatementLocks {
   first: ReadView;
   /** The newest view that a lock has called for. */
   latest: ReadView;
+  /** Set if the statement's last lock is that of its only row. */
+  intentsFor: LockOptions['intentsFor'];
   /** The committed values of keys on which `shareLockAhead` has taken shared locks for the current batch of rows. */
   #shareLockedValues: ReadonlyMap<Key, Uint8Array> | undefined;
   readonly #statementTransaction: StatementTransaction;

@@ -543,6 +543,7 @@ export class TableWriter {
         waitTimeoutMs: session.waitTimeoutMs,
         shouldNotExist: true,
         returnValues: true,
+        intentsFor: session.locks.intentsFor,
       });
       return locked instanceof Promise ? locked.then(() => undefined, fail) : undefined;
     } catch (error) {
@@ -573,7 +574,7 @@ function keyExistsError(key: Key): TransactionError {
   return new TransactionError('write-conflict', 'an earlier row of the statement has the same unique key', key);
 }
 
-function touchesIndex(index: IndexCodec, before: readonly Datum[], after: readonly Datum[]): boolean {
+export function touchesIndex(index: IndexCodec, before: readonly Datum[], after: readonly Datum[]): boolean {
   return index.index.columns.some(
     ({ columnOffset }) => !isSameValue(before[columnOffset] ?? null, after[columnOffset] ?? null),
   );

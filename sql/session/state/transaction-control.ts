@@ -145,6 +145,10 @@ export class TransactionControl implements StatementTransaction {
     return this.isAutocommit && this.#statement.attempt === 1;
   }
 
+  get sendsWriteIntents(): boolean {
+    return !this.isAutocommit && this.#statement.outer === undefined;
+  }
+
   get readsNewest(): boolean {
     const { ts, locksReads } = this.#statement;
     return ts === undefined && !locksReads && this.isAutocommit && this.#settings.reads()?.replicaRead === undefined;

@@ -123,6 +123,7 @@ export class ClusterMarks {
     return {
       storeId: own.storeId,
       activity: own.activity,
+      peek: (key) => own.peek?.(key),
       openLocalReplica: (regionId, epoch) => own.openLocalReplica?.(regionId, epoch),
       call: (context, method, args) => {
         this.called(method, args);

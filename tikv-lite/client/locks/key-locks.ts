@@ -13,6 +13,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
+import type { AttachedIntents } from '../../mvcc/range-lock.ts';
 import type { OkOrFailed, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { isRetryable, keyFailure, keyOf, regionFailure, requestMayHaveExecuted } from '../failures.ts';
@@ -61,6 +62,8 @@ interface LockOwner extends RangeLocksDependencies {
   readonly buffer: Membuffer;
   readonly writesNewKeys: boolean;
   openRangeLocks(): RangeLocks;
+  /** Returns the write intents that the request for the lock on `key` should carry. */
+  intentsToAttach(region: RegionService, key: Key, options: LockOptions): AttachedIntents | undefined;
 }
 
 interface LockOperation {
@@ -360,6 +363,7 @@ export class KeyLocks implements LockPrefetcher {
   #lockKey(key: Key, locking: LockOperation): ValueOrPromise<void> {
     let mayHold = false;
     let metRangeLock = false;
+    let attached: AttachedIntents | undefined;
     // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
     // TiKV would also make a reader or a duplicate check wait for another reader.
     const { readers, options } = locking;
@@ -369,7 +373,8 @@ export class KeyLocks implements LockPrefetcher {
       key,
       patience: locking.patience,
       send: (region, waitMs, keepsPlace) => {
-        const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace), probes ? 0 : waitMs);
+        attached = options.intentsFor && this.#owner.intentsToAttach(region, key, options);
+        const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace, attached), probes ? 0 : waitMs);
         if (checksDuplicate) return chain(sent, (late) => this.#checkDuplicateUnderSharedLock(late));
         return readers === undefined ? sent : chain(sent, (late) => bypassSharedLock(late, readers));
       },
@@ -380,6 +385,7 @@ export class KeyLocks implements LockPrefetcher {
       },
       mayHold: () => {
         mayHold = true;
+        if (attached !== undefined) this.#owner.openRangeLocks().onWritesRolledBack();
       },
     });
     if (!isPromise(reply)) return reply && this.#onLockReply(key, locking, reply);
@@ -387,6 +393,8 @@ export class KeyLocks implements LockPrefetcher {
       .then((late) => {
         if (late === undefined) return undefined;
         if (this.#transaction.isFinished) return this.#releaseLocksGrantedAfterEnd([key]);
+        if (attached !== undefined && late.kind === 'locked')
+          this.#owner.openRangeLocks().setEarlyIntents(attached.keys.slice(0, late.attachedCount ?? 0));
         this.#onLockReply(key, locking, late);
         if (metRangeLock && locking.options.failsIfChanged === true)
           throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
@@ -450,7 +458,7 @@ export class KeyLocks implements LockPrefetcher {
    * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
    * when a leader dies), the response then reveals any version committed since.
    */
-  #lockRequest(key: Key, locking: LockOperation, keepsPlace: boolean) {
+  #lockRequest(key: Key, locking: LockOperation, keepsPlace: boolean, attached: AttachedIntents | undefined) {
     const { options } = locking;
     const heldAt = this.#locked?.get(key);
     const isNewer = heldAt === undefined || (this.#isUpgrade(key, locking) && options.forUpdateTs > heldAt);
@@ -470,6 +478,7 @@ export class KeyLocks implements LockPrefetcher {
       allowLockWithConflict: !skipsChangedKeys(options),
       isSentOnce: this.#context.router.trustsHints === true,
       keepsPlace,
+      attached,
     };
   }
 

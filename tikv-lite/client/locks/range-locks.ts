@@ -18,7 +18,13 @@ import {
   withTimeout,
 } from '../../../base/index.ts';
 import { endOf, isWithin, rangeContains } from '../../kv/key-tree.ts';
-import { locksOfPage, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import {
+  type AttachedIntents,
+  locksOfPage,
+  type RangeLock,
+  type RangeLockMode,
+  type RangeRead,
+} from '../../mvcc/range-lock.ts';
 import type { RangeLockReply, RangeLockRequest, RegionService } from '../../txn/region-service.ts';
 import type { RangesScan } from '../../txn/scan-ranges.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
@@ -44,6 +50,8 @@ const MAX_REPEATED_READS = 4096;
 const UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS = 250;
 const NONE: readonly never[] = [];
 
+type GrantedReply = Extract<RangeLockReply, { kind: 'locked' }>;
+
 export interface RangeLocksDependencies extends ValidationContext {
   readonly transaction: TransactionStart & HeartBeatSender;
   readonly features: ActiveFeatures;
@@ -59,6 +67,8 @@ export class RangeLocks {
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
   #holdsOnlyWriteIntents = true;
   #hasEnded = false;
+  /** The intents that were registered with a row lock, before their keys were written. */
+  #earlyIntents: readonly Key[] = NONE;
   /** The number of locking scans without a reply. Their regions may be unavailable. */
   #unansweredScans = 0;
   /** The regions to which commit requests are on their way, and the end of those requests. */
@@ -196,12 +206,12 @@ export class RangeLocks {
     if (first === undefined) return sinceTs > readTs ? sinceTs : undefined;
     let batch = locks;
     let rest: readonly RangeLock[] = NONE;
-    const reply = this.#sendLockRequest(first.range.start, patience, (region) => {
+    const reply = this.#sendLockRequest(first.range.start, patience, ({ range: region }) => {
       // The router of a single process may return a region that ends before the key, while a split is applied.
       [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
       return { locks: batch, intents: NONE, readTs: isInstant && !options.reportsChanges ? NO_TS : readTs, isInstant };
     });
-    const unchangedSince = chain(reply, (mayHaveChanged) => (mayHaveChanged ? this.freshTs() : readTs));
+    const unchangedSince = chain(reply, ({ mayHaveChanged }) => (mayHaveChanged ? this.freshTs() : readTs));
     return chain(unchangedSince, (ts) => {
       if (!isInstant) for (const lock of batch) this.held.add(lock, ts);
       return this.#lockRemainingRanges(rest, options, patience, ts > sinceTs ? ts : sinceTs);
@@ -219,32 +229,59 @@ export class RangeLocks {
     if (first === undefined) return undefined;
     let count = 0;
     const reply = this.#sendLockRequest(first, patience, (region) => {
-      for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region); ) count++;
-      return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false };
+      for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region.range); ) count++;
+      const attached = count < keys.length ? this.attachIntents(region, { keys: keys.slice(count) }) : undefined;
+      return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false, attached };
     });
-    return chain(reply, () => this.registerWriteIntents(keys.slice(count), patience));
+    return chain(reply, ({ attachedCount = 0 }) =>
+      this.registerWriteIntents(keys.slice(count + attachedCount), patience),
+    );
   }
 
-  /** Writes were undone, so the commit may not reach every region that has an intent. */
+  /** Returns the leading intents that a request to `target` can carry, and records their regions for the release. */
+  attachIntents(target: RegionService, { keys, expectedValue }: AttachedIntents): AttachedIntents | undefined {
+    const regions = this.#dependencies.context.intentAttacher?.regionsOnSameStore(target, keys) ?? NONE;
+    if (regions.length === 0 || this.#hasEnded) return undefined;
+    for (const [at, region] of regions.entries())
+      this.#recordRequestedRange(region, { locks: NONE, intents: [keys[at]!], expires: true });
+    return { keys: keys.slice(0, regions.length), expectedValue };
+  }
+
+  /** Records the intents that the reply to a row lock has confirmed. */
+  setEarlyIntents(keys: readonly Key[]): void {
+    if (this.#earlyIntents.length > 0) this.onWritesRolledBack();
+    this.#earlyIntents = keys;
+  }
+
+  /** Returns the written keys that still need an intent, and forgets the early intents. */
+  withoutEarlyIntents(written: readonly Key[]): readonly Key[] {
+    const early = this.#earlyIntents;
+    if (early.length === 0) return written;
+    this.#earlyIntents = NONE;
+    if (early.some((key) => !written.includes(key))) this.onWritesRolledBack();
+    return written.filter((key) => !early.includes(key));
+  }
+
+  /** Writes were undone or may never be made, so the commit may not reach every region that has an intent. */
   onWritesRolledBack(): void {
     if (this.#requestedRanges.size > 0) this.#holdsOnlyWriteIntents = false;
   }
 
-  /** Sends what `partIn` selects for the region of `key` until it is granted. Returns `mayHaveChanged`. */
+  /** Sends what `partIn` selects for the region of `key` until it is granted. */
   #sendLockRequest(
     key: Key,
     patience: WaitLimit,
-    partIn: (region: KeyRange) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
-  ): ValueOrPromise<boolean> {
+    partIn: (region: RegionService) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
+  ): ValueOrPromise<Omit<GrantedReply, 'kind'>> {
     const { context, transaction, waiter } = this.#dependencies;
     let sent: RangeLockRequest | undefined;
     let attempts = 0;
-    const reply = waiter.request<Extract<RangeLockReply, { kind: 'locked' }>>({
+    const reply = waiter.request<GrantedReply>({
       key,
       patience,
       send: (region, waitMs, keepsPlace) => {
         attempts++;
-        sent = { startTs: transaction.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
+        sent = { startTs: transaction.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region) };
         if (!sent.isInstant) this.#recordRequestedRange(region, sent);
         return region.lockRanges(sent, waitMs);
       },
@@ -257,7 +294,8 @@ export class RangeLocks {
       }
       if (granted?.kind === 'failed') throw keyFailure(granted.error);
       // An instant request that is repeated after a wait cannot know of that wait.
-      return granted?.mayHaveChanged === true || (attempts > 1 && sent?.isInstant === true);
+      const mayHaveChanged = granted?.mayHaveChanged === true || (attempts > 1 && sent?.isInstant === true);
+      return { mayHaveChanged, attachedCount: granted?.attachedCount };
     });
   }
 
@@ -339,6 +377,7 @@ export class RangeLocks {
   /** Releases what the commit has not. `commitTs` is NO_TS if nothing was written. A failure leaves locks that expire. */
   release(commitTs: Ts): ValueOrPromise<unknown> {
     this.#hasEnded = true;
+    if (this.#earlyIntents.length > 0) this.onWritesRolledBack();
     if (this.#requestedRanges.size === 0 || (commitTs !== NO_TS && this.#holdsOnlyWriteIntents)) return undefined;
     const { context, transaction } = this.#dependencies;
     const expires = context.router.isRemote;

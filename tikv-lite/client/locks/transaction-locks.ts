@@ -16,11 +16,18 @@ import {
 } from '../../../base/index.ts';
 import { isRecordKey } from '../../../engine/index.ts';
 import { isIndexKey } from '../../mvcc/index-keys.ts';
-import type { RangeLock, RangeLockMode } from '../../mvcc/range-lock.ts';
+import type { AttachedIntents, RangeLock, RangeLockMode } from '../../mvcc/range-lock.ts';
+import type { RegionService } from '../../txn/region-service.ts';
 import type { ClientContext } from '../client-context.ts';
 import { FEW_COMMITTED_KEYS } from '../commit/commit-state.ts';
 import type { Membuffer } from '../membuffer.ts';
-import type { RangeLockOptions, TransactionActivity, TransactionOptions, TransactionRangeLocks } from '../storage.ts';
+import type {
+  LockOptions,
+  RangeLockOptions,
+  TransactionActivity,
+  TransactionOptions,
+  TransactionRangeLocks,
+} from '../storage.ts';
 import { KeyLocks, type LockingTransaction } from './key-locks.ts';
 import { LockWaiter } from './lock-waiter.ts';
 import { RangeLocks } from './range-locks.ts';
@@ -125,7 +132,18 @@ export class TransactionLocks implements TransactionRangeLocks {
     );
     this.#unsentWriteIntents = [];
     if (keys.length === 0) return undefined;
-    return locksWrites ? this.openKeyLocks().lockWrites(keys) : this.registerWriteIntents(keys.sort());
+    if (locksWrites) return this.openKeyLocks().lockWrites(keys);
+    return this.registerWriteIntents(this.openRangeLocks().withoutEarlyIntents(keys.sort()));
+  }
+
+  intentsToAttach(region: RegionService, key: Key, options: LockOptions): AttachedIntents | undefined {
+    if (!this.areLocked || this.transaction.isFinished) return undefined;
+    const predicted = this.context.intentAttacher?.predict(region, key, options);
+    if (predicted === undefined) return undefined;
+    const keys = predicted.keys.filter((entry) => this.buffer.get(entry) === undefined).sort();
+    if (this.buffer.size + keys.length >= FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS)
+      return undefined;
+    return this.openRangeLocks().attachIntents(region, { keys, expectedValue: predicted.expectedValue });
   }
 
   /** Waits until the keys are in no range lock of another transaction, and keeps it so. */

@@ -10,6 +10,7 @@ import { Changes } from '../changes.ts';
 import type { KeyError } from '../key-error.ts';
 import { type Lock, lockInfo, pessimisticLockOf, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
+import type { AttachedIntents } from '../range-lock.ts';
 import type { LockView, MvccReader } from '../reader.ts';
 import { isPut, newestStatusOf, newestTsOf, startTsOf, valueBytesOf } from '../version.ts';
 import type { TransactionKeys } from './commit.ts';
@@ -31,6 +32,7 @@ export interface PessimisticLockRequest {
   readonly isSentOnce?: boolean;
   /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
   readonly keepsPlace?: boolean | undefined;
+  readonly attached?: AttachedIntents | undefined;
 }
 
 export type PessimisticLockResult =

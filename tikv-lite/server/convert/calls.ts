@@ -31,7 +31,13 @@ import { type CallFlags, contextToProto, NO_BYTES, pairFromProto, rangeToProto }
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
-import { checkRangesToProto, lockRangesToProto, releaseRangesToProto, reserveCommitToProto } from './range-locks.ts';
+import {
+  attachedIntentsToProto,
+  checkRangesToProto,
+  lockRangesToProto,
+  releaseRangesToProto,
+  reserveCommitToProto,
+} from './range-locks.ts';
 import { readIndexesFromProto, readIndexesRequestToProto } from './read-indexes.ts';
 import { regionErrorFromProto } from './region-error.ts';
 import { pagesFromProto, scanRangesToProto } from './scan-ranges.ts';
@@ -235,8 +241,8 @@ const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
     () => undefined,
   ),
 
-  lockRanges: defineWireCall('lockRanges', lockRangesToProto, ({ error, mayHaveChanged }) =>
-    error === undefined ? { kind: 'locked', mayHaveChanged } : failedReplyFromProto(error),
+  lockRanges: defineWireCall('lockRanges', lockRangesToProto, ({ error, mayHaveChanged, attachedCount }) =>
+    error === undefined ? { kind: 'locked', mayHaveChanged, attachedCount } : failedReplyFromProto(error),
   ),
   checkRanges: defineWireCall('checkRanges', checkRangesToProto, outcomeFromProto),
   reserveCommit: defineWireCall('reserveCommit', reserveCommitToProto, ({ minCommitTs }) => minCommitTs as Ts),
@@ -400,6 +406,7 @@ function lockToProto(
     checkExistence: request.checkExistence === true || request.shouldNotExist === true,
     lockOnlyIfExists: request.lockOnlyIfExists === true,
     keepsPlace: request.keepsPlace === true,
+    attached: request.attached && attachedIntentsToProto(request.attached),
     wakeUpMode: request.allowLockWithConflict === true ? WakeUpModeForceLock : WakeUpModeNormal,
   };
 }
@@ -435,7 +442,7 @@ function lockAllToProto(request: PessimisticLockAllRequest): kvrpcpb.Pessimistic
  * existence.
  */
 function lockReplyFromProto(
-  { errors, results, values, notFounds }: kvrpcpb.PessimisticLockResponse,
+  { errors, results, values, notFounds, attachedCount }: kvrpcpb.PessimisticLockResponse,
   [request]: RegionArguments<'pessimisticLock'>,
 ): RegionReply<'pessimisticLock'> {
   if (errors[0] !== undefined) return failedReplyFromProto(errors[0]);
@@ -451,6 +458,7 @@ function lockReplyFromProto(
     value,
     exists,
     lockedWithConflictTs,
+    attachedCount,
     forUpdateTs: lockedWithConflictTs > request.forUpdateTs ? lockedWithConflictTs : request.forUpdateTs,
   };
 }

@@ -3,7 +3,7 @@
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { rangeFromProto } from '../../../pd/rpc/index.ts';
-import { RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
+import { type AttachedIntents, RANGE_LOCK_MODES, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
 import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
 import type {
   CheckRangesRequest,
@@ -11,7 +11,7 @@ import type {
   ReleaseRangesRequest,
   ReserveCommitRequest,
 } from '../../txn/region-service.ts';
-import { keysFromBytes, rangeToProto } from './basics.ts';
+import { keysFromBytes, NO_BYTES, rangeToProto } from './basics.ts';
 
 export function modeToProto(mode: RangeLockMode): kvrpcpb.RangeLock_Mode {
   return RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode;
@@ -30,6 +30,14 @@ export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeR
   return { range: rangeFromProto(startKey, endKey), sinceTs: sinceTs as Ts };
 }
 
+export function attachedIntentsToProto({ keys, expectedValue = NO_BYTES }: AttachedIntents): kvrpcpb.AttachedIntents {
+  return { keys: keys.map(keyToBytes), expectedValue };
+}
+
+export function attachedIntentsFromProto({ keys, expectedValue }: kvrpcpb.AttachedIntents): AttachedIntents {
+  return { keys: keysFromBytes(keys), expectedValue: expectedValue.length === 0 ? undefined : expectedValue };
+}
+
 export function lockRangesToProto(request: RangeLockRequest, waitMs: number): kvrpcpb.LockRangesRequest {
   return {
     startVersion: request.startTs,
@@ -42,6 +50,7 @@ export function lockRangesToProto(request: RangeLockRequest, waitMs: number): kv
     isInstant: request.isInstant,
     waitMs: Math.ceil(Math.min(Math.max(waitMs, 0), MAX_WAIT_MS)),
     keepsPlace: request.keepsPlace === true,
+    attached: request.attached && attachedIntentsToProto(request.attached),
   };
 }
 
@@ -57,6 +66,7 @@ export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLo
     isInstant: request.isInstant,
     expires: true,
     keepsPlace: request.keepsPlace,
+    attached: request.attached && attachedIntentsFromProto(request.attached),
   };
 }
 

@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
-import { defined, type Key, type TableId } from '../../../base/index.ts';
+import { defined, type Key, NEWEST_FEATURE_VERSION, type StoreId, type TableId } from '../../../base/index.ts';
 import { recordRange } from '../../../engine/index.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import type { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
 import { Stores, WireStores } from '../../tikv-lite/client/stores.ts';
 import { openGateway, run } from './gateway-over-stores.ts';
 
@@ -25,7 +26,28 @@ const SETUP = [
   `INSERT INTO t VALUES ${ROWS}`,
 ];
 
-const WORK: Readonly<Record<string, (n: number) => string>> = {
+type Work = Readonly<Record<string, (n: number) => string>>;
+
+function sysbenchReads(n: number): string {
+  const points = Array.from({ length: 10 }, (_, i) => `SELECT v FROM t WHERE id = ${n + i}`);
+  const range = `FROM t WHERE id BETWEEN ${n} AND ${n + 9}`;
+  const ranges = [`v ${range}`, `SUM(k) ${range}`, `v ${range} ORDER BY v`, `DISTINCT v ${range} ORDER BY v`];
+  return [...points, ...ranges.map((rest) => `SELECT ${rest}`)].join('; ');
+}
+
+function sysbenchWrites(n: number): string {
+  return (
+    `UPDATE t SET k = k + 1 WHERE id = ${10 + n}; UPDATE t SET v = 1 WHERE id = ${15 + n}; ` +
+    `DELETE FROM t WHERE id = ${20 + n}; INSERT INTO t VALUES (${20 + n}, 50, 0)`
+  );
+}
+
+const SYSBENCH: Work = {
+  read_only: (n) => `BEGIN; ${sysbenchReads(n)}; COMMIT`,
+  read_write: (n) => `BEGIN; ${sysbenchReads(n)}; ${sysbenchWrites(n)}; COMMIT`,
+};
+
+const WORK: Work = {
   'point select': (n) => `SELECT v FROM t WHERE id = ${n}`,
   'select by index': (n) => `SELECT v FROM t WHERE k = ${n}`,
   insert: (n) => `INSERT INTO t VALUES (${100 + n}, 100, 0)`,
@@ -35,9 +57,8 @@ const WORK: Readonly<Record<string, (n: number) => string>> = {
   'delete by index': (n) => `DELETE FROM t WHERE k = ${n}`,
   'lock and update': (n) =>
     `BEGIN; SELECT v + 1 FROM parent WHERE id = ${n} FOR UPDATE; UPDATE parent SET v = 9 WHERE id = ${n}; COMMIT`,
-  'sysbench writes': (n) =>
-    `BEGIN; UPDATE t SET k = k + 1 WHERE id = ${10 + n}; UPDATE t SET v = 1 WHERE id = ${15 + n}; ` +
-    `DELETE FROM t WHERE id = ${20 + n}; INSERT INTO t VALUES (${20 + n}, 50, 0); COMMIT`,
+  'sysbench writes': (n) => `BEGIN; ${sysbenchWrites(n)}; COMMIT`,
+  'insert in a transaction': (n) => `BEGIN; INSERT INTO t VALUES (${200 + n}, 100, 0); COMMIT`,
 };
 
 function leaderOf({ cluster }: Stores, key: Key) {
@@ -61,10 +82,15 @@ async function split(stores: Stores, keys: readonly Key[], indexStore = 1): Prom
   }
 }
 
-/** Without `indexStore`, all tables share one region. The round trips do not include Raft's. */
-async function measure(indexStore?: number): Promise<Record<string, string>> {
-  const stores = await Stores.open({ seed: 3, stores: indexStore ?? 1 });
+/**
+ * Without `indexStore`, all tables share one region. With `localReads`, the gateway is a node that leads none of their
+ * regions, and runs sysbench's transactions. The round trips do not include Raft's.
+ */
+async function measure(indexStore?: number, localReads?: 'ON' | 'OFF'): Promise<Record<string, string>> {
+  const isNode = localReads !== undefined;
+  const stores = await Stores.open({ seed: 3, stores: isNode ? 3 : (indexStore ?? 1) });
   const { world, pd } = stores;
+  if (isNode) await world.settle(pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION }));
   const wire = new WireStores(stores);
   // Only the requests that a statement has caused are counted and delayed.
   const requests = new AsyncLocalStorage<string[]>();
@@ -74,8 +100,10 @@ async function measure(indexStore?: number): Promise<Record<string, string>> {
   wire.call = (...args) => send(args[2]).then(() => call(...args));
   pd.getTs = () => send('ts').then(getTs);
   const machine = world.machine('timed client');
-  const storage = openClusterStorage({ ...machine, pd, stores: wire });
+  const ownStore = isNode ? (stores.service(3 as StoreId) as StoreKvService) : undefined;
+  const storage = openClusterStorage({ ...machine, pd, stores: wire, ownStore });
   const { session } = await openGateway(stores, { wire, storage }, SETUP);
+  if (isNode) await world.settle(run(session, `SET shoal_local_reads = ${localReads}`));
   const schema = session.session.server.sharedPlanner.catalog.snapshot();
   const tables = ['parent', 'child', 't'].map((name) => schema.table('d', name)?.id as TableId);
   const starts = tables.map((table) => recordRange(table).start).flatMap((rows) => [`${rows.slice(0, -1)}i`, rows]);
@@ -96,7 +124,7 @@ async function measure(indexStore?: number): Promise<Record<string, string>> {
     for (const sql of statements.split('; ')) await run(session, sql);
   };
   const costs: Record<string, string> = {};
-  for (const [name, statements] of Object.entries(WORK)) {
+  for (const [name, statements] of Object.entries(isNode ? SYSBENCH : WORK)) {
     // The first run fills the region cache.
     await world.settle(runAll(statements(1)));
     await world.run(ROUND_TRIP_MS);
@@ -122,6 +150,7 @@ const ONE_REGION = {
   'lock and update': 'trips 4, entries 1: ts pessimisticLock ts prewrite',
   'sysbench writes':
     'trips 9, entries 1: ts pessimisticLock lockRanges pessimisticLock pessimisticLock lockRanges lockRanges ts prewrite',
+  'insert in a transaction': 'trips 4, entries 1: ts pessimisticLock ts prewrite',
 };
 
 const ONE_STORE = {
@@ -133,10 +162,12 @@ const ONE_STORE = {
   'delete by index': 'trips 5, entries 4: ts scanRanges pessimisticLock ts prewrite prewrite commit commit',
   'sysbench writes':
     'trips 9, entries 4: ts pessimisticLock lockRanges pessimisticLock pessimisticLock lockRanges lockRanges ts prewrite prewrite commit commit',
+  'insert in a transaction': 'trips 4, entries 4: ts pessimisticLock ts prewrite prewrite commit commit',
 };
 
 const TWO_STORES = {
   ...ONE_STORE,
+  'insert in a transaction': 'trips 5, entries 4: ts pessimisticLock lockRanges ts prewrite prewrite commit commit',
   'select by index': 'trips 3, entries 0: ts scanRanges get',
   'insert with a foreign key':
     'trips 7, entries 4: ts pessimisticLock scanRanges prewrite prewrite ts checkRanges commit commit releaseRanges',
@@ -155,4 +186,26 @@ test('putting rows and indexes in different regions of one store adds no round t
 
 test('with rows and indexes on different stores, validating locked key ranges takes an extra request', async () => {
   assert.deepEqual(await measure(2), TWO_STORES);
+});
+
+const NODE_WRITES = 'pessimisticLock pessimisticLock pessimisticLock lockRanges ts prewrite';
+
+test('a node sends one request for all reads of a transaction, and one for each write', async () => {
+  const readOnly = 'trips 2, entries 0: ts readIndexes';
+  assert.deepEqual(await measure(undefined, 'ON'), {
+    read_only: readOnly,
+    read_write: `trips 8, entries 1: ts readIndexes ${NODE_WRITES}`,
+  });
+  assert.deepEqual(await measure(1, 'ON'), {
+    read_only: readOnly,
+    read_write: `trips 8, entries 4: ts readIndexes ${NODE_WRITES} prewrite commit commit`,
+  });
+});
+
+test('without local reads, a node sends one request for each statement', async () => {
+  const reads = `${'get '.repeat(10)}coprocessor coprocessor coprocessor coprocessor`;
+  assert.deepEqual(await measure(undefined, 'OFF'), {
+    read_only: `trips 15, entries 0: ts ${reads}`,
+    read_write: `trips 21, entries 1: ts ${reads} ${NODE_WRITES}`,
+  });
 });
