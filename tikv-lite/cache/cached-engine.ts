@@ -92,8 +92,8 @@ export class CachedEngine implements KvEngine, KvCache {
     return this.#inner.pendingBytes;
   }
 
-  get transientBytes(): number | undefined {
-    return this.#inner.transientBytes;
+  get hasLargeTransaction(): boolean | undefined {
+    return this.#inner.hasLargeTransaction;
   }
 
   get memory(): EngineMemory | undefined {

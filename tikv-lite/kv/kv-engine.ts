@@ -101,8 +101,8 @@ export interface KvEngine extends KvReader {
   readonly state: KvEngineState;
   /** The bytes accepted by `write` that have not reached the database yet. Writers wait while this is high. */
   readonly pendingBytes: number;
-  /** The size of the short-lived keys that reach the disk only with `flush`. A later flush will probably not have to write them. */
-  readonly transientBytes?: number | undefined;
+  /** Whether a large transaction is being committed, during which a flush is costly. */
+  readonly hasLargeTransaction?: boolean | undefined;
   /** Returns a consistent snapshot, for Raft snapshots and backups rather than ordinary reads. */
   snapshot(): KvSnapshot;
   /**

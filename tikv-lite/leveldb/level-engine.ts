@@ -35,6 +35,7 @@ import { LevelBatch } from './level-batch.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
 import { TransientMemtable } from './transient-memtable.ts';
+import { TransientOverflow } from './transient-overflow.ts';
 import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends LevelReaderOptions {
@@ -88,6 +89,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   #lingerTimer: TimerHandle | undefined;
   readonly #flushes = new Set<Promise<void>>();
   readonly #unlinks: DeferredUnlink;
+  readonly #overflow: TransientOverflow;
   readonly #deletions = new DeletionTracker();
   /** Set while a compaction is scheduled or running. */
   #compactionTimer: TimerHandle | undefined;
@@ -99,6 +101,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     const { directory, disk, timers } = options;
     this.#options = options;
     this.#writeBufferBytes = options.writeBufferBytes ?? WRITE_BUFFER_BYTES;
+    this.#overflow = new TransientOverflow(timers);
     this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
   }
 
@@ -133,7 +136,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   async #openDatabase(isNew: boolean): Promise<void> {
     const { directory } = this.#options;
     // The engine decides when to flush, so LevelDB's own limit is rarely reached.
-    this.#database = await openDatabase({ directory, isNew, writeBufferBytes: 2 * this.#writeBufferBytes });
+    this.#database = await openDatabase({ directory, isNew, writeBufferBytes: 3 * this.#writeBufferBytes });
     if (this.#state !== 'reopening') return;
     this.#failure = undefined;
     this.#state = 'open';
@@ -159,6 +162,14 @@ export class LevelEngine extends LevelReader implements KvEngine {
     return this.#queue.sizeBytes;
   }
 
+  get hasLargeTransaction(): boolean {
+    return this.transientBytes > 0 || this.#overflow.isActive;
+  }
+
+  get #memtableLimitBytes(): number {
+    return (this.#overflow.isActive && this.transientBytes === 0 ? 2 : 1) * this.#writeBufferBytes;
+  }
+
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     const memtable = this.memtables[0]!;
     if (this.#state !== 'open') {
@@ -166,6 +177,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
         this.#queue.add(memtable, this.#withoutTransient(operations), false);
       return Promise.reject(this.#unavailableError());
     }
+    if (this.#overflow.isActive) this.#overflow.noteWrite(operations, this.#options.transientPrefix!);
     const lasting = this.#withoutTransient(operations);
     if (lasting.length === 0) return Promise.resolve();
     const batch = this.#queue.add(memtable, lasting, options.sync);
@@ -196,7 +208,8 @@ export class LevelEngine extends LevelReader implements KvEngine {
   #mayBeTransient({ key, lastKey }: SortedBatch, earlier: readonly WriteOperation[]): boolean {
     const { transientPrefix } = this.#options;
     if (transientPrefix === undefined || !key.startsWith(transientPrefix) || this.#state !== 'open') return false;
-    if (this.transientBytes >= TRANSIENT_WRITE_BUFFERS * this.#writeBufferBytes) return false;
+    if (this.transientBytes >= TRANSIENT_WRITE_BUFFERS * this.#writeBufferBytes) this.#overflow.begin();
+    if (this.#overflow.isActive) return false;
     if (earlier.some((other) => other.key <= lastKey && lastKeyOf(other) >= key)) return false;
     try {
       const existing = suppressUnhandled(this.scan({ start: key, end: nextKey(lastKey) }, 1, false));
@@ -331,6 +344,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     }
     this.#lingerTimer?.cancel();
     this.#compactionTimer?.cancel();
+    this.#overflow.close();
     this.#state = 'closed';
     if (!this.#queue.isInFlight) this.#queue.fail(this.#unavailableError());
     await Promise.allSettled(this.#flushes);
@@ -351,7 +365,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   /** Flushes a full memtable. Delays small unsynced writes briefly, as long as further writes can join their batch. */
   #scheduleNextBatch(): void {
     const { memtables } = this;
-    const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
+    const isFull = memtables[0]!.sizeBytes >= this.#memtableLimitBytes;
     if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush(KEEP_TRANSIENT).catch(reportIfBug);
     const { nextBatch: waiting } = this.#queue;
     if (waiting === undefined) return;
@@ -385,7 +399,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
 
   /** While flushes lag behind, new writes stay pending, which slows the writers down. */
   #isStalled(batch: QueuedBatch): boolean {
-    return batch.memtable === this.memtables[0] && this.memtableBytes >= 2 * this.#writeBufferBytes;
+    return batch.memtable === this.memtables[0] && this.memtableBytes >= 2 * this.#memtableLimitBytes;
   }
 
   async #writeBatch(batch: QueuedBatch): Promise<void> {

@@ -58,7 +58,7 @@ export class Checkpointer {
     this.idle.noteWritten();
     if (this.isRunning) return;
     const { engine, log } = this.#dependencies;
-    const maxSegments = (engine.transientBytes ?? 0) > 0 ? MAX_LOG_SEGMENTS_WITH_TRANSIENT_KEYS : MAX_LOG_SEGMENTS;
+    const maxSegments = engine.hasLargeTransaction === true ? MAX_LOG_SEGMENTS_WITH_TRANSIENT_KEYS : MAX_LOG_SEGMENTS;
     if (log.segmentsSinceCheckpoint < maxSegments) return;
     if (this.#lastAttemptSegmentId === this.#dependencies.log.currentSegmentId) return;
     this.#lastAttemptSegmentId = this.#dependencies.log.currentSegmentId;

@@ -65,7 +65,7 @@ export const DEFAULT_SEGMENT_BYTES = 16 << 20;
 export const MIN_SEGMENT_BYTES = 256 << 10;
 /** The number of segments in use that triggers a checkpoint and log truncation. */
 export const MAX_LOG_SEGMENTS = 3;
-/** The same while the locks of a large transaction are only in memory, because a checkpoint would have to write them. */
+/** The same during a large transaction, because a checkpoint would write its locks and cause more compactions. */
 export const MAX_LOG_SEGMENTS_WITH_TRANSIENT_KEYS = 12;
 /** If checkpoints fall behind, writes are throttled above the first number of segments and rejected at the second. */
 export const RAFT_LOG_SEGMENTS_TO_TRIM = 24;

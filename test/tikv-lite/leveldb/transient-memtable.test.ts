@@ -65,6 +65,16 @@ test('the transient memtable is bounded, and a flush writes its keys', async (t)
   assert.equal((await contents(engine)).size, 1500);
 });
 
+test('after the transient memtable has overflowed, locks go to a write buffer of twice the size', async (t) => {
+  const { engine } = await open(t, 16 << 10);
+  for (let first = 0; first < 1500; first += 100) await engine.write([run(first, 100, 'lock')], UNSYNCED);
+  await engine.flush();
+  const { mock } = t.mock.method(engine, 'flush');
+  for (let first = 2000; engine.memory.memtableBytes < 24 << 10 && first < 3000; first += 50)
+    await engine.write([run(first, 50, 'lock')], { sync: true });
+  assert.deepEqual([mock.callCount(), engine.transientBytes, engine.hasLargeTransaction], [0, 0, true]);
+});
+
 test('random writes of transient and lasting keys read like a map, across flushes and restarts', async (t) => {
   const opened = await open(t);
   const random = new SeededRandom(1);
