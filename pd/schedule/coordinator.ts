@@ -11,6 +11,7 @@ import type { RegionInstruction, StoreHeartbeat } from '../protocol/messages.ts'
 import type { Region } from '../protocol/meta.ts';
 import { leaderDemandOf } from './affinity/client-demand.ts';
 import { LeaderPreferences } from './affinity/leader-homes.ts';
+import { placeSharedGroups } from './affinity/shared-groups.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkDroppedRangeMerge, checkMerge } from './checkers/merge-checker.ts';
 import { checkReplicas } from './checkers/rule-checker.ts';
@@ -140,7 +141,7 @@ export class Coordinator {
     const view = this.withSchedulingState(seen);
     this.#startedAtMs ??= view.nowMs;
     this.#activities.expire(view.nowMs);
-    this.#leaderPreferences.tick(view);
+    this.#leaderPreferences.tick(view, placeSharedGroups);
     if (hasEnoughHeartbeats(view)) {
       this.#patrolRegions(view);
       this.#undoSplits(view);

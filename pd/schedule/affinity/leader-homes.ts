@@ -11,7 +11,6 @@ import { type ClusterView, mayLead } from '../cluster-view.ts';
 import type { ScheduleConfig } from '../config.ts';
 import type { LeaderDemand } from './client-demand.ts';
 import { placeCommitGroups } from './commit-groups.ts';
-import { placeSharedGroups } from './shared-groups.ts';
 
 export type Affinity = 'clients' | 'commits' | 'shared';
 
@@ -45,6 +44,12 @@ export function whyAffinityIsOff({ pausedSchedulers, leaderScheduleLimit }: Sche
   return leaderScheduleLimit === 0 ? 'leader-schedule-limit is 0' : undefined;
 }
 
+/** Chooses a store for each region. `previous` returns the store that the last round chose. */
+type GroupPlacement = (
+  view: ClusterView,
+  previous: (regionId: RegionId) => StoreId | undefined,
+) => ReadonlyMap<RegionId, StoreId>;
+
 export class LeaderPreferences {
   readonly #demandByStore = new Map<StoreId, LeaderDemand & { readonly atMs: number }>();
   /** The store of each region's commit group, and the round that last chose it. */
@@ -68,7 +73,7 @@ export class LeaderPreferences {
     this.#recentLeaderMoves.set(regionId, { cause, atMs });
   }
 
-  tick(view: ClusterView): void {
+  tick(view: ClusterView, placeSharedGroups: GroupPlacement): void {
     const { nowMs } = view;
     for (const [storeId, { atMs }] of this.#demandByStore)
       if (nowMs - atMs > DEMAND_TTL_MS) this.#demandByStore.delete(storeId);
