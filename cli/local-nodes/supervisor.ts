@@ -13,6 +13,7 @@ import { localNodeBudgetMb } from '../memory-settings.ts';
 import { type ListeningRole, printReady, type RunOptions, untilStopped } from '../run-role.ts';
 import { NodeProcess } from './node-process.ts';
 import { planLocalNodes } from './plan.ts';
+import { openRoleStatusPorts } from './role-status-ports.ts';
 import { moveBinlog, type Topology, writeTopology } from './server-directory.ts';
 import { openSharedPort } from './shared-port.ts';
 import { greetingOf, readyLines } from './summary.ts';
@@ -88,6 +89,7 @@ export async function runLocalNodes(server: LocalServer, options: RunOptions): P
     const listeners = await Promise.race([startNodes(server, nodes), ended]);
     if (typeof listeners === 'object') {
       if (topology.sharesPort) await openSharedPort(config, nodes, sharedPort);
+      else await openRoleStatusPorts(plans, listeners.find(({ role }) => role === 'status')!.address.port, sharedPort);
       gracefulWaitMs = config.server['graceful-wait-s'] * SECOND_MS;
       if (options.json === true) printReady(readyLines(plans, listeners));
       else process.stdout.write(greetingOf(plans, listeners));

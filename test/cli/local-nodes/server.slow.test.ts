@@ -91,6 +91,8 @@ test('a directory of --stores from 0.15.0 keeps its data, ports and binlog, and 
   const { roles } = await server.restart('--stores', '2', '--gateways', '2', '--hold-upgrade');
   assert.deepEqual([...roles.keys()], ['pd', 'store', 'binlog', 'sql']);
   assert.equal(roles.get('pd')?.port, PORT + 10);
+  for (const offset of [51, 60, 70, 71, 90])
+    assert.match(await (await fetch(`http://127.0.0.1:${PORT + offset}/metrics`)).text(), /^shoal_raft_log_writes/m);
   await (await server.connect({ port: PORT + 1 })).query('INSERT INTO d.t VALUES (3)');
   const featureVersion = async (): Promise<number> =>
     JSON.parse(await readFile(join(server.directory, 'pd/member'), 'utf8')).featureVersion;
