@@ -86,6 +86,8 @@ export const FEATURES = {
   'declared-vector-formats': 26,
   /** Transactions in a cluster commit binlog notes of format 2. */
   'notes-beside-rows': 27,
+  /** A lock request may carry write intents for other regions of its store. */
+  'attached-intents': 27,
   /** Global variables are stored, and gateways load them under their lease. */
   'stored-globals': 27,
   /** After an unsafe recovery, the binlog forks and continues under a new server UUID. */

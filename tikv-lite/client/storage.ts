@@ -182,7 +182,7 @@ export interface ReadOptions {
   readonly isStale?: boolean | undefined;
   /**
    * A node reads its own replicas in place of the leaders, with the same result. Only a bulk write that ends after the
-   * timestamp was issued may be missed. Default false.
+   * timestamp was issued may be missed. The timestamp must not be ahead of PD's. Default false.
    */
   readonly prefersLocal?: boolean | undefined;
   /** Skips the safe point check, because garbage collection waits for this reader (the binlog). Default false. */

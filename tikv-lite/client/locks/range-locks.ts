@@ -240,6 +240,7 @@ export class RangeLocks {
 
   /** Returns the leading intents that a request to `target` can carry, and records their regions for the release. */
   attachIntents(target: RegionService, { keys, expectedValue }: AttachedIntents): AttachedIntents | undefined {
+    if (!this.#dependencies.features.has('attached-intents')) return undefined;
     const regions = this.#dependencies.context.intentAttacher?.regionsOnSameStore(target, keys) ?? NONE;
     if (regions.length === 0 || this.#hasEnded) return undefined;
     for (const [at, region] of regions.entries())
