@@ -318,8 +318,9 @@ export class AccountStore {
 
   async #commitEdit(edit: () => ValueOrPromise<AccountEdit>): Promise<AccountEdit> {
     const { result, commitTs } = await commitMetadata(this.#storage, async (transaction) => {
-      // If this loads a newer version than the transaction's, the commit conflicts on the version key.
-      await this.refresh();
+      // `refresh` would miss a commit in flight below the start_ts, which causes no conflict. If this loads a newer
+      // version than the transaction's, the commit conflicts on the version key.
+      if (versionText(await transaction.get(accountsVersionKey)) !== this.#version) await this.reload();
       const accounts = new Map(this.#accounts);
       const edited = await edit();
       const version = String(transaction.startTs);
