@@ -49,8 +49,9 @@ export async function expectedBinlogNodes({ pd, storage }: StorageAccess): Promi
 
 /** Returns the feature versions of all nodes. That of a node which has shut down is unknown, and counts as 0. */
 export async function binlogNodeVersions(cluster: StorageAccess): Promise<readonly ProcessVersion[]> {
-  const announced = await nodeVersions(cluster.storage);
+  // In the other order, a node that starts between the two reads would count as unknown.
   const addresses = await expectedBinlogNodes(cluster);
+  const announced = await nodeVersions(cluster.storage);
   return addresses.map((address) => ({ process: `binlog node ${address}`, version: announced.get(address) ?? 0 }));
 }
 

@@ -1,28 +1,17 @@
-/** The GC barrier of a binlog node. */
-
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_TS, type Ts } from '../../base/index.ts';
-import type { BinlogNode } from '../../binlog/index.ts';
-import { startGcBarrierRenewal } from '../../cli/roles/binlog-members.ts';
-import { localPdClient, PlacementDriver } from '../../pd/index.ts';
-import { SimulatedWorld } from '../simulation/env/index.ts';
+import { NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import { announceNode } from '../../binlog/remote/index.ts';
+import type { StorageAccess } from '../../cli/cluster-clients.ts';
+import { binlogNodeVersions } from '../../cli/roles/binlog-members.ts';
+import { Stores } from '../tikv-lite/client/stores.ts';
 
-test('a starting binlog node holds back garbage collection only once it knows which changes it needs', async () => {
-  const world = new SimulatedWorld(1);
-  const env = world.machine('pd');
-  const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));
-  const pd = localPdClient(driver);
-  await world.settle(pd.advanceTxnSafePoint(100n as Ts));
-  const warnings: unknown[] = [];
-  const logger = { warn: (fields: unknown) => warnings.push(fields) };
-  const node = { hasLostHistory: false, neededAfter: NO_TS };
-  const holds = startGcBarrierRenewal({ pd, timers: env.timers, logger } as never, 'node', node as BinlogNode);
-  await world.run(1000);
-  node.neededAfter = 200n as Ts;
-  await world.run(10_000);
-  holds.close();
-  assert.deepEqual(warnings, []);
-  assert.equal(await world.settle(pd.advanceTxnSafePoint(300n as Ts)), 200n);
-  await world.settle(driver.close());
+test('a binlog node that starts while the versions are read does not hold back the features', async () => {
+  const stores = await Stores.open({ seed: 1, stores: 1 });
+  const { storage } = stores.client();
+  const gcBarriers = () => announceNode(storage, 'b:1', true).then(() => ['shoal-binlog b:1']);
+  const versions = binlogNodeVersions({ storage, pd: { gcBarriers } } as unknown as StorageAccess);
+  assert.deepEqual(await stores.world.settle(versions), [
+    { process: 'binlog node b:1', version: NEWEST_FEATURE_VERSION },
+  ]);
 });
