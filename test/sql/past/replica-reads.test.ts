@@ -22,7 +22,7 @@ type Replicas = Omit<ReadOptions, 'checkInterrupted'>;
 
 function replicasOf(reads: ReadOptions | undefined): Replicas | undefined {
   if (reads === undefined) return undefined;
-  const { checkInterrupted, ...replicas } = reads;
+  const { checkInterrupted, prefersLocal, ...replicas } = reads;
   return Object.keys(replicas).length === 0 ? undefined : replicas;
 }
 

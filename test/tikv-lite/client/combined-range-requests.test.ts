@@ -19,7 +19,9 @@ async function open({ version = VERSION, moves = false } = {}) {
   for (const at of ['m', 'w']) await stores.split(at);
   for (const at of ['a', 'm', 'w']) await stores.moveLeader(at, 1);
   await stores.write(own.storage, { e: 'old', n: 'old', x: 'old' });
-  await stores.world.run(30);
+  await stores.cluster.until('the deferred commits are applied', () =>
+    stores.host(1 as StoreId).regions.every(({ lockCount }) => lockCount === 0),
+  );
   const settle = <T>(work: () => T) => stores.world.settle((async () => await work())());
   const options = { mode: 'pessimistic', maxMemoryBytes: 1 << 20, features: featuresAt(version) } as const;
   const holder = own.storage.begin(await stores.now(own.storage), options);
