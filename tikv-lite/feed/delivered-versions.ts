@@ -4,7 +4,7 @@
  * region's part of a large transaction that is committing.
  */
 
-import type { Key, Ts } from '../../base/index.ts';
+import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { NO_KEY } from '../client/merged-keys.ts';
 import { PackedKeys } from '../client/packed-keys.ts';
 import type { CommittedChange } from './change-feed.ts';
@@ -49,6 +49,11 @@ export class DeliveredVersions {
     const own = this.#timestamps.slice(-MAX_UNPACKED_VERSIONS).filter((ts) => ts === commitTs);
     if (2 * own.length > MAX_UNPACKED_VERSIONS)
       this.#largeCommits = [...this.#largeCommits, { commitTs, keys: new PackedKeys() }];
+  }
+
+  /** Returns the greatest commit_ts among the versions that `has` finds only through the index. */
+  newestUnpackedTs(): Ts {
+    return this.#timestamps.reduce((newest, ts) => (ts > newest ? ts : newest), NO_TS);
   }
 
   /** Drops the versions at or below `resolvedTs`, which are never sent again. */

@@ -31,6 +31,11 @@ export class SubscribedRange {
   resetAtTs: Ts | undefined;
   /** The store may send a version twice in one registration, so every delivered version is indexed at once. */
   #mayReceiveDuplicates = false;
+  /**
+   * The index is kept until this timestamp is resolved. Changes that an earlier registration read from locks come again
+   * after the initial scan, from a new scan of the locks or from their cleanup.
+   */
+  #deduplicateUpTo = NO_TS;
 
   constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
     this.range = range;
@@ -54,12 +59,11 @@ export class SubscribedRange {
   onRegistered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
     this.#mayReceiveDuplicates = mayRepeat;
+    this.#deduplicateUpTo = mayRepeat ? MAX_TS : this.delivered.newestUnpackedTs();
     this.delivered.extendIndex();
   }
 
-  /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
   initialized(): void {
-    if (!this.#mayReceiveDuplicates) this.delivered.index = undefined;
     this.failures = 0;
     this.lastFailure = undefined;
   }
@@ -82,6 +86,7 @@ export class SubscribedRange {
   resolve(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
+    if (ts >= this.#deduplicateUpTo) this.delivered.index = undefined;
     this.delivered.pruneUpTo(ts);
   }
 }
@@ -180,7 +185,7 @@ export class RegionSubscription {
     if (this.parts.some(({ resolvedTs }) => resolvedTs !== first.resolvedTs) || !this.isInitialized) return;
     const whole = new SubscribedRange(joinedRange(this.parts), first.regionId, first.resolvedTs);
     for (const { delivered } of this.parts) delivered.copyInto(whole.delivered);
-    if (this.pending !== undefined) whole.onRegistered(first.regionId, true);
+    whole.onRegistered(first.regionId, this.pending !== undefined);
     this.parts = [whole];
   }
 }
