@@ -49,6 +49,7 @@ export class RemotePd implements PdClient {
   /** Identifies the leader and its term of leadership. */
   #connectedTo: string;
   #heartbeats = 0;
+  #majorityTimeMs: number | undefined;
   /** The youngest heartbeat of each region. */
   readonly #arrived = new Map<RegionId, number>();
   readonly #instructionListeners: ((instruction: RegionInstruction) => void)[] = [];
@@ -71,12 +72,24 @@ export class RemotePd implements PdClient {
     return this.#oracle.getTs();
   }
 
+  majorityTimeMs(): number | undefined {
+    return this.#majorityTimeMs;
+  }
+
   /** Calls the PD leader directly if it is on the same node and need not wait, as the gRPC client does. */
   #fetchTs(): ValueOrPromise<Ts> {
-    const ts = this.#pd.memberOn(this.host)?.driver?.getTs();
+    const driver = this.#pd.memberOn(this.host)?.driver;
+    const ts = driver?.getTs();
+    if (driver !== undefined) this.#majorityTimeMs = driver.majorityTimeMs();
     if (isPromise(ts)) ts.catch(reportIfBug);
     else if (ts !== undefined) return ts;
-    return this.#call(async (connection) => connection.getTs());
+    return this.#call(async (connection) => {
+      const issued = await connection.getTs();
+      return { issued, majorityTimeMs: this.#pd.driver?.majorityTimeMs() };
+    }).then(({ issued, majorityTimeMs }) => {
+      this.#majorityTimeMs = majorityTimeMs;
+      return issued;
+    });
   }
 
   isBootstrapped(): Promise<boolean> {
