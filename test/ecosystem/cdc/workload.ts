@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
+import { isOnTikv } from '../../support/tikv.ts';
 import { folders } from '../clients/folders.ts';
 import { statementsOf } from '../clients/statements.ts';
 import { type Copy, FOLLOWED, type Source } from './consumer.ts';
@@ -12,7 +13,9 @@ export type TableSet = 'early' | 'late';
 
 export function workloadStatements(file: string, set: TableSet = 'late'): readonly string[] {
   const text = readFileSync(join(folders.sources, '..', 'cdc', 'workload', file), 'utf8');
-  return [...statementsOf(text.replaceAll('$SET', set))];
+  // TiKV's PD takes placement rules only from pd-ctl.
+  const supported = isOnTikv ? text.replaceAll(' PLACEMENT POLICY = cdc_policy', '') : text;
+  return [...statementsOf(supported.replaceAll('$SET', set))];
 }
 
 export async function hasExtensions(connection: Connection): Promise<boolean> {
