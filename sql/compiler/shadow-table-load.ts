@@ -27,7 +27,7 @@ import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { autoIncrementKey, idAllocatorKeys } from '../schema/catalog/meta-keys.ts';
+import { autoIncrementKey } from '../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { MaxKeyTracker } from '../schema/table/ascending-keys.ts';
 import { preSplit } from '../schema/table/pre-split.ts';
@@ -89,7 +89,6 @@ export async function loadThroughShadowTable(
           }),
       );
     } finally {
-      discardCachedIds(catalog, table);
     }
     return true;
   });
@@ -145,10 +144,6 @@ async function inheritIdCounter({ ids }: Catalog, from: TableInfo, to: TableInfo
   if (next > 1n) await ids.rebase(autoIncrementKey(to.databaseId, to.id), next - 1n);
 }
 
-function discardCachedIds({ ids }: Catalog, table: TableInfo): void {
-  for (const key of idAllocatorKeys(table)) ids.dropCachedRange(key);
-}
-
 async function swapInShadowTable(
   { catalog, context }: ShadowTableLoad,
   database: string,
@@ -164,7 +159,6 @@ async function swapInShadowTable(
     await publish(schema.transaction);
     schema.dropTable(info, empty);
     schema.putTable(info, full);
-    for (const key of idAllocatorKeys(empty)) schema.transaction.delete(key);
     schema.discardRange(tableRange(empty.id));
     // This transaction makes the rows visible to others, including the binlog.
     const notes = context.changeNotes;

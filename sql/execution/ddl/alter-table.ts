@@ -352,7 +352,6 @@ async function alterByCopy(
       schema.discardTable(before);
     });
     context.catalog.statistics.add(after.id, rows);
-    clearIdCaches(context, before);
     return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
     await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });

@@ -14,7 +14,6 @@ import { replaceTable } from './reference-check.ts';
 import { rowMapping } from './row-mapping.ts';
 import { preservesRowKeys } from './stored-form.ts';
 import { type CopiedRows, TableCopier } from './table-copier.ts';
-import { clearIdCaches } from './table-statements.ts';
 
 /** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
 const CATCH_UP_THRESHOLD = 64;
@@ -111,7 +110,6 @@ export async function prepareOnlineCopy(context: DdlContext, plan: CopyPlan): Pr
           for (const id of [...keyRangeTableIds(before), notesId, handlesId])
             if (id !== undefined && !kept.has(id)) schema.discardRange(tableRange(id));
         });
-        if (hasNewId) clearIdCaches(context, before);
       });
       if (hasNewId) catalog.statistics.add(after.id, copier?.rows ?? 0);
     },

@@ -11,7 +11,6 @@ import {
 } from '../../../engine/index.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { allTables } from '../../schema/catalog/catalog-snapshot.ts';
-import { tableKey } from '../../schema/catalog/meta-keys.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
@@ -230,5 +229,4 @@ export function replaceTable(context: DdlContext, schema: SchemaEdit, change: Ta
   if (schema.table(database, before.name)?.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
   updateChildForeignKeys(schema, change);
   schema.putTable(info, checkReferences(context, schema, database, after, before));
-  if (before.id !== after.id) schema.transaction.delete(tableKey(before.databaseId, before.id));
 }

@@ -7,7 +7,7 @@ import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { encodeCounter, parseCounter } from '../../schema/catalog/id-allocator.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
-import { autoIncrementKey, idAllocatorKeys, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idAllocatorKeys, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { initializeRowCount } from '../../schema/table/table-scan.ts';
@@ -211,7 +211,7 @@ export async function dropTables(
     names.slice(0, i).some((other) => other.database === database && other.name === name),
   );
   if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
-  const dropped = await changeSchema(context, async (schema) => {
+  await changeSchema(context, async (schema) => {
     const found: TableInfo[] = [];
     const missing: string[] = [];
     for (const { database, name } of names) {
@@ -238,9 +238,7 @@ export async function dropTables(
       if (isRecoverable) await recycleTable(context.catalog, schema, table, { database, statement: 'DROP TABLE' });
       else schema.discardTable(table);
     }
-    return found;
   });
-  for (const table of dropped) if (table.view === undefined) clearIdCaches(context, table);
 }
 
 function dropOneTable(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
@@ -253,7 +251,6 @@ function dropOneTable(context: DdlContext, schema: SchemaEdit, table: TableInfo,
   }
   schema.dropTable(database.info, table);
   dropTriggersOf(schema, table);
-  for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
 
 export function clearIdCaches(context: DdlContext, table: TableInfo): void {
@@ -328,6 +325,7 @@ async function moveIdAllocators(
     const isFirstMove = schema.snapshot.tableById(table.id)?.databaseId === table.databaseId;
     if (moved > 0n) schema.transaction.put(keyOf(databaseId, table.id), encodeCounter(isFirstMove ? used : moved));
   }
+  // A later rename of the same statement may move the table back, and must not find the old reservations.
   clearIdCaches(context, table);
   for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
@@ -335,7 +333,7 @@ async function moveIdAllocators(
 /** Truncates a table by giving it a new key range. The old range is deleted later. */
 export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
-  const [old, emptied] = await changeSchema(context, async (schema) => {
+  const emptied = await changeSchema(context, async (schema) => {
     const { info } = writableDatabase(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
@@ -349,11 +347,8 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     const id = schema.allocateId() as TableId;
     const empty = withNewPhysicalIds(table, id, () => schema.allocateId());
     schema.putTable(info, { ...empty, identity: stableTableId(table), autoIncrementStart: 0 });
-    schema.transaction.delete(tableKey(table.databaseId, table.id));
-    for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
     await recycleTable(context.catalog, schema, table, { database, statement: 'TRUNCATE TABLE' });
-    return [table, empty] as const;
+    return empty;
   });
-  clearIdCaches(context, old);
   await initializeRowCount(context.catalog.storage, emptied);
 }

@@ -54,6 +54,7 @@ import { type HeldTableLock, MetadataLocks, type TableWait } from './metadata-lo
 import { retryOnConflict } from './metadata-transaction.ts';
 import type { Policies } from './policy-store.ts';
 import { scanAll } from './range-scans.ts';
+import { RemovedObjects } from './removed-objects.ts';
 import { type DefinitionsBeforeChange, pruneOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
 import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
 import { ddlLockKey } from './schema-records.ts';
@@ -110,6 +111,7 @@ export class SchemaEdit {
   readonly #editedDatabases = new Map<string, EditedDatabase>();
   readonly #touchedDatabases = new Map<number, DatabaseInfo | undefined>();
   readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
+  readonly removed = new RemovedObjects();
   #nextId: bigint;
 
   /** The id of the DDL job that the change belongs to, once it has one. */
@@ -204,27 +206,34 @@ export class SchemaEdit {
     const { tables, programs } = this.#editableDatabase(info.name);
     for (const table of tables.values()) {
       this.#touchTable(table);
-      for (const key of idAllocatorKeys(table)) this.transaction.delete(key);
+      this.removed.removeTable(table);
     }
-    for (const program of programs.values()) this.transaction.delete(storedProgramKey(program.id));
+    for (const program of [...programs.values()]) this.dropProgram(info, program);
     this.#databases.delete(info.name);
     this.#editedDatabases.delete(info.name);
     this.transaction.delete(databaseKey(info.id));
     for (const { key } of await scanAll(this.transaction, databaseRange(info.id))) this.transaction.delete(key);
   }
 
+  /** Adds or changes a table. A table with the same name and another id is dropped, apart from its rows. */
   putTable(database: DatabaseInfo, table: TableInfo): void {
     const info = this.#storesFulltextEntries ? table : withoutFulltextEntries(table, this.snapshot.tableById(table.id));
     this.#touchTable(info);
     const replaced = this.#editableDatabase(database.name).tables.get(info.name);
-    if (replaced !== undefined) this.#touchTable(replaced);
+    if (replaced !== undefined && replaced.id !== info.id) this.#deleteDefinition(database, replaced);
+    this.removed.keepTable(info);
     this.#editableDatabase(database.name).tables.set(info.name, info);
     this.transaction.put(tableKey(database.id, info.id), encodeTable(info));
   }
 
   dropTable(database: DatabaseInfo, info: TableInfo): void {
-    this.#touchTable(info);
+    this.#deleteDefinition(database, info);
     this.#editableDatabase(database.name).tables.delete(info.name);
+  }
+
+  #deleteDefinition(database: DatabaseInfo, info: TableInfo): void {
+    this.#touchTable(info);
+    this.removed.removeTable(info);
     this.transaction.delete(tableKey(database.id, info.id));
   }
 
@@ -239,12 +248,14 @@ export class SchemaEdit {
     this.#touchDatabase(database);
     this.#editableDatabase(database.name).programs.set(nameKey(info.kind, info.name), info);
     this.transaction.put(storedProgramKey(info.id), encodeRecord(info));
+    if (info.kind === 'event') this.removed.keepEvent(info.id);
   }
 
   dropProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
     this.#editableDatabase(database.name).programs.delete(nameKey(info.kind, info.name));
     this.transaction.delete(storedProgramKey(info.id));
+    if (info.kind === 'event') this.removed.removeEvent(info.id);
   }
 
   /** Returns a database's stored programs, including the edits so far. */
@@ -562,6 +573,7 @@ export class Catalog {
       const keepsWords = await this.features.isActive('fulltext-entries');
       const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
       const result = await edit(schema);
+      schema.removed.deleteStoredState(transaction);
       if (!transaction.isDirty) {
         await transaction.rollback();
         return result;
@@ -584,6 +596,7 @@ export class Catalog {
       }
       const { commitTs } = await transaction.commit();
       note?.markCommitted();
+      schema.removed.dropCachedState(this.ids);
       if (this.#keepsHistory) {
         this.history.clearQueuedTimes();
         this.history.recordCommitTs(version, commitTs);

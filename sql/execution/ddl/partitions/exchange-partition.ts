@@ -20,7 +20,7 @@ import type * as ddl from '../../../../parser/index.ts';
 import { rowBinder } from '../../../planning/binder/table-expression.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
-import { autoIncrementKey, rowIdKey, tableKey } from '../../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, rowIdKey } from '../../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../../schema/catalog/temporary-ids.ts';
 import { ColumnMatching, isMatchingColumn } from '../../../schema/table/column-matching.ts';
 import type { WrittenTable } from '../../../schema/table/row-changer.ts';
@@ -34,7 +34,6 @@ import { changeSchema, type DdlContext, writableDatabase } from '../ddl-context.
 import { requireUnchanged } from '../online-index.ts';
 import { asInsertEvaluation } from '../row-mapping.ts';
 import { showCreateTable } from '../show-create.ts';
-import { clearIdCaches } from '../table-statements.ts';
 import { checkRowsFitPartition } from './misplaced-rows.ts';
 import { replacePartitions } from './replace-partitions.ts';
 
@@ -55,7 +54,6 @@ export async function exchangePartition(
   const pair = { database, table, partitioning, at, old, other };
   if (isStoredAlike(table, other.table)) await swapRanges(context, pair, action);
   else await exchangeByCopying(context, pair);
-  clearIdCaches(context, other.table);
   context.catalog.statistics.forget(table.id);
   context.catalog.statistics.forget(other.table.id);
 }
@@ -166,9 +164,7 @@ function publishExchangedTable(
   requireUnchanged(schema, before);
   const { info } = writableDatabase(schema, context, database);
   schema.putTable(info, { ...withoutInstantChanges(after), identity: stableTableId(before) });
-  schema.transaction.delete(tableKey(before.databaseId, before.id));
   for (const { key, used } of counters) {
-    schema.transaction.delete(key(before.databaseId, before.id));
     if (used > 0n) schema.transaction.put(key(after.databaseId, after.id), encodeCounter(used));
   }
 }

@@ -23,7 +23,6 @@ import {
 import { RangesScanner, type Transaction } from '../../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
 import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
-import { tableKey } from '../../../schema/catalog/meta-keys.ts';
 import { pagesOf } from '../../../schema/catalog/range-scans.ts';
 import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
@@ -114,12 +113,11 @@ function repartitionRowMapping(before: TableInfo, after: TableInfo, zone: TimeZo
 function publishPartitionChange(
   context: DdlContext,
   schema: SchemaEdit,
-  { database, table, exchange }: PartitionChange,
+  { database, exchange }: PartitionChange,
   after: TableInfo,
 ): void {
   const { info } = writableDatabase(schema, context, database);
   schema.putTable(info, exchange === undefined ? after : withoutInstantChanges(after));
-  if (after.id !== table.id) schema.transaction.delete(tableKey(table.databaseId, table.id));
   exchange?.publish(schema);
 }
 

@@ -6,7 +6,7 @@ import type * as ast from '../../../../parser/index.ts';
 import { flashbackTarget } from '../../../../parser/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
-import { autoIncrementKey, idAllocatorKeys } from '../../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
@@ -85,7 +85,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
         continue;
       }
       requirePrivilege(context, 'TRIGGER', to.database, to.name);
-      await recovery.putProgram(info, withTriggerTable(trigger, table));
+      recovery.addProgram(info, withTriggerTable(trigger, table));
     }
     await recovery.writeBinlogRecords({ tables: [table] });
   });
@@ -117,7 +117,6 @@ async function undoTruncate(context: DdlContext, recovery: SchemaObjectRecovery,
   const nextId = entry.nextId !== undefined && issued > BigInt(entry.nextId) ? String(issued) : entry.nextId;
   schema.dropTable(database, occupant);
   schema.discardTable(occupant);
-  for (const key of idAllocatorKeys(occupant)) transaction.delete(key);
   const definition = recovery.disableTtlWithWarning({ ...before, options: occupant.options });
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
   recovery.checkForeignKeys();
@@ -177,7 +176,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       if (program.trigger !== undefined && table === undefined) continue;
       for (const database of [from, to]) requirePrivilege(context, PROGRAM_PRIVILEGES[program.kind], database);
       const placed = table === undefined ? program : withTriggerTable(program, table);
-      await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed));
+      await recovery.putProgram(info, from === to ? placed : withEventDisabled(recovery, placed), own.ts);
     }
     await recovery.writeBinlogRecords({ databases: [info], tables });
   });

@@ -4,7 +4,7 @@
  * its old key ranges back, so no row is read or written.
  */
 
-import type { DatabaseId, TableId } from '../../../../base/index.ts';
+import type { DatabaseId, TableId, Ts } from '../../../../base/index.ts';
 import {
   type DatabaseInfo,
   type SqlError,
@@ -190,14 +190,12 @@ export class SchemaObjectRecovery {
     return program;
   }
 
-  async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
-    const { transaction } = this.schema;
+  /** Like `addProgram`, but an event also gets back the time at which it was last due before `droppedTs`. */
+  async putProgram(database: DatabaseInfo, before: ProgramInfo, droppedTs: Ts): Promise<void> {
     const program = this.addProgram(database, before);
-    const lastDue = before.event && (await transaction.get(eventLastDueKey(before.id)));
-    if (lastDue !== undefined) {
-      transaction.put(eventLastDueKey(program.id), lastDue);
-      transaction.delete(eventLastDueKey(before.id));
-    }
+    if (before.event === undefined) return;
+    const lastDue = await this.#context.catalog.storage.snapshot(droppedTs).get(eventLastDueKey(before.id));
+    if (lastDue !== undefined) this.schema.transaction.put(eventLastDueKey(program.id), lastDue);
   }
 
   /**
