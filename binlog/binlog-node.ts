@@ -38,6 +38,7 @@ import {
   type ShowBinlogEventsRow,
 } from '../sql/index.ts';
 import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
+import { rotateOldFiles } from './age-rotation.ts';
 import { eventFormatAt, useNewestFormat } from './event-format.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startMetadataCleanup } from './note-cleanup.ts';
@@ -101,6 +102,7 @@ export class BinlogNode implements BinaryLog {
   readonly #metadataCleanupTask: PeriodicTask;
   readonly #binlogResetPollTask: PeriodicTask;
   readonly #sideLogs: SecondaryBinlogs;
+  readonly #stopRotatingByAge: (() => void) | undefined;
 
   private constructor(options: BinlogOptions) {
     this.#options = options;
@@ -112,6 +114,10 @@ export class BinlogNode implements BinaryLog {
     const round = (): Promise<void> => this.#applyBinlogReset();
     this.#binlogResetPollTask = new PeriodicTask({ timers: env.timers, intervalMs: RETRY_MS, round });
     if (options.others !== undefined) this.#binlogResetPollTask.start();
+    this.#stopRotatingByAge = storage.garbage?.afterRound(async () => {
+      const main = this.#currentLog?.pipeline.files;
+      if (main !== undefined) await rotateOldFiles(storage, [main, ...this.#sideLogs.files]);
+    });
   }
 
   /**
@@ -135,6 +141,7 @@ export class BinlogNode implements BinaryLog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#stopRotatingByAge?.();
     this.#metadataCleanupTask.close();
     this.#binlogResetPollTask.close();
     await Promise.all([this.#metadataCleanupTask.untilIdle(), this.#binlogResetPollTask.untilIdle()]);

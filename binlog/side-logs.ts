@@ -8,6 +8,7 @@
 import { pause, type Ts, withTimeout } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, binlogBeginTs, MARIADB_LOG, type SecondaryBinlog } from '../sql/index.ts';
+import type { LogFiles } from './files/log-files.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
@@ -31,6 +32,10 @@ class SecondaryLogWriter {
     this.side = side;
     this.#options = options;
     this.#runLoop = this.#run();
+  }
+
+  get files(): LogFiles | undefined {
+    return this.#pipeline?.files;
   }
 
   get neededAfter(): Ts {
@@ -121,6 +126,10 @@ export class SecondaryBinlogs {
     for (const { neededAfter, hasLostHistory } of this.#writersByName.values())
       if (!hasLostHistory && neededAfter < least) least = neededAfter;
     return least;
+  }
+
+  get files(): readonly LogFiles[] {
+    return [...this.#writersByName.values()].flatMap(({ files }) => files ?? []);
   }
 
   get haveLostHistory(): boolean {

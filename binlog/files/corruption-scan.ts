@@ -3,21 +3,29 @@
  * has removed the MVCC versions from which the file could be regenerated.
  */
 
+import { withResource } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
 import type { ListedFile, LogDirectory } from './listed-files.ts';
-import { LogReader } from './log-reader.ts';
+import { logName } from './log-names.ts';
+import { isIntactEvent, LogReader } from './log-reader.ts';
 
-/**
- * Returns the first corruption in a file, as an error with the file name and position. `pause` is called between chunks
- * to yield, and stops the scan by returning false.
- */
+const EVENT_SEARCH_BYTES = 1 << 20;
+
+interface ScanOptions {
+  /** The position of an event. By default, the whole file is scanned. */
+  readonly from?: number | undefined;
+  /** It is called between chunks to yield, and stops the scan by returning false. */
+  readonly pause?: () => Promise<boolean>;
+}
+
+/** Returns the first corruption in a file, as an error with the file name and position. */
 export async function findCorruption(
   { disk, directory }: LogDirectory,
   { number, end }: ListedFile,
-  pause: () => Promise<boolean> = () => Promise.resolve(true),
+  { from = MAGIC.length, pause = () => Promise.resolve(true) }: ScanOptions = {},
 ): Promise<DamagedLog | undefined> {
-  const reader = new LogReader({ disk, directory, endOf: () => end }, number, MAGIC.length);
+  const reader = new LogReader({ disk, directory, endOf: () => end }, number, from);
   try {
     while ((await reader.next()) !== undefined && (await pause()));
   } catch (error) {
@@ -26,5 +34,17 @@ export async function findCorruption(
   } finally {
     await reader.close();
   }
+  return undefined;
+}
+
+/** Returns the position of an event soon after `position`, if any. An event holds its own position and a checksum. */
+export async function findEventNear(
+  { disk, directory }: LogDirectory,
+  { number }: ListedFile,
+  position: number,
+): Promise<number | undefined> {
+  const file = await disk.open(`${directory}/${logName(number)}`, { create: false });
+  const bytes = Buffer.from(await withResource(file, () => file.read(position, EVENT_SEARCH_BYTES)));
+  for (let at = 0; at < bytes.length; at++) if (isIntactEvent(bytes, at, position + at)) return position + at;
   return undefined;
 }

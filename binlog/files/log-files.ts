@@ -48,7 +48,7 @@ import { isIntactEvent, type LogContents, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
 import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
 import { PositionIndex } from './position-index.ts';
-import { type RecoverOptions, recoverLog } from './recover-log.ts';
+import { MAX_VERIFIED_BYTES, type RecoverOptions, recoverLog } from './recover-log.ts';
 import { ReplicationSlotRetention, type SlotRetentionOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
 
@@ -266,19 +266,21 @@ export class LogFiles {
     await this.#tail.close();
   }
 
-  /** Scans the older files for corruption, newest first. The current file was checked when it was opened. */
+  /** Scans the files for corruption, newest first. A small current file was checked when it was opened. */
   async #scanForCorruption(): Promise<void> {
     const { timers } = this.#options;
-    for (const file of this.#files.slice(0, -1).reverse()) {
+    // The copy keeps the present end, because later events may not be on disk yet.
+    const current = this.#lastFile().end > MAX_VERIFIED_BYTES ? [{ ...this.#lastFile() }] : [];
+    for (const file of [...current, ...this.#files.slice(0, -1).reverse()]) {
       const goOn = (): Promise<boolean> => pause(timers, CORRUPTION_SCAN_PAUSE_MS).then(() => !this.#isClosed);
       if (!(await goOn())) return;
       try {
-        const damage = await findCorruption(this.#options, file, goOn);
+        const damage = await findCorruption(this.#options, file, { pause: goOn });
         if (damage !== undefined)
           this.logger.error({ err: damage }, 'the binlog is damaged; the affected events cannot be served');
       } catch (error) {
         // Ignore the error if the file was purged in the meantime.
-        if (this.#files.includes(file))
+        if (this.#fileNumbered(file.number) !== undefined)
           this.logger.error({ err: error }, 'failed to read a binlog file while scanning for corruption');
       }
     }
@@ -438,9 +440,15 @@ export class LogFiles {
     return this.purge(this.#firstFileSince(timeMs));
   }
 
+  /** The time for which a file is kept after its last write, or undefined if files do not expire. */
+  get expirySeconds(): number | undefined {
+    const { expireSeconds = DEFAULT_EXPIRY_SECONDS, keepsExpired } = this.#settings;
+    return expireSeconds === 0 || keepsExpired === true ? undefined : expireSeconds;
+  }
+
   async #purgeExpiredFiles(): Promise<void> {
-    const { expireSeconds: seconds = DEFAULT_EXPIRY_SECONDS, keepsExpired } = this.#settings;
-    if (seconds === 0 || keepsExpired === true) return;
+    const seconds = this.expirySeconds;
+    if (seconds === undefined) return;
     const first = this.#firstFileSince(this.#options.clusterClock.nowMs() - seconds * 1000);
     await this.#removeFilesBefore(Math.min(first, this.#checkpoints.saved.file));
   }

@@ -6,11 +6,11 @@
  * has their history.
  */
 
-import { ExpectedError, type Ts } from '../../base/index.ts';
+import { composeTs, ExpectedError, type Ts } from '../../base/index.ts';
 import { binlogBeginTs } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
-import { findCorruption } from './corruption-scan.ts';
+import { findCorruption, findEventNear } from './corruption-scan.ts';
 import { type FileDamage, type ListedFile, listFiles, truncateToCheckpoint } from './listed-files.ts';
 import { findCheckpoint, type LogWithoutCheckpoint } from './lost-checkpoint.ts';
 
@@ -41,8 +41,11 @@ export class IncompleteLog extends ExpectedError {
   }
 }
 
-/** The amount of older files that is verified before the binlog opens. The rest is verified in the background. */
-const MAX_VERIFIED_BYTES = 16 << 20;
+/**
+ * The amount of the current file, and of the older ones, that is verified before the binlog opens. The rest is verified in
+ * the background.
+ */
+export const MAX_VERIFIED_BYTES = 16 << 20;
 
 /**
  * Returns the recovered files and their checkpoint, or undefined if the binlog must be created from scratch. Rejects
@@ -111,7 +114,7 @@ async function checkpointBeforeCorruption(
     const isLast = file === files.at(-1);
     if (!isLast) olderBytes += file.end;
     if (olderBytes > MAX_VERIFIED_BYTES) break;
-    const err = await findCorruption(options, file);
+    const err = await findCorruption(options, file, { from: await firstVerifiedPosition(options, file) });
     if (err === undefined) continue;
     const found = await findCheckpoint(options, file.number);
     if (found !== undefined && (await reaches?.(found.ts)) === true) {
@@ -120,4 +123,11 @@ async function checkpointBeforeCorruption(
     } else if (isLast) logger.error({ err }, 'the binlog is damaged; the affected events cannot be served');
   }
   return resumed;
+}
+
+/** Returns undefined for the whole file, which is worth the wait if it is small or all of it could be regenerated. */
+async function firstVerifiedPosition(options: RecoverOptions, file: ListedFile): Promise<number | undefined> {
+  if (file.end <= MAX_VERIFIED_BYTES || (await options.reaches?.(composeTs(file.seconds * 1000, 0))) === true)
+    return undefined;
+  return findEventNear(options, file, file.end - MAX_VERIFIED_BYTES);
 }
