@@ -69,6 +69,11 @@ export function userKeyOfVersionedKey(engineKey: Key): Key {
   return unescapeKey(engineKey.slice(1, -TS_SUFFIX_BYTES));
 }
 
+/** Returns whether two `h` or `s` keys differ only in their timestamps. */
+export function haveSameUserKey(one: Key, other: Key): boolean {
+  return one.slice(0, -TS_SUFFIX_BYTES) === other.slice(0, -TS_SUFFIX_BYTES);
+}
+
 /** The timestamp of a `h` (commit) or `s` (start) key. */
 export function tsOfVersionedKey(engineKey: Key): Ts {
   return tsOfSuffix(engineKey);

@@ -5,13 +5,13 @@
  * and lock-only commits below the safe point are removed. The deletions for one key are written in one batch.
  */
 
-import { type Key, type KeyRange, type KvPair, MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import { dataKey, historyRange, statusRange, tsOfVersionedKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
 import { commitTsOf, decodeStatus, isPut, isVersion, newestTsOf } from '../version.ts';
 
-/** The number of records examined per key and call. The rest is left to the next round. */
+/** The number of records examined per key and call. The rest is left to a later call. */
 const GC_PAGE_SIZE = 1024;
 
 /** The number of records of adjacent keys that are read together. */
@@ -23,7 +23,7 @@ type RecordLookup = (key: Key) => readonly KvPair[];
 export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts): Changes {
   const changes = new Changes();
   const history = readRecordsInBatch(reader, keys, (key) => historyRange(key, safePoint));
-  const statuses = readRecordsInBatch(reader, keys, (key) => statusRange(key, MAX_TS));
+  const statuses = readRecordsInBatch(reader, keys, (key) => statusRange(key, safePoint));
   reader.forEachWithBatchedFetch(keys, (key) =>
     collectKeyGarbage(changes, reader, key, safePoint, history(key), statuses(key)),
   );
@@ -64,7 +64,8 @@ function collectKeyGarbage(
     const isGuard = i === 0 && !seesAllVersions;
     if (!isGuard) changes.deleteRecord(history[i]!.key);
   }
-  for (const pair of statuses) {
+  // A full page keeps its last record, so that a later call finds the key again and can remove its `d` record.
+  for (const pair of statuses.slice(0, GC_PAGE_SIZE - 1)) {
     const status = decodeStatus(pair.value);
     const statusTs = status.commitTs === NO_TS ? tsOfVersionedKey(pair.key) : status.commitTs;
     if (statusTs <= safePoint) changes.deleteRecord(pair.key);
