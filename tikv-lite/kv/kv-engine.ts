@@ -54,7 +54,7 @@ export interface KvReader {
   fetch?(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]>;
   readonly cache?: KvCache | undefined;
   /** Ranges that hold only deleted rows. Scans record them and skip them. */
-  readonly tombstones?: Pick<TombstoneRanges, 'skipCached' | 'beginScan'> | undefined;
+  readonly tombstones?: Pick<TombstoneRanges, 'skipCached' | 'nextCached' | 'beginScan'> | undefined;
 }
 
 /** Reads that only an engine with a range cache offers. */

@@ -4,7 +4,7 @@
  * range. Physically removing a key leaves the range valid.
  */
 
-import { defined, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';
+import { defined, detachString, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from './kv-engine.ts';
 
 interface KeySpan {
@@ -25,19 +25,25 @@ interface TombstoneRange extends KeySpan {
  */
 export interface SkippedTombstones {
   readonly edge: Key;
+  /** The other bound of the tombstones, unless they begin where the scan does. */
+  readonly from?: Key | undefined;
   readonly since: Ts;
   readonly pairs: number;
 }
 
 /** A scan in progress. Concurrent puts shorten the range that it may record. */
 export interface TombstoneScan {
-  /** Must be called once. Without `passed`, nothing is recorded. */
-  end(passed?: SkippedTombstones): void;
+  /** Must be called once. It records the tombstones that are given. */
+  end(...passed: readonly (SkippedTombstones | undefined)[]): void;
 }
 
-const MAX_RANGES = 64;
-/** The minimum size of a new range. */
-const MIN_TOMBSTONES_PER_RANGE = 32;
+/** This holds about 5,000 ranges of integer keys. Beyond it, the least recently used quarter is evicted. */
+const MAX_BYTES = 1 << 20;
+const RANGE_OVERHEAD_BYTES = 160;
+/** The number of ranges that one lookup should visit. Longer chains of adjacent ranges are merged. */
+const RANGES_PER_LOOKUP = 64;
+/** Fewer tombstones are faster to read than to skip with another seek. */
+export const MIN_TOMBSTONES_PER_RANGE = 32;
 /**
  * A range grows to this many pairs before the next begins, so a reader too old for the newest can still skip the
  * others.
@@ -46,9 +52,14 @@ const TARGET_TOMBSTONES_PER_RANGE = 256;
 
 export class TombstoneRanges {
   /** Sorted and disjoint. */
-  readonly #ranges: TombstoneRange[] = [];
+  #ranges: TombstoneRange[] = [];
   readonly #activeScans = new Set<KeySpan & { readonly reverse: boolean }>();
   #lruClock = 0;
+  #sizeBytes = 0;
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
 
   /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
   skipCached(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
@@ -56,14 +67,34 @@ export class TombstoneRanges {
     if (all.length === 0 || range.end === undefined) return range;
     let { start, end } = range;
     const step = reverse ? -1 : 1;
-    for (let at = reverse ? this.#startingBelow(end) - 1 : this.#countRangesEndingBy(start); start < end; at += step) {
+    const first = this.#nearest(start, end, reverse);
+    let at = first;
+    for (; start < end; at += step) {
       const stretch = all[at];
       if (stretch === undefined || stretch.since > ts || (reverse ? stretch.end < end : stretch.start > start)) break;
       stretch.usedAt = ++this.#lruClock;
       if (reverse) end = stretch.start > start ? stretch.start : start;
       else start = stretch.end < end ? stretch.end : end;
     }
-    return start === range.start && end === range.end ? range : { start, end };
+    const skipped = Math.abs(at - first);
+    if (skipped > RANGES_PER_LOOKUP) this.#mergeOlderHalf(reverse ? at + 1 : first, skipped);
+    return skipped === 0 ? range : { start, end };
+  }
+
+  /**
+   * Returns the key inside `range` at which a scan reaches the next cached range that is valid at `ts` and worth
+   * skipping, if there is one nearby.
+   */
+  nextCached({ start, end }: KeyRange, ts: Ts, reverse: boolean): Key | undefined {
+    if (this.#ranges.length === 0 || end === undefined) return undefined;
+    const first = this.#nearest(start, end, reverse);
+    for (let i = 0; i < RANGES_PER_LOOKUP; i++) {
+      const stretch = this.#ranges[reverse ? first - i : first + i];
+      if (stretch === undefined || stretch.start >= end || stretch.end <= start) break;
+      const edge = reverse ? stretch.end : stretch.start;
+      if (edge > start && edge < end && stretch.since <= ts && stretch.pairs >= MIN_TOMBSTONES_PER_RANGE) return edge;
+    }
+    return undefined;
   }
 
   /** Must be called synchronously with the start of the scan. */
@@ -71,13 +102,13 @@ export class TombstoneRanges {
     const span = { start, end: defined(end, 'a tombstone range has an end'), reverse };
     this.#activeScans.add(span);
     return {
-      end: (passed) => {
+      end: (...passed) => {
         this.#activeScans.delete(span);
-        if (passed === undefined) return;
-        const { edge, since, pairs } = passed;
-        if (reverse && edge > span.start) span.start = edge;
-        if (!reverse && edge < span.end) span.end = edge;
-        this.#add({ start: span.start, end: span.end, since, pairs, usedAt: ++this.#lruClock });
+        for (const run of passed) {
+          if (run === undefined) continue;
+          const [low = span.start, high = span.end] = reverse ? [run.edge, run.from] : [run.from, run.edge];
+          this.#add(low > span.start ? low : span.start, high < span.end ? high : span.end, run);
+        }
       },
     };
   }
@@ -86,12 +117,19 @@ export class TombstoneRanges {
     if (this.#ranges.length === 0 && this.#activeScans.size === 0) return;
     for (const operation of operations) {
       if (operation.kind === 'put') this.#invalidateKey(operation.key);
-      else if (
-        operation.kind === 'run' &&
-        [...this.#ranges, ...this.#activeScans].some((span) => operation.overlaps(span))
-      )
-        this.invalidateForWrites(operation.puts());
+      else if (operation.kind === 'delete') this.#countRemoval(operation.key);
+      else {
+        const nearest = this.#ranges[this.#countRangesEndingBy(operation.key)];
+        if ([nearest, ...this.#activeScans].some((span) => span !== undefined && operation.overlaps(span)))
+          this.invalidateForWrites(operation.puts());
+      }
     }
+  }
+
+  /** Once GC has emptied a range, skipping it is no longer worth a seek. */
+  #countRemoval(key: Key): void {
+    const stretch = this.#ranges[this.#countRangesEndingBy(key)];
+    if (stretch !== undefined && key >= stretch.start && stretch.pairs > 0) stretch.pairs--;
   }
 
   #invalidateKey(key: Key): void {
@@ -105,45 +143,62 @@ export class TombstoneRanges {
     if (stretch === undefined || key < stretch.start) return;
     const pairs = stretch.pairs >> 1;
     const parts = [
-      { ...stretch, end: key, pairs },
-      { ...stretch, start: nextKey(key), pairs },
+      { ...stretch, end: detachKey(key), pairs },
+      { ...stretch, start: detachKey(nextKey(key)), pairs },
     ];
-    this.#ranges.splice(at, 1, ...parts.filter(({ start, end }) => start < end));
-    this.#evictExcess();
+    this.#replace(at, 1, parts);
   }
 
-  /** Adds a range, clipped to the part that existing ones do not cover. */
-  #add(stretch: TombstoneRange): void {
+  /** Adds a range. It replaces the parts of others that it covers, because splits make their counts inexact. */
+  #add(start: Key, end: Key, { since, pairs }: SkippedTombstones): void {
+    if (start >= end) return;
     const all = this.#ranges;
-    let at = this.#countRangesEndingBy(stretch.start);
-    for (let known = all[at]; known !== undefined && known.start <= stretch.start; known = all[++at])
-      stretch.start = known.end;
-    const [below, above] = [all[at - 1], all[at]];
-    if (above !== undefined && above.start < stretch.end) stretch.end = above.start;
-    if (stretch.start >= stretch.end) return;
-    const isAboveOne = below?.end === stretch.start;
-    const isBelowOne = above?.start === stretch.end;
-    if (isAboveOne && below.pairs < TARGET_TOMBSTONES_PER_RANGE) all[at - 1] = mergeRanges(below, stretch);
-    else if (isBelowOne && above.pairs < TARGET_TOMBSTONES_PER_RANGE) all[at] = mergeRanges(stretch, above);
-    else if (isAboveOne || isBelowOne || stretch.pairs >= MIN_TOMBSTONES_PER_RANGE) all.splice(at, 0, stretch);
-    this.#evictExcess();
+    const from = partitionPoint(0, all.length, (at) => all[at]!.end < start);
+    const touching = all.slice(
+      from,
+      partitionPoint(from, all.length, (at) => all[at]!.start <= end),
+    );
+    if (touching.length === 0 && pairs < MIN_TOMBSTONES_PER_RANGE) return;
+    const added = { start: detachKey(start), end: detachKey(end), since, pairs, usedAt: ++this.#lruClock };
+    const [lowest, highest] = [touching[0], touching.at(-1)];
+    const parts = [
+      ...(lowest !== undefined && lowest.start < start ? [{ ...lowest, end: added.start }] : []),
+      added,
+      ...(highest !== undefined && highest.end > end ? [{ ...highest, start: added.end }] : []),
+    ];
+    this.#replace(
+      from,
+      touching.length,
+      mergeAdjacent(parts, (part) => part.pairs < TARGET_TOMBSTONES_PER_RANGE),
+    );
   }
 
-  /** Enforces the size limit by merging the oldest adjacent ranges, or else evicting the least recently used. */
-  #evictExcess(): void {
-    const all = this.#ranges;
-    if (all.length <= MAX_RANGES) return;
-    let oldest: { readonly at: number; readonly both: TombstoneRange } | undefined;
-    let unused = 0;
-    all.forEach((stretch, at) => {
-      if (stretch.usedAt < (all[unused] as TombstoneRange).usedAt) unused = at;
-      const next = all[at + 1];
-      if (next?.start !== stretch.end) return;
-      const both = mergeRanges(stretch, next);
-      if (oldest === undefined || both.since < oldest.both.since) oldest = { at, both };
-    });
-    if (oldest === undefined) all.splice(unused, 1);
-    else all.splice(oldest.at, 2, oldest.both);
+  /** Shortens a chain of adjacent ranges. The newer ones stay apart for readers with older timestamps. */
+  #mergeOlderHalf(from: number, count: number): void {
+    const chain = this.#ranges.slice(from, from + count);
+    const median = chain.toSorted((a, b) => Number(a.since - b.since))[count >> 1]!.since;
+    this.#replace(
+      from,
+      count,
+      mergeAdjacent(chain, ({ since }) => since <= median),
+    );
+  }
+
+  /** Replaces `count` ranges by those of `parts` that are not empty. */
+  #replace(at: number, count: number, parts: readonly TombstoneRange[]): void {
+    const added = parts.filter(({ start, end }) => start < end);
+    this.#sizeBytes += sizeBytesOf(added) - sizeBytesOf(this.#ranges.splice(at, count, ...added));
+    while (this.#sizeBytes > MAX_BYTES) {
+      const byUse = this.#ranges.toSorted((a, b) => a.usedAt - b.usedAt);
+      const evicted = new Set(byUse.slice(0, Math.ceil(byUse.length / 4)));
+      this.#ranges = this.#ranges.filter((stretch) => !evicted.has(stretch));
+      this.#sizeBytes = sizeBytesOf(this.#ranges);
+    }
+  }
+
+  /** Returns the index of the first range that a scan can meet. */
+  #nearest(start: Key, end: Key, reverse: boolean): number {
+    return reverse ? this.#startingBelow(end) - 1 : this.#countRangesEndingBy(start);
   }
 
   /** How many end at or below the key. */
@@ -157,6 +212,29 @@ export class TombstoneRanges {
     const next = this.#ranges[at];
     return next !== undefined && next.start < key ? at + 1 : at;
   }
+}
+
+/** A key may be a slice of a whole page, which the cache must not keep alive. */
+function detachKey(key: Key): Key {
+  return detachString(key) as Key;
+}
+
+function sizeBytesOf(ranges: readonly TombstoneRange[]): number {
+  return ranges.reduce((sum, { start, end }) => sum + RANGE_OVERHEAD_BYTES + start.length + end.length, 0);
+}
+
+/** Merges the neighbors in a chain without gaps that both satisfy `mayMerge`. */
+function mergeAdjacent(
+  chain: readonly TombstoneRange[],
+  mayMerge: (range: TombstoneRange) => boolean,
+): TombstoneRange[] {
+  const merged: TombstoneRange[] = [];
+  for (const range of chain) {
+    const last = merged.at(-1);
+    if (last !== undefined && mayMerge(last) && mayMerge(range)) merged[merged.length - 1] = mergeRanges(last, range);
+    else merged.push(range);
+  }
+  return merged;
 }
 
 function mergeRanges(lower: TombstoneRange, upper: TombstoneRange): TombstoneRange {

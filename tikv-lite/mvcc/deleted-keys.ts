@@ -1,7 +1,7 @@
 /**
  * Skips MVCC tombstones (deleted keys) in scans. Tombstones remain until the GC safe point passes them, so a scan of a
- * table that is used as a queue meets thousands before the first live row. The first scan reads through them in large
- * batches and caches their key range. Later scans skip that range.
+ * table that is used as a queue meets thousands before and between its live rows. The first scan reads through them
+ * and caches their key ranges. Later scans skip those ranges.
  */
 
 import {
@@ -11,6 +11,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  maxOfTs,
   NO_TS,
   nextKey,
   recoverWith,
@@ -19,7 +20,7 @@ import {
 import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
-import type { SkippedTombstones } from '../kv/tombstone-ranges.ts';
+import { MIN_TOMBSTONES_PER_RANGE, type SkippedTombstones } from '../kv/tombstone-ranges.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
 import { COMMIT_TS_OFFSET, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
@@ -38,6 +39,79 @@ export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
 /** Removes the cached tombstone range from the near end of a `d` range. */
 export function skipCachedTombstones(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
   return kv.tombstones?.skipCached(range, at.ts, reverse) ?? range;
+}
+
+/**
+ * Like `kv.scan` on a `d` range, but leaves out the cached tombstone ranges, and caches the ones that it finds. A page
+ * with fewer than `limit` records is the last one.
+ */
+export function scanAroundTombstones(
+  kv: KvReader,
+  range: KeyRange,
+  at: ReadTs,
+  limit: number,
+  reverse: boolean,
+  found: KvPair[] = [],
+): ValueOrPromise<readonly KvPair[]> {
+  for (let rest = range; found.length < limit; ) {
+    const unknown = skipCachedTombstones(kv, rest, at, reverse);
+    const edge = kv.tombstones?.nextCached(unknown, at.ts, reverse);
+    if (edge === undefined) {
+      const last = scanAndCache(kv, unknown, at, limit - found.length, reverse);
+      return found.length === 0 ? last : chain(last, (records) => found.concat(records));
+    }
+    const lower = { start: unknown.start, end: edge };
+    const upper = { start: edge, end: unknown.end };
+    rest = reverse ? lower : upper;
+    const part = chain(scanAndCache(kv, reverse ? upper : lower, at, limit - found.length, reverse), (records) => {
+      for (const record of records) found.push(record);
+    });
+    if (isPromise(part)) return part.then(() => scanAroundTombstones(kv, rest, at, limit, reverse, found));
+  }
+  return found;
+}
+
+function scanAndCache(
+  kv: KvReader,
+  range: KeyRange,
+  at: ReadTs,
+  limit: number,
+  reverse: boolean,
+): ValueOrPromise<readonly KvPair[]> {
+  const { tombstones } = kv;
+  const scanned = kv.scan(range, limit, reverse);
+  if (tombstones === undefined || limit < MIN_TOMBSTONES_PER_RANGE) return scanned;
+  if (!isPromise(scanned)) {
+    const runs = tombstoneRuns(scanned, at, reverse);
+    if (runs.length > 0) tombstones.beginScan(range, reverse).end(...runs);
+    return scanned;
+  }
+  const survey = tombstones.beginScan(range, reverse);
+  scanned.catch(recoverWith(() => survey.end()));
+  return scanned.then((records) => {
+    survey.end(...tombstoneRuns(records, at, reverse));
+    return records;
+  });
+}
+
+/** Returns the runs of tombstones that are worth caching. Of a page without tombstones, it examines only a sample. */
+function tombstoneRuns(records: readonly KvPair[], at: ReadTs, reverse: boolean): SkippedTombstones[] {
+  const runs: SkippedTombstones[] = [];
+  for (let to = MIN_TOMBSTONES_PER_RANGE - 1; to < records.length; to += MIN_TOMBSTONES_PER_RANGE) {
+    if (!isDeleted(records[to]!, at)) continue;
+    let from = to;
+    while (from > 0 && isDeleted(records[from - 1]!, at)) from--;
+    while (to < records.length && isDeleted(records[to]!, at)) to++;
+    if (to - from < MIN_TOMBSTONES_PER_RANGE) continue;
+    const boundAfter = ({ key }: KvPair): Key => (reverse ? key : nextKey(key));
+    runs.push({
+      from: from === 0 ? undefined : boundAfter(records[from - 1]!),
+      edge: boundAfter(records[to - 1]!),
+      since: records.slice(from, to).reduce((ts, { value }) => maxOfTs(ts, commitTsOf(value)), NO_TS),
+      pairs: to - from,
+    });
+  }
+  return runs;
 }
 
 /** Like `skipCachedTombstones`, but scans over the tombstones. Returns undefined if nothing is left. */

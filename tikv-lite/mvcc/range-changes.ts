@@ -3,7 +3,7 @@
 import { chain, type KeyRange, type KvPair, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isSingleKey } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { skipCachedTombstones } from './deleted-keys.ts';
+import { scanAroundTombstones, skipCachedTombstones } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import type { RangeRead } from './range-lock.ts';
 import { fetchNewest, type ReadTs, readTsOf } from './read.ts';
@@ -22,13 +22,9 @@ export function searchChanges(kv: KvReader, { range, sinceTs }: RangeRead, ownTs
       record !== undefined && isChange(record, since, ownTs) ? 'changed' : 'unchanged',
     );
   }
-  const unknown = skipCachedTombstones(
-    kv,
-    skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), since, false),
-    since,
-    true,
-  );
-  return chain(kv.scan(unknown, RECORDS_PER_SCAN_STEP, false), (records: readonly KvPair[]): ChangeSearch => {
+  const unknown = skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), since, true);
+  const scanned = scanAroundTombstones(kv, unknown, since, RECORDS_PER_SCAN_STEP, false);
+  return chain(scanned, (records: readonly KvPair[]): ChangeSearch => {
     if (records.some(({ value }) => isChange(value, since, ownTs))) return 'changed';
     const last = records[RECORDS_PER_SCAN_STEP - 1];
     return last === undefined ? 'unchanged' : { start: nextKey(plainUserKey(last.key)), end: range.end };

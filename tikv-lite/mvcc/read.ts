@@ -9,7 +9,7 @@
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { cachedRecord } from './cached-versions.ts';
-import { isDeleted, skipCachedTombstones, skipDeleted } from './deleted-keys.ts';
+import { isDeleted, scanAroundTombstones, skipCachedTombstones, skipDeleted } from './deleted-keys.ts';
 import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
 import { type Lock, type LockInfo, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
@@ -136,11 +136,11 @@ export function readPage(
   limit: number,
   reverse: boolean,
 ): ValueOrPromise<ScanPage> {
-  const unknown = skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), at, reverse);
-  return chain(kv.scan(unknown, limit, reverse), (records): ValueOrPromise<ScanPage> => {
+  const whole = familyRange(DATA_FAMILY, range);
+  return chain(scanAroundTombstones(kv, whole, at, limit, reverse), (records): ValueOrPromise<ScanPage> => {
     if (records.length === 0 || records.length < limit || !records.every((record) => isDeleted(record, at)))
       return toScanPage(kv, records, range, at, limit, reverse);
-    return chain(skipDeleted(kv, unknown, at, reverse), (left) => ({
+    return chain(skipDeleted(kv, skipCachedTombstones(kv, whole, at, reverse), at, reverse), (left) => ({
       pairs: [],
       rest: left && remainingUserRange(left, range, reverse),
     }));

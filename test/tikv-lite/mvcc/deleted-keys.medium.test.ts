@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { type KeyRange, type KvPair, keyOf, nextKey, SeededRandom, viewOf } from '../../../base/index.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { PackedPairs } from '../../../tikv-lite/kv/packed-pairs.ts';
+import { TombstoneRanges } from '../../../tikv-lite/kv/tombstone-ranges.ts';
 import { type PackedScanPage, readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace, ts } from './key-space.ts';
@@ -146,7 +147,7 @@ for (const seed of [1, 2]) {
       const from = random.below(ROWS);
       if (random.below(4) === 0) for (let row = from; row < Math.min(ROWS, from + 300); row++) set(row, false);
       const [start = 0, end = 0] = [random.below(ROWS), random.below(ROWS)].sort((a, b) => a - b);
-      const [count, reverse] = [1 + random.below(5), random.below(2) === 0];
+      const [count, reverse] = [1 + random.below(round % 2 === 0 ? 5 : 500), random.below(2) === 0];
       const at = table.now - (random.below(3) === 0 ? random.below(2000) : 0);
       const there = changes.flatMap((times, row) =>
         row >= start && row < end && times.filter((time) => time <= at).length % 2 === 1 ? [name(row)] : [],
@@ -158,3 +159,28 @@ for (const seed of [1, 2]) {
     }
   });
 }
+
+for (const reverse of [false, true]) {
+  test(`a ${reverse ? 'reverse' : 'forward'} scan skips the tombstones between many live rows`, async () => {
+    const table = new Table();
+    for (let row = 0; row < 12_000; row++) table.write(row, row % 100 === 0 ? 'put' : 'delete');
+    const live = await table.first(1000, reverse);
+    assert.equal(live.length, 120);
+    table.looked = 0;
+    assert.deepEqual(await table.first(1000, reverse), live);
+    assert.ok(table.looked <= 500, `${table.looked} records`);
+    table.write(5050, 'put');
+    assert.deepEqual((await table.first(1000, reverse)).sort(), [...live, name(5050)].sort());
+  });
+}
+
+test('the cache of tombstone ranges is bounded in bytes, and keeps the ranges that are in use', () => {
+  const cache = new TombstoneRanges();
+  const rangeAt = (row: number) => ({ start: keyOf(name(row)), end: keyOf(name(row).padEnd(3000, 'x')) });
+  for (let row = 0; row < 1000; row++) {
+    cache.beginScan(rangeAt(row), false).end({ edge: rangeAt(row).end, since: ts(1), pairs: 100 });
+    assert.equal(cache.skipCached(rangeAt(0), ts(1), false).start, rangeAt(0).end);
+    assert.ok(cache.sizeBytes <= 1 << 20);
+  }
+  assert.deepEqual(cache.skipCached(rangeAt(1), ts(1), false), rangeAt(1));
+});
