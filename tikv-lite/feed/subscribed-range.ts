@@ -29,11 +29,10 @@ export class SubscribedRange {
   lastFailure: string | undefined;
   /** The resolved ts at which it was last registered again because of a stall. */
   resetAtTs: Ts | undefined;
-  /** The store may send a version twice in one registration, so every delivered version is indexed at once. */
-  #mayReceiveDuplicates = false;
   /**
    * The index is kept until this timestamp is resolved. Changes that an earlier registration read from locks come again
-   * after the initial scan, from a new scan of the locks or from their cleanup.
+   * after the initial scan, from a new scan of the locks or from their cleanup. It is MAX_TS if the store may send a version
+   * twice in one registration, and every delivered version is then indexed at once.
    */
   #deduplicateUpTo = NO_TS;
 
@@ -58,7 +57,6 @@ export class SubscribedRange {
 
   onRegistered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
-    this.#mayReceiveDuplicates = mayRepeat;
     this.#deduplicateUpTo = mayRepeat ? MAX_TS : this.delivered.newestUnpackedTs();
     this.delivered.extendIndex();
   }
@@ -72,7 +70,7 @@ export class SubscribedRange {
   takes(change: CommittedChange): boolean {
     if (change.commitTs <= this.resolvedTs || this.delivered.has(change)) return false;
     this.delivered.add(change);
-    if (this.#mayReceiveDuplicates) this.delivered.extendIndex();
+    if (this.#deduplicateUpTo === MAX_TS) this.delivered.extendIndex();
     return true;
   }
 
