@@ -11,6 +11,8 @@ import { regionKeyOf } from './region-keys.ts';
 
 /** Tables are independent if at most this fraction of the writes has keys on both sides. */
 const MAX_SPANNING_WRITES = 0.01;
+/** The smallest share of the load that gets a region. Remote clients are slower than the leader's own until theirs moves. */
+const MIN_PART = 1 / 32;
 /** The middle key may move across this fraction of the load to reach a boundary. */
 const MAX_SHIFT = 0.15;
 /** Keys that go on for this long after their first difference have another column. */
@@ -25,7 +27,14 @@ function sortedTableKeys(samples: readonly LoadSample[]): readonly Key[] {
 export function independentBoundaries(samples: readonly LoadSample[]): readonly Key[] {
   const keys = sortedTableKeys(samples);
   const writes = samples.filter(({ isWrite }) => isWrite);
-  const minPart = Math.max(1, Math.ceil(keys.length / MAX_INDEPENDENT_PARTS));
+  const boundaries = tableBoundaries(keys, writes, MIN_PART);
+  return boundaries.length < MAX_INDEPENDENT_PARTS
+    ? boundaries
+    : tableBoundaries(keys, writes, 1 / MAX_INDEPENDENT_PARTS);
+}
+
+function tableBoundaries(keys: readonly Key[], writes: readonly LoadSample[], minShare: number): readonly Key[] {
+  const minPart = Math.max(1, Math.ceil(keys.length * minShare));
   const boundaries: Key[] = [];
   for (let at = minPart; at <= keys.length - minPart; at++) {
     const boundary = tablePrefix(tableIdOfKey(keys[at]!)!);

@@ -39,12 +39,12 @@ function requestRates({ activities }: ClusterView): Map<RegionId, number> {
   return rates;
 }
 
-/** Returns whether no node makes three quarters of the requests for the region, although clients use it. */
-export function isShared({ activities }: ClusterView, regionId: RegionId): boolean {
+/** Returns whether no node makes `maxShare` of the requests for the region, although clients use it. */
+export function isShared({ activities }: ClusterView, regionId: RegionId, maxShare = 0.75): boolean {
   const rates = [...activities.recentActivityByStore.values()].map(
     ({ last }) => (last.demand.get(regionId) ?? 0) / last.intervalMs,
   );
-  return Math.max(0, ...rates) < 0.75 * sum(rates) && activities.wasAccessedFromAnyNode(regionId);
+  return Math.max(0, ...rates) < maxShare * sum(rates) && activities.wasAccessedFromAnyNode(regionId);
 }
 
 function* sharedGroups(view: ClusterView, shared: ReadonlySet<RegionInfo>): Generator<readonly RegionInfo[]> {

@@ -12,6 +12,8 @@ import { isMovable } from './balance-region.ts';
 
 /** A region with less than this fraction of a store's fair share is small enough to balance the load. */
 const MIN_LOAD_FRACTION = 0.1;
+/** The leader's own clients are several times as fast as those of other nodes, so they make most requests. */
+const MAX_SHARE_OF_ONE_NODE = 0.9;
 
 export function* splitIndependentTables(view: ClusterView): Generator<OperatorPlan> {
   const { hot, config, regions, stores } = view;
@@ -21,7 +23,7 @@ export function* splitIndependentTables(view: ClusterView): Generator<OperatorPl
     const { regionId, steadyBoundaries } = region;
     if (steadyBoundaries.length === 0 || leaderOnlyLoad(region) < MIN_LOAD_FRACTION * fairShare) continue;
     const info = regions.get(regionId);
-    if (info === undefined || !isShared(view, regionId) || !isMovable(view, info)) continue;
+    if (info === undefined || !isShared(view, regionId, MAX_SHARE_OF_ONE_NODE) || !isMovable(view, info)) continue;
     const { range, epoch } = info.region;
     const keys = steadyBoundaries.filter((key) => key > range.start && (range.end === undefined || key < range.end));
     const steps = [{ kind: 'split', keys, version: epoch.version } as const];

@@ -193,7 +193,9 @@ for (const [nodes, regions] of [
     cluster.flowOf = (region) => ({ ...flowOf(region), boundaries: ['00030000', '00060000'] as Key[] });
     cluster.activityOf = (storeId) => {
       const usedRegions = storeId <= nodes ? cluster.regions.map(({ regionId }) => regionId) : [];
-      return anActivity({ usedRegions, demand: new Map(usedRegions.map((regionId) => [regionId, 10_000])) });
+      // Until the split, the leader's own clients are much faster than the others.
+      const requests = storeId === 1 && usedRegions.length === 1 ? 100_000 : 10_000;
+      return anActivity({ usedRegions, demand: new Map(usedRegions.map((regionId) => [regionId, requests])) });
     };
     await cluster.world.run(2 * MINUTE_MS);
     assert.equal(cluster.regions.length, regions);

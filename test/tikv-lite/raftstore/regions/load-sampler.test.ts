@@ -94,3 +94,13 @@ test('the middle split key does not divide the rows of one leading key value', (
   assert.ok([2, 3].map((n) => regionKeyOf(tenant(n))).includes(keys[LOAD_SAMPLE_KEY_COUNT / 2]!));
   assert.deepEqual(keys, [...keys].sort());
 });
+
+test('tables with a twentieth of the load get boundaries, unless there are too many of them', () => {
+  const countWith = (tables: number) => {
+    const sampler = new LoadSampler();
+    for (let i = 0; i < 4000; i++)
+      commit(sampler, [tablePrefix(Math.min(Math.floor(i / 200), tables - 1) as TableId) + rowKey(i)]);
+    return independentBoundaries(sampler.take()).length;
+  };
+  assert.deepEqual([countWith(6), countWith(20)], [5, 9]);
+});
