@@ -13,6 +13,8 @@ import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
 import { runContention } from './contention/main.ts';
 import { runDashboard } from './dashboard/main.ts';
+import { runFill } from './disk/fill.ts';
+import { runSlowReads } from './disk/slow-reads.ts';
 import { runDml } from './dml/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
@@ -51,6 +53,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   dml: runDml,
   embedded: runEmbedded,
   events: (argv) => runAnalytics(events, argv),
+  fill: runFill,
   followers: runFollowers,
   growth: runGrowth,
   import: runImport,
@@ -69,6 +72,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   capacity: runCapacity,
   statements: runStatements,
   'schema-changes': runSchemaChanges,
+  'slow-reads': runSlowReads,
   steady: runSteady,
   tikv: runTikv,
   timestamps: runTimestampsBench,

@@ -30,7 +30,7 @@ function childrenOf(pid: number): readonly number[] {
   });
 }
 
-function memoryMb(pid: number, line: 'VmRSS' | 'VmHWM'): number | undefined {
+function memoryMb(pid: number, line: 'VmRSS' | 'VmHWM' | 'RssAnon'): number | undefined {
   try {
     const match = new RegExp(`${line}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'latin1'));
     if (match === null) return undefined;
@@ -43,6 +43,11 @@ function memoryMb(pid: number, line: 'VmRSS' | 'VmHWM'): number | undefined {
 /** Resident memory in megabytes, children included; undefined where /proc is missing. */
 export function residentMb(pid: number): number | undefined {
   return memoryMb(pid, 'VmRSS');
+}
+
+/** Like `residentMb`, without mapped files, which belong to the page cache. */
+export function privateMb(pid: number): number | undefined {
+  return memoryMb(pid, 'RssAnon');
 }
 
 /** The most that was resident since `resetPeak`, in megabytes. */
