@@ -80,6 +80,7 @@ export {
   YOUNG_GENERATION_BYTES,
 } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
+export { descriptorBudget, type IoLimits, threadBudget } from './env/io-budget.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export {
   OutsideFileError,

@@ -8,6 +8,7 @@ import { BackupService, type GcHold } from '../backup/index.ts';
 import {
   type Address,
   type Disk,
+  descriptorBudget,
   keyOf,
   MEGABYTE,
   Metrics,
@@ -36,7 +37,7 @@ import {
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
-import { connectionLimit, hardConnectionLimit } from './connection-limit.ts';
+import { connectionLimit } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
 import { serverGreeting } from './greeting.ts';
 import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
@@ -244,7 +245,7 @@ export async function openSqlFrontEnd(
     port: settings['sql-port'],
     socketPath: socketPathOf(config),
     version: sql.context.version,
-    maxConnections: hardConnectionLimit(env.host),
+    maxConnections: descriptorBudget(env.host).connections,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     proxyProtocol: proxyProtocolOf(config),
     tls: certificate,

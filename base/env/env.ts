@@ -38,6 +38,8 @@ export interface Host {
   privateBytes?(processId?: number): number | undefined;
   /** Returns the number of files and sockets that the process may have open, which may be infinite. */
   openFilesLimit?(): number;
+  /** The size of the thread pool that runs asynchronous file operations, if it is not the default. */
+  readonly ioThreads?: number | undefined;
   /** A directory for files that need not survive a restart. */
   readonly temporaryDirectory: string;
   /** The number of cores that the process can keep busy, given its CPU affinity and its container's quota. */
@@ -165,6 +167,8 @@ export interface Disk {
   /** New directories are accessible only to their owner. With `isPrivate`, an existing one is changed to be so, where that is allowed. */
   makeDirectory(path: string, options?: { readonly isPrivate: boolean }): Promise<void>;
   rename(from: string, to: string): Promise<void>;
+  /** Creates a hard link. Rejects with DiskError, which is EEXIST if `to` exists. */
+  link?(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
   /**

@@ -170,6 +170,33 @@ export const METRICS = {
     STORE_COMMANDS,
     'Bytes that have been applied but not yet written to the storage engine.',
   ),
+  shoal_engine_level_files: gaugeBy('level', STORE_COMMANDS, 'Data files in each level of the storage engine.'),
+  shoal_engine_level_bytes: gaugeBy('level', STORE_COMMANDS, 'The size of each level of the storage engine.'),
+  shoal_engine_compaction_debt: gauge(
+    STORE_COMMANDS,
+    'How far compactions lag. Writes are throttled above 0, and nearly stop at 1.',
+  ),
+  shoal_engine_written_bytes: labeledCounter(
+    'cause',
+    STORE_COMMANDS,
+    'The size of the data files written by `flush` and by `compaction`.',
+  ),
+  shoal_engine_write_delay_seconds: labeledCounter(
+    'state',
+    STORE_COMMANDS,
+    'The time during which writes were `throttled`, or `stalled` completely.',
+  ),
+  shoal_engine_reads: gauge(STORE_COMMANDS, 'Reads of data files for queries since the process started.'),
+  shoal_engine_read_seconds: gauge(
+    STORE_COMMANDS,
+    'The total time of the reads of data files, including their time in the read queue.',
+  ),
+  shoal_engine_cache_hits: labeledCounter('cache', STORE_COMMANDS, 'Hits of the `range` cache and the `block` cache.'),
+  shoal_engine_cache_misses: labeledCounter(
+    'cache',
+    STORE_COMMANDS,
+    'Misses of the `range` cache and the `block` cache.',
+  ),
   shoal_store_slow_score: gauge(STORE_COMMANDS, 'The slow score of the disk, from 1 (healthy) to 100.'),
   shoal_store_unreachable: gaugeBy('store', ['sql'], "1 while the gateway's circuit breaker for the store is open."),
   shoal_store_reconnecting: gaugeBy(

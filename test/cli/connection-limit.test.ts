@@ -15,7 +15,7 @@ function limitAt(openFiles: string): number {
 }
 
 test('the connection limit reserves file descriptors for the Raft log and the storage engine', () => {
-  assert.equal(limitAt('1024'), 768);
+  assert.equal(limitAt('1024'), 640);
   assert.equal(limitAt('300'), 150);
   assert.equal(limitAt('1048576'), 100_000);
   assert.equal(limitAt('unlimited'), 100_000);

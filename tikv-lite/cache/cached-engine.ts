@@ -3,10 +3,19 @@
  * engine. The cache is write-through: a write updates it in the same call.
  */
 
-import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  type DiskError,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type {
   EngineMemory,
+  EngineStatistics,
   FlushOptions,
   KvCache,
   KvEngine,
@@ -90,6 +99,19 @@ export class CachedEngine implements KvEngine, KvCache {
 
   get pendingBytes(): number {
     return this.#inner.pendingBytes;
+  }
+
+  get failure(): DiskError | undefined {
+    return this.#inner.failure;
+  }
+
+  get writeRateLimit(): number | undefined {
+    return this.#inner.writeRateLimit;
+  }
+
+  get statistics(): EngineStatistics | undefined {
+    const { statistics } = this.#inner;
+    return statistics && { ...statistics, rangeCache: this.cacheStatistics };
   }
 
   get hasLargeTransaction(): boolean | undefined {

@@ -3,6 +3,7 @@
  * freed.
  */
 
+import { assert } from '../../base/index.ts';
 import { allocateWords } from '../kv/word-copy.ts';
 import { PAGE_BYTES, PAGE_WORDS, Page } from './page.ts';
 
@@ -13,10 +14,11 @@ const MAX_PAGES_PER_BUFFER = 512;
 export class PagePool {
   readonly #pages: Page[] = [];
   readonly #free: Page[] = [];
+  readonly #taken = new Set<Page>();
 
   /** The size of the pages in use. */
   get sizeBytes(): number {
-    return (this.#pages.length - this.#free.length) * PAGE_BYTES;
+    return this.#taken.size * PAGE_BYTES;
   }
 
   at(number: number): Page {
@@ -26,10 +28,15 @@ export class PagePool {
   /** Returns an empty, unlinked page. */
   take(): Page {
     if (this.#free.length === 0) this.#grow();
-    return this.#free.pop()!;
+    const page = this.#free.pop()!;
+    assert(page.count === 0, 'a free page is not written to');
+    this.#taken.add(page);
+    return page;
   }
 
   recycle(page: Page): void {
+    const wasTaken = this.#taken.delete(page);
+    assert(wasTaken, 'a page is recycled once');
     page.remove(0, page.count);
     page.previous = undefined;
     page.next = undefined;

@@ -11,7 +11,7 @@
  * every accepted write. `recover` reopens the database and writes the data that is still in memory.
  */
 
-import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
+import type { DiskError, Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
 import type { PackedPage, PackedPairs } from './packed-pairs.ts';
 import type { SortedBatch } from './sorted-batch.ts';
 import type { TombstoneRanges } from './tombstone-ranges.ts';
@@ -96,9 +96,38 @@ export interface EngineMemory {
   readonly memtableBytes: number;
 }
 
+export interface LevelSize {
+  readonly files: number;
+  readonly bytes: number;
+}
+
+export interface CacheLookups {
+  readonly hits: number;
+  readonly misses: number;
+}
+
+/** The state of an engine on disk, and running totals of its work. */
+export interface EngineStatistics {
+  readonly levels: readonly LevelSize[];
+  /** From 0 (compactions keep up) to 1 (writes stop). */
+  readonly compactionDebt: number;
+  readonly flushedBytes: number;
+  readonly compactedBytes: number;
+  /** The reads of data blocks from files, and their time, including that in the read queue. */
+  readonly reads: number;
+  readonly readMs: number;
+  readonly blockCache: CacheLookups;
+  readonly rangeCache?: CacheLookups;
+}
+
 export interface KvEngine extends KvReader {
   readonly memory?: EngineMemory | undefined;
+  readonly statistics?: EngineStatistics | undefined;
   readonly state: KvEngineState;
+  /** The reason why the engine refuses writes. */
+  readonly failure?: DiskError | undefined;
+  /** While compactions lag, the bytes per second that writers should keep to. The engine does not enforce it. */
+  readonly writeRateLimit?: number | undefined;
   /** The bytes accepted by `write` that have not reached the database yet. Writers wait while this is high. */
   readonly pendingBytes: number;
   /** Whether a large transaction is being committed, during which a flush is costly. */

@@ -1,6 +1,6 @@
 /**
  * Avoids two long stalls that LevelDB's file handling causes:
- * - LevelDB deletes files while it holds the mutex that every read needs, and the OS takes a millisecond per megabyte
+ * - LevelDB deletes files while it holds the mutex that every write needs, and the OS takes a millisecond per megabyte
  *   to free them. This code holds the files open, so that LevelDB's deletion only removes the name. The space is freed
  *   later, when this code closes the file in the background.
  * - LevelDB syncs an SSTable only once, when it is complete, and a concurrent Raft log sync would have to wait for all
@@ -13,6 +13,8 @@ export interface DeferredUnlinkOptions {
   readonly directory: string;
   readonly disk: Pick<Disk, 'list' | 'open'>;
   readonly timers: Timers;
+  /** Only this many of the newest files are held. */
+  readonly maxFiles: number;
   /** Called if a sync fails, because some systems report that only once. */
   readonly failed: (error: unknown) => void;
 }
@@ -27,8 +29,6 @@ const POLL_INTERVAL_MS = 150;
 const START_POLLING_AFTER_BYTES = 4 << 20;
 /** All files are closed after this many rounds without writes or file changes. */
 const MAX_IDLE_POLLS = 20;
-/** Only the newest files are held. */
-const MAX_HELD_FILES = 128;
 /** The newest tables to sync, which include a compaction's output and a concurrent memtable flush. */
 const GROWING_TABLES = 3;
 const MIN_BYTES_PER_SYNC = 1 << 20;
@@ -89,7 +89,7 @@ export class DeferredUnlink {
     return names
       .filter((name) => /^\d+\.(ldb|log)$/.test(name))
       .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))
-      .slice(0, MAX_HELD_FILES);
+      .slice(0, this.#options.maxFiles);
   }
 
   async #closeExcept(kept: readonly string[]): Promise<void> {

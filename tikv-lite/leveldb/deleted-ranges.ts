@@ -6,13 +6,14 @@
 
 import { type Key, nextKey } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
+import { type GarbageRange, planCompactions, type TableSizes } from './compaction-plan.ts';
 import { DeletionSample, type RangeProbe } from './deletion-sample.ts';
 
 /** This many tombstones slow down scans, however little space they take. */
 const COMPACTION_TRIGGER_DELETIONS = 10_000;
 /** The threshold for the total size of destroyed ranges, because SQL tables may be small and many. */
 const COMPACTION_TRIGGER_BYTES = 8 << 20;
-/** The limit on destroyed ranges that wait for compaction. Beyond it the oldest is left to LevelDB. */
+/** The limit on destroyed ranges that wait for compaction. Beyond it one is left to LevelDB. */
 const MAX_DESTROYED_RANGES = 1000;
 /** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
 const COMPACTION_BYTES_PER_DELETION = 1024;
@@ -30,7 +31,7 @@ export class DeletionTracker {
   readonly #spans = new Map<string, DeletedSpan>();
   /** The deletions since the last `take`, by column family. */
   #samples = new Map<string, DeletionSample>();
-  readonly #destroyedRanges: BoundedRange[] = [];
+  readonly #destroyedRanges: GarbageRange[] = [];
   #destroyedBytes = 0;
   #recentDeletions = 0;
   #postponements = 0;
@@ -44,14 +45,14 @@ export class DeletionTracker {
       this.#samples.set(family, sample);
     }
     sample.note(key);
-    const stretch = this.#spans.get(family);
-    if (stretch === undefined) {
+    const span = this.#spans.get(family);
+    if (span === undefined) {
       this.#spans.set(family, { first: key, last: key, count: 1 });
       return;
     }
-    stretch.count++;
-    if (key < stretch.first) stretch.first = key;
-    else if (key > stretch.last) stretch.last = key;
+    span.count++;
+    if (key < span.first) span.first = key;
+    else if (key > span.last) span.last = key;
   }
 
   /** Whether keys were deleted since the last `take`. */
@@ -71,10 +72,10 @@ export class DeletionTracker {
   }
 
   /** Returns and forgets the ranges that are worth compacting. */
-  async take(probe: RangeProbe): Promise<readonly BoundedRange[]> {
+  async take(probe: RangeProbe): Promise<readonly GarbageRange[]> {
     const samples = this.#samples;
     this.#samples = new Map();
-    const ranges: BoundedRange[] = [];
+    const ranges: GarbageRange[] = [];
     for (const [family, sample] of samples) {
       const crowded = this.#takeDeletionHeavyRange(family, probe);
       ranges.push(...(crowded === undefined ? await sample.garbageRanges(probe) : [crowded]));
@@ -83,11 +84,15 @@ export class DeletionTracker {
   }
 
   /** Returns the range of all deletions in the family, if they are many and dense. */
-  #takeDeletionHeavyRange(family: string, probe: RangeProbe): BoundedRange | undefined {
-    const stretch = this.#spans.get(family);
-    if (stretch === undefined || stretch.count < COMPACTION_TRIGGER_DELETIONS) return undefined;
-    const range = { start: stretch.first, end: nextKey(stretch.last) };
-    if (probe.sizeOf(range) > stretch.count * COMPACTION_BYTES_PER_DELETION) return undefined;
+  #takeDeletionHeavyRange(family: string, probe: RangeProbe): GarbageRange | undefined {
+    const span = this.#spans.get(family);
+    if (span === undefined || span.count < COMPACTION_TRIGGER_DELETIONS) return undefined;
+    const range = {
+      start: span.first,
+      end: nextKey(span.last),
+      garbageBytes: span.count * COMPACTION_BYTES_PER_DELETION,
+    };
+    if (probe.sizeOf(range) > range.garbageBytes) return undefined;
     this.#spans.delete(family);
     return range;
   }
@@ -96,14 +101,16 @@ export class DeletionTracker {
   noteDestroyed(range: BoundedRange, sizeBytes: number): void {
     if (sizeBytes === 0) return;
     if (this.#destroyedRanges.length >= MAX_DESTROYED_RANGES) this.#destroyedRanges.shift();
-    this.#destroyedRanges.push(range);
+    this.#destroyedRanges.push({ ...range, garbageBytes: sizeBytes });
     this.#destroyedBytes += sizeBytes;
   }
 
-  /** Destroyed ranges that are worth a compaction by now. */
-  takeDestroyed(): readonly BoundedRange[] {
+  /** Returns and forgets the destroyed ranges that are worth a compaction by now. */
+  takeDestroyed(tables: TableSizes): readonly GarbageRange[] {
     if (this.#destroyedBytes < COMPACTION_TRIGGER_BYTES) return [];
     this.#destroyedBytes = 0;
-    return this.#destroyedRanges.splice(0);
+    const { worthwhile, postponed } = planCompactions(this.#destroyedRanges.splice(0), tables);
+    this.#destroyedRanges.push(...postponed);
+    return worthwhile;
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
-import type { BoundedRange } from '../kv/key-tree.ts';
+import type { GarbageRange } from './compaction-plan.ts';
 
 /** The sample has between half as many keys and this many. */
 const MAX_SAMPLED_KEYS = 32;
@@ -51,7 +51,7 @@ export class DeletionSample {
   }
 
   /** Returns the ranges that are worth compacting, in key order. */
-  async garbageRanges(probe: RangeProbe): Promise<readonly BoundedRange[]> {
+  async garbageRanges(probe: RangeProbe): Promise<readonly GarbageRange[]> {
     const sampled = this.#sampledKeys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     const [first] = sampled;
     if (first === undefined) return [];
@@ -75,8 +75,6 @@ export class DeletionSample {
         Object.assign(last, { end: part.end, garbageBytes: last.garbageBytes + part.garbageBytes });
       else found.push(part);
     }
-    return found
-      .filter(({ garbageBytes }) => garbageBytes >= MIN_GARBAGE_BYTES)
-      .map(({ start, end }) => ({ start, end }));
+    return found.filter(({ garbageBytes }) => garbageBytes >= MIN_GARBAGE_BYTES);
   }
 }

@@ -6,8 +6,7 @@
  * libuv's thread count.)
  *
  * LevelDB does not sync a WAL file after rotating away from it, so a synced batch does not make earlier unsynced ones
- * durable. `flush` therefore forces LevelDB's memtable into an SSTable, which is synced. The compaction call hides errors,
- * so success is detected by the old WAL files having been removed.
+ * durable. `flush` therefore forces LevelDB's memtable into an SSTable, which is synced.
  */
 
 import {
@@ -21,25 +20,29 @@ import {
   reportIfBug,
   suppressUnhandled,
   type TimerHandle,
+  threadBudget,
   yieldNow,
 } from '../../base/index.ts';
 import type { BoundedRange } from '../kv/key-tree.ts';
 import type { FlushOptions, KvEngine, KvEngineState, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { lastKeyOf, type SortedBatch } from '../kv/sorted-batch.ts';
+import { compactionDebt, writeRateAt } from './compaction-debt.ts';
+import { planCompactions } from './compaction-plan.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { DeletionTracker } from './deleted-ranges.ts';
 import type { RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
+import { MemtableFlusher } from './memtable-flusher.ts';
 import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
 import { TransientMemtable } from './transient-memtable.ts';
 import { TransientOverflow } from './transient-overflow.ts';
 import { type QueuedBatch, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends LevelReaderOptions {
-  readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'list' | 'makeDirectory'>;
+  readonly disk: LevelReaderOptions['disk'] & Pick<Disk, 'makeDirectory'>;
   /** The size at which a memtable is flushed. The engine and LevelDB each keep up to two. Default 32 MB. */
   readonly writeBufferBytes?: number | undefined;
   /** Sorted batches of keys with this prefix are short-lived (`transient-memtable.ts`). Only `flush` makes them durable. */
@@ -66,8 +69,6 @@ const RANGE_DELETE_FLUSH_BYTES = 8 << 20;
 const DESTROY_RANGE_PAGE_KEYS = 4096;
 /** How long after deletions their ranges are examined, and compacted if that is worthwhile. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
-/** A key below all column families. Compacting it touches no SSTable and only flushes the memtable. */
-const BELOW_ALL_KEYS = Buffer.from([0]);
 
 /**
  * Opens or creates the database. Rejects with DiskError: ELOCKED when another process has it open, EIO when a file is
@@ -88,6 +89,9 @@ export class LevelEngine extends LevelReader implements KvEngine {
   readonly #queue = new WriteQueue();
   #lingerTimer: TimerHandle | undefined;
   readonly #flushes = new Set<Promise<void>>();
+  readonly #flusher: MemtableFlusher;
+  /** The end of the latest batch. It never rejects. */
+  #batchEnd: Promise<void> = Promise.resolve();
   readonly #unlinks: DeferredUnlink;
   readonly #overflow: TransientOverflow;
   readonly #deletions = new DeletionTracker();
@@ -102,7 +106,21 @@ export class LevelEngine extends LevelReader implements KvEngine {
     this.#options = options;
     this.#writeBufferBytes = options.writeBufferBytes ?? WRITE_BUFFER_BYTES;
     this.#overflow = new TransientOverflow(timers);
-    this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
+    this.#unlinks = new DeferredUnlink({
+      directory,
+      disk,
+      timers,
+      maxFiles: this.maxDeferredUnlinks,
+      failed: (error) => this.#fail(error),
+    });
+    this.#flusher = new MemtableFlusher({
+      directory,
+      disk,
+      timers,
+      threads: threadBudget(options.host).flushes,
+      untilBatchEnds: () => this.#batchEnd,
+      resumeBatches: () => this.#writeNextBatch(),
+    });
   }
 
   /** `openLevelEngine` calls this once. */
@@ -125,12 +143,12 @@ export class LevelEngine extends LevelReader implements KvEngine {
         await this.#openDatabase(files === undefined);
       });
       await this.openTables();
+      await this.start(files?.verifiedTables ?? []);
     } catch (error) {
       await this.#database?.close().catch(reportIfBug);
       await super.close();
       throw error;
     }
-    this.start(files?.verifiedTables ?? []);
   }
 
   async #openDatabase(isNew: boolean): Promise<void> {
@@ -156,6 +174,18 @@ export class LevelEngine extends LevelReader implements KvEngine {
 
   get state(): KvEngineState {
     return this.#state;
+  }
+
+  get failure(): DiskError | undefined {
+    return this.#failure;
+  }
+
+  protected get compactionDebt(): number {
+    return compactionDebt(this.levelSizes, this.#writeBufferBytes, this.pendingBytes);
+  }
+
+  get writeRateLimit(): number | undefined {
+    return this.#state === 'open' ? writeRateAt(this.compactionDebt) : undefined;
   }
 
   get pendingBytes(): number {
@@ -241,26 +271,13 @@ export class LevelEngine extends LevelReader implements KvEngine {
     const frozen = this.freeze();
     await this.#awaitQueuedWrites();
     try {
-      const before = await this.#writeAheadLogs();
-      if (before.length === 0) throw new DiskError('EIO', `${this.#options.directory} has lost LevelDB's WAL`);
-      this.dropMemtablesWhenFlushed(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
-      await this.#database.compactRange(BELOW_ALL_KEYS, BELOW_ALL_KEYS);
-      const kept = (await this.#writeAheadLogs()).filter((name) => before.includes(name));
-      if (kept.length > 0)
-        throw new DiskError(
-          'EIO',
-          `LevelDB could not write its memtable to disk: the WAL ${kept.join(', ')} still exists`,
-        );
+      const wal = await this.#flusher.currentWal();
+      this.dropMemtablesWhenFlushed(frozen, wal);
+      await this.#flusher.flush(this.#database, wal);
       await this.refresh();
     } catch (error) {
       throw this.#fail(error);
     }
-  }
-
-  /** Lists the WAL files. LevelDB removes one when its contents are durable in an SSTable. */
-  async #writeAheadLogs(): Promise<readonly string[]> {
-    const names = await this.#options.disk.list(this.#options.directory);
-    return names.filter((name) => /^\d+\.log$/.test(name));
   }
 
   async recover(): Promise<boolean> {
@@ -295,7 +312,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
       from = next;
     }
     if (end !== undefined) this.#deletions.noteDestroyed({ start, end }, sizeBytes);
-    await this.#compact(this.#deletions.takeDestroyed());
+    await this.#compact(this.#deletions.takeDestroyed(this.version));
   }
 
   compactRange(start: Key, end: Key): Promise<void> {
@@ -348,6 +365,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
     this.#state = 'closed';
     if (!this.#queue.isInFlight) this.#queue.fail(this.#unavailableError());
     await Promise.allSettled(this.#flushes);
+    await this.#flusher.untilIdle();
     await this.#unlinks.sleep();
     await this.#database.close();
     // The inputs of a last compaction can only be verified now.
@@ -382,9 +400,10 @@ export class LevelEngine extends LevelReader implements KvEngine {
 
   #writeNextBatch(): void {
     const { nextBatch: waiting } = this.#queue;
-    if (waiting === undefined || this.#state !== 'open' || this.#isStalled(waiting)) return;
+    if (waiting === undefined || this.#state !== 'open' || this.#flusher.holdsBatches || this.#isStalled(waiting))
+      return;
     this.#unlinks.written(waiting.sizeBytes);
-    this.#writeBatch(this.#queue.send()).then(
+    this.#batchEnd = this.#writeBatch(this.#queue.send()).then(
       () => {
         this.#queue.completeBatch();
         if (this.#state !== 'open') this.#queue.fail(this.#unavailableError());
@@ -424,7 +443,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
       firstKeyOf: async (range) => (await this.scan(range, 1, false))[0]?.key,
     };
     if (this.#state === 'open' && !this.#deletions.shouldPostpone())
-      await this.#compact(await this.#deletions.take(probe));
+      await this.#compact(planCompactions(await this.#deletions.take(probe), this.version).worthwhile);
   }
 
   #fail(error: unknown): DiskError {
@@ -442,6 +461,7 @@ export class LevelEngine extends LevelReader implements KvEngine {
   async #reopen(): Promise<void> {
     this.#state = 'reopening';
     await Promise.allSettled(this.#flushes);
+    await this.#flusher.untilIdle();
     await this.#unlinks.sleep();
     // A database in background error may fail to close; opening tells whether its files are usable.
     await this.#database.close().catch(reportIfBug);

@@ -3,32 +3,37 @@
 import {
   assertOpen,
   type Clock,
-  type Disk,
   DiskError,
+  descriptorBudget,
+  type IoLimits,
   isPromise,
   type Key,
   type KeyRange,
   type KvPair,
   type Timers,
+  threadBudget,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { clearBufferPool } from '../kv/buffer-pool.ts';
-import type { EngineMemory, KvSnapshot } from '../kv/kv-engine.ts';
+import type { EngineMemory, EngineStatistics, KvSnapshot, LevelSize } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { DamageMarker, damagedFileError, type MarkerDisk, requireNoDamage } from './checksums/damage-marker.ts';
 import { Scrub } from './checksums/scrub.ts';
 import { Memtable } from './memtable.ts';
 import { LiveTables } from './read/live-tables.ts';
+import type { TableDisk } from './read/table-files.ts';
 import type { Version } from './read/version.ts';
 import { LsmReadView, type ViewContext } from './read/view.ts';
 import { ReadLatency } from './read-latency.ts';
-import { DamagedTableError } from './sstable/sstable.ts';
+import { DamagedTableError } from './sstable/damage.ts';
 import type { TransientMemtable } from './transient-memtable.ts';
 
 export interface LevelReaderOptions {
   readonly directory: string;
   readonly timers: Timers;
-  readonly disk: Pick<Disk, 'open'> & MarkerDisk;
+  readonly disk: TableDisk & MarkerDisk;
+  /** Without it, descriptors are unlimited and the thread pool has its default size. */
+  readonly host?: IoLimits;
   /** Without a clock, slow reads are not detected. */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
   /** The memory for cached blocks and for the indexes and Bloom filters of the SSTables. Default 64 MB. */
@@ -37,8 +42,12 @@ export interface LevelReaderOptions {
 }
 
 const BLOCK_CACHE_BYTES = 64 << 20;
+/** The part of the descriptors for data files that `deferred-unlink.ts` gets. */
+const DEFERRED_UNLINK_SHARE = 1 / 4;
+const MAX_DEFERRED_UNLINKS = 128;
 
 export abstract class LevelReader {
+  protected readonly maxDeferredUnlinks: number;
   readonly #options: LevelReaderOptions;
   readonly #context: ViewContext;
   readonly #tables: LiveTables;
@@ -56,12 +65,15 @@ export abstract class LevelReader {
 
   constructor(options: LevelReaderOptions) {
     const { directory, disk, timers, blockCacheBytes: cacheBytes = BLOCK_CACHE_BYTES } = options;
-    const latency = new ReadLatency(options.clock);
+    const latency = new ReadLatency(options.clock, threadBudget(options.host).reads);
+    const { dataFiles } = descriptorBudget(options.host);
+    this.maxDeferredUnlinks = Math.min(MAX_DEFERRED_UNLINKS, Math.floor(dataFiles * DEFERRED_UNLINK_SHARE));
+    const descriptors = dataFiles - this.maxDeferredUnlinks;
     const onFailure = (error: unknown): void => this.#onBackgroundError(error);
     const onVersion = (version: Version, walNumber: number): void => this.#installVersion(version, walNumber);
     this.#options = options;
     this.#context = { latency, timers };
-    this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, onVersion, onFailure });
+    this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, descriptors, onVersion, onFailure });
     this.#marker = new DamageMarker(disk, directory);
     this.#scrub = new Scrub(this.#tables, timers, onFailure);
     this.#view = new LsmReadView(this.#context, this.#memtables, this.#tables.current);
@@ -88,8 +100,9 @@ export abstract class LevelReader {
     }
   }
 
-  /** `verified` names the tables that the first scrub may skip. */
-  protected start(verified: readonly string[]): void {
+  /** Called once LevelDB is open. `verified` names the tables that the first scrub may skip. */
+  protected async start(verified: readonly string[]): Promise<void> {
+    await this.#tables.removeStaleLinks();
     this.#tables.restartPolling();
     this.#scrub.start(verified);
   }
@@ -144,6 +157,23 @@ export abstract class LevelReader {
       indexBytes: metadataBytes,
       memtableBytes: this.memtableBytes + this.transientBytes,
     };
+  }
+
+  protected get version(): Version {
+    return this.#view.version;
+  }
+
+  protected get levelSizes(): readonly LevelSize[] {
+    return this.#tables.levelSizes;
+  }
+
+  /** See `compaction-debt.ts`. */
+  protected abstract get compactionDebt(): number;
+
+  get statistics(): EngineStatistics {
+    const { cache, levelSizes: levels, written } = this.#tables;
+    const blockCache = { hits: cache.blocksUsed - cache.blocksLoaded, misses: cache.blocksLoaded };
+    return { levels, compactionDebt: this.compactionDebt, ...written, ...this.#context.latency.totals, blockCache };
   }
 
   /** Starts a new memtable, and returns all others. */

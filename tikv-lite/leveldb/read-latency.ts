@@ -3,9 +3,11 @@
  * synchronous read costs a tenth of a read on the thread pool. If it has to come from disk, a synchronous read blocks
  * all sessions. Which case applies cannot be predicted, so reads are timed. After a few slow ones, reads use the thread
  * pool for a while, and for longer each time that the disk is still slow afterwards.
+ *
+ * Reads in the thread pool share one FIFO queue, whose depth leaves threads for the Raft log.
  */
 
-import type { Clock } from '../../base/index.ts';
+import { type Clock, threadBudget } from '../../base/index.ts';
 
 /** A local SSD is faster. Waiting for it takes no longer than handing the read to a thread. */
 const SLOW_READ_MS = 0.3;
@@ -20,10 +22,10 @@ const MIN_EVENT_LOOP_BLOCKED_MS = 2;
 const MIN_BACK_OFF_FACTOR = 16;
 const MAX_BACK_OFF_FACTOR = 256;
 const MAX_SLOW_PERIOD_MS = 60_000;
-/** The number of libuv threads to use. The Raft log needs some too. */
-const READ_THREADS = 3;
 
 export class ReadLatency {
+  /** The number and the time of all reads so far. */
+  readonly totals = { reads: 0, readMs: 0 };
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   #beganMs = 0;
   #reads = 0;
@@ -31,10 +33,12 @@ export class ReadLatency {
   #blockedMs = 0;
   #backOffFactor = MIN_BACK_OFF_FACTOR;
   #slowUntilMs: number | undefined;
-  /** For each thread, the completion of its last queued read. */
-  readonly #threads: Promise<unknown>[] = Array.from({ length: READ_THREADS }, () => Promise.resolve());
+  #freeThreads: number;
+  /** Each running lookup or scan adds a bounded number of reads. */
+  readonly #queuedReads: (() => void)[] = [];
 
-  constructor(clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }) {
+  constructor(clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }, threads = threadBudget().reads) {
+    this.#freeThreads = threads;
     this.#clock = clock;
   }
 
@@ -52,13 +56,14 @@ export class ReadLatency {
   endRead(bytes: number): void {
     const nowMs = this.#clock.monotonicMs();
     const tookMs = nowMs - this.#beganMs;
+    this.#count(tookMs);
     this.#blockedMs += tookMs;
     if (tookMs >= SLOW_READ_MS + bytes / EXPECTED_READ_BYTES_PER_MS) this.#slowReads++;
     const isSlow = this.#slowReads >= SLOW_READ_COUNT_THRESHOLD && this.#blockedMs >= MIN_EVENT_LOOP_BLOCKED_MS;
     if (isSlow) this.#slowUntilMs = nowMs + Math.min(MAX_SLOW_PERIOD_MS, this.#backOffFactor * this.#blockedMs);
     if (isSlow || ++this.#reads === READS_PER_WINDOW) {
-      const patience = isSlow ? 4 * this.#backOffFactor : this.#backOffFactor / 2;
-      this.#backOffFactor = Math.min(MAX_BACK_OFF_FACTOR, Math.max(MIN_BACK_OFF_FACTOR, patience));
+      const factor = isSlow ? 4 * this.#backOffFactor : this.#backOffFactor / 2;
+      this.#backOffFactor = Math.min(MAX_BACK_OFF_FACTOR, Math.max(MIN_BACK_OFF_FACTOR, factor));
       this.#reads = 0;
       this.#slowReads = 0;
       this.#blockedMs = 0;
@@ -66,10 +71,22 @@ export class ReadLatency {
   }
 
   /** Runs a read when a thread is available for it. */
-  inThread<T>(read: () => Promise<T>): Promise<T> {
-    const result = this.#threads.shift()!.then(read);
-    const ended = (): void => {};
-    this.#threads.push(result.then(ended, ended));
-    return result;
+  async inThread<T>(read: () => Promise<T>): Promise<T> {
+    const beganMs = this.#clock.monotonicMs();
+    if (this.#freeThreads > 0) this.#freeThreads--;
+    else await new Promise<void>((start) => this.#queuedReads.push(start));
+    try {
+      return await read();
+    } finally {
+      this.#count(this.#clock.monotonicMs() - beganMs);
+      const startNext = this.#queuedReads.shift();
+      if (startNext === undefined) this.#freeThreads++;
+      else startNext();
+    }
+  }
+
+  #count(tookMs: number): void {
+    this.totals.reads++;
+    this.totals.readMs += tookMs;
   }
 }

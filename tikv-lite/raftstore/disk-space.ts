@@ -33,8 +33,12 @@ export class DiskSpace {
   get problem(): string | undefined {
     const { engine, log } = this.#store;
     const { state } = engine;
-    if (state === 'refusing' || state === 'reopening') return 'the disk is full or failing: the engine refuses writes';
     if (this.#lowSpaceMessage !== undefined) return this.#lowSpaceMessage;
+    if (state === 'refusing' || state === 'reopening') {
+      const { code = 'ENOSPC', message = 'the engine refuses writes' } = engine.failure ?? {};
+      // Gateways choose the SQL error by this text.
+      return `${code === 'ENOSPC' ? 'the disk is full' : 'the engine has failed'}: ${message}`;
+    }
     const { spareFailure } = log;
     return spareFailure !== undefined && log.availableBytes - this.#host.unwrittenBytes() < MAX_ENTRY_BYTES / 8
       ? spareFailure.message

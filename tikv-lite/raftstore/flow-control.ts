@@ -118,6 +118,7 @@ export class FlowControl {
   readonly underWay = new ProposalLoadCounter();
   /** Proposals refused so far. */
   refusals = 0;
+  #endedStallsMs = 0;
   readonly #host: FlowControlHost;
   readonly #slowScore: SlowScore;
   /** The average time per byte of log writes. */
@@ -176,7 +177,13 @@ export class FlowControl {
     this.#engineWaitBeganMs ??= this.#host.monotonicMs();
   }
 
+  /** The total time for which the loop has waited for the engine. */
+  get stalledMs(): number {
+    return this.#endedStallsMs + this.#elapsedMs(this.#engineWaitBeganMs);
+  }
+
   onEngineResumed(): void {
+    this.#endedStallsMs = this.stalledMs;
     this.#engineWaitBeganMs = undefined;
   }
 

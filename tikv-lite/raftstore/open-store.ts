@@ -252,6 +252,7 @@ async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles |
   const transientPrefix = options.shortcuts === false ? undefined : LOCK_FAMILY;
   const engineOptions = {
     transientPrefix,
+    host: env.host,
     directory,
     clock,
     timers,

@@ -22,6 +22,7 @@ import type { EntryId } from '../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { LoadSample } from './load-sampler.ts';
 import type { FlowMeter } from './peer/region-report.ts';
+import type { WriteThrottle } from './write-throttle.ts';
 
 export interface RegionKv {
   readonly regionId: RegionId;
@@ -63,6 +64,9 @@ export interface RegionKv {
    * nothing was or will be applied.
    */
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void>;
+
+  /** Defined while compactions lag. Commands that bring new data then pass it before they take latches. */
+  readonly activeThrottle?: Pick<WriteThrottle, 'admit'> | undefined;
 
   /** Backpressure for commands with many keys: returns a promise to await while the engine lags. It never rejects. */
   waitForBulkCapacity?(): Promise<void> | undefined;

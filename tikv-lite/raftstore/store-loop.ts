@@ -28,6 +28,7 @@ import type { StoreContext } from './store-context.ts';
 import { StoreError } from './store-error.ts';
 import { noTransport, type RegionMessage } from './transport.ts';
 import { WriteBackpressure } from './write-backpressure.ts';
+import { WriteThrottle } from './write-throttle.ts';
 
 /** Log items that must be written in one group, with their completion callbacks. */
 export interface AtomicLogWrite {
@@ -63,6 +64,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class StoreLoop {
   readonly room: WriteBackpressure;
+  readonly throttle: WriteThrottle;
   readonly #host: LoopHost;
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<Peer>;
@@ -93,6 +95,7 @@ export class StoreLoop {
 
   constructor(host: LoopHost) {
     this.#host = host;
+    this.throttle = new WriteThrottle(host.engine, host.env);
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#groupCommitGate = new ProposalGate({

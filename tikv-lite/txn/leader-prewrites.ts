@@ -13,6 +13,7 @@ import type { LeaderContext } from './leader-context.ts';
 import { MAX_PROPOSAL_BYTES } from './leader-writes.ts';
 import { afterValidation } from './range-watches.ts';
 import type { PrewriteReply } from './region-service.ts';
+import { sizeOfMutations } from './write-quota.ts';
 
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
 const MANY_MUTATIONS = 256;
@@ -34,6 +35,11 @@ export class LeaderPrewrites {
           this.#prewriteAndPublish(reader, this.#withRetryChecks(request), keysOf(request), maxTs),
         )
         .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
+    const admitted = this.#context.kv.activeThrottle?.admit(request.mutations.length, sizeOfMutations(request));
+    return admitted === undefined ? this.#runAdmitted(request) : admitted.then(() => this.#runAdmitted(request));
+  }
+
+  #runAdmitted(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
     const { reads, startTs } = request;
     if (reads === undefined) return this.#prewrite(request, undefined);
     return this.#context.watches.watchDuringPrewrite(startTs, reads, (areUnchanged) =>

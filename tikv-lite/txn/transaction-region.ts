@@ -69,6 +69,7 @@ import type {
   ReserveCommitRequest,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
+import { sizeOfMutations } from './write-quota.ts';
 
 export class TransactionRegion extends LeaderReads implements RegionService, RegionFastPaths {
   readonly lifecycle: RegionLifecycle;
@@ -117,7 +118,8 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
   reserveCommit(request: ReserveCommitRequest): Ts {
     checkKeys(this.#context.kv, request.keys);
     this.lifecycle.read();
-    return this.lifecycle.isMaxTsSynced
+    // A reservation takes latches, so its prewrite cannot wait for the throttle.
+    return this.lifecycle.isMaxTsSynced && this.#context.kv.activeThrottle === undefined
       ? this.#context.reservations.reserve(request, this.#context.kv.epoch.version)
       : NO_TS;
   }
@@ -252,7 +254,8 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
     return lock?.kind === 'pessimistic' && lock.startTs === startTs && lock.forUpdateTs === forUpdateTs;
   }
 
-  ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
+  async ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
+    await this.#context.kv.activeThrottle?.admit(pairs.count, pairs.tails.length);
     return this.#context.writes.runWithRangeLatch(pairs.first, pairs.last, (reader) => ingestFixedWidth(reader, pairs));
   }
 
@@ -272,10 +275,13 @@ export class TransactionRegion extends LeaderReads implements RegionService, Reg
 
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]> {
     const keys = request.pairs.map(({ key }) => key);
-    return this.#context.writes.runAndWrite(
-      keys,
-      (reader) => ingest(reader, request),
-      ({ left }) => left,
+    const admitted = this.#context.kv.activeThrottle?.admit(keys.length, sizeOfMutations({ mutations: request.pairs }));
+    return chain(admitted, () =>
+      this.#context.writes.runAndWrite(
+        keys,
+        (reader) => ingest(reader, request),
+        ({ left }) => left,
+      ),
     );
   }
 

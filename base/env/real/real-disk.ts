@@ -317,6 +317,7 @@ export const realDisk: Disk = {
       if (options?.isPrivate === true) await makePrivate(path);
     }),
   rename: (from, to) => withDiskErrors(from, () => fs.rename(from, to)),
+  link: (from, to) => withDiskErrors(to, () => fs.link(from, to)),
   remove: (path) => withDiskErrors(path, () => fs.rm(path, { recursive: true, force: true })),
   syncDirectory: (path) => withDiskErrors(path, () => syncDirectory(path)),
   lock: (path) => lockFile(path),

@@ -121,6 +121,7 @@ export const realHost: Host = {
   privateBytes,
   cpuTimes,
   openFilesLimit: () => openFilesLimit(readLinuxSystemFile('/proc/self/limits')),
+  ioThreads: Math.max(0, Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? '', 10)) || undefined,
   temporaryDirectory: tmpdir(),
   processors: Math.min(availableParallelism(), cpuQuota(readLinuxSystemFile)),
   machineProcessors: cpus().length,

@@ -63,8 +63,9 @@ function start(
   const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
     // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
     stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
+    // A child has no store, so it needs fewer I/O threads than its parent.
     // Without BUN_BE_BUN, an application that Bun has compiled into an executable would start itself.
-    env: { ...process.env, NODE_OPTIONS: '', BUN_BE_BUN: '1' },
+    env: { ...process.env, NODE_OPTIONS: '', UV_THREADPOOL_SIZE: '8', BUN_BE_BUN: '1' },
     windowsHide: true,
   });
   if (!keepsParentAlive) for (const handle of [child, ...child.stdio]) (handle as Partial<Socket> | null)?.unref?.();

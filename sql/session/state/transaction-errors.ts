@@ -49,7 +49,7 @@ export function transactionFailure(
     case 'schema-changed':
       return { error: sqlErrors.informationSchemaChanged(), endsTransaction: true };
     case 'disk-full':
-      return { error: sqlErrors.diskFull('data'), endsTransaction: true };
+      return { error: refusedWriteError(error.message), endsTransaction: true };
     case 'undetermined':
       return { error: sqlErrors.errorDuringCommit(149, 'the outcome is undetermined'), endsTransaction: true };
     case 'rejected':
@@ -71,4 +71,21 @@ function describeKey(key: Key, schema: CatalogSnapshot | undefined): string {
   if (tableId === undefined) return 'a catalog record';
   const table = schema?.tableById(tableId);
   return table === undefined ? 'a row' : `a row of table '${table.name}'`;
+}
+
+/** The operating system's errors other than a lack of space, as the C library and Node word them. */
+const DISK_FAILURES: readonly (readonly [errno: number, reason: string, pattern: RegExp])[] = [
+  [5, 'Input/output error', /(input\/output|i\/o) error/i],
+  [13, 'Permission denied', /permission denied|operation not permitted/i],
+  [24, 'Too many open files', /too many open files|file table overflow/i],
+  [30, 'Read-only file system', /read-only file system/i],
+];
+
+/** TiKV's protocol has one error for every store that cannot write, so the cause is only in its message. */
+function refusedWriteError(message: string): SqlError {
+  const failure = DISK_FAILURES.find(([, , pattern]) => pattern.test(message));
+  if (failure !== undefined) return sqlErrors.getErrno(failure[0], failure[1]);
+  return message.includes('the engine has failed')
+    ? sqlErrors.getErrno(168, "a store cannot write; see the store's log")
+    : sqlErrors.diskFull('data');
 }

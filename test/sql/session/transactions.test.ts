@@ -248,6 +248,15 @@ test('storage errors become MySQL errors', () => {
   assert.deepEqual(failure('disk-full'), [1021, true]);
 });
 
+test('a store that cannot write reports a full disk only if it lacks space', () => {
+  const messageFor = (cause: string): string =>
+    transactionFailure(new TransactionError('disk-full', cause), true).error.message;
+  assert.match(messageFor('the engine has failed: IO error: 7.ldb: Too many open files'), /24 - 'Too many open files'/);
+  assert.match(messageFor('raft/3: EIO: i/o error, write'), /Got error 5 /);
+  assert.match(messageFor('region 2: the engine has failed: the WAL is lost'), /Got error 168 /);
+  assert.match(messageFor('the disk is full: IO error: 7.ldb: No space left on device'), /^Disk full/);
+});
+
 test('a write beyond the transaction size limit fails', async () => {
   const { control, settings } = await open();
   await control.start({ snapshot: false });

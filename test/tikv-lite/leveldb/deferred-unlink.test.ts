@@ -20,6 +20,7 @@ class Directory {
       this.#watched(path.slice('/kv/'.length), await this.machine.disk.open(path, options)),
   };
   readonly care = new DeferredUnlink({
+    maxFiles: 128,
     directory: '/kv',
     disk: this.#disk,
     timers: this.machine.timers,

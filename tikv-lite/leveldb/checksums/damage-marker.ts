@@ -4,7 +4,7 @@
  */
 
 import { type Disk, DiskError, reportIfBug } from '../../../base/index.ts';
-import type { DamagedTableError } from '../sstable/sstable.ts';
+import type { DamagedTableError } from '../sstable/damage.ts';
 import { findCorruption } from '../sstable/table-file.ts';
 
 export type MarkerDisk = Pick<Disk, 'open' | 'readFile' | 'replaceFile' | 'remove'>;

@@ -6,7 +6,7 @@
  * soon that the main queue would still have held it. A scan that is larger than the cache thus evicts nothing.
  */
 
-import { viewOf } from '../../../base/index.ts';
+import { assert, viewOf } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { LARGE_VALUE_BYTES, type PackedEntries } from '../../kv/entries.ts';
 
@@ -43,10 +43,12 @@ export class Slab implements PackedEntries {
 
   /** Keeps the bytes valid after an eviction, until `release`. Without a release, the garbage collector frees them. */
   hold(): void {
+    assert(this.#refCount > 0, 'a slab is not held after it was freed');
     this.#refCount++;
   }
 
   release(): void {
+    assert(this.#refCount > 0, 'a slab is released once for each hold');
     if (--this.#refCount === 0 && this.#isPooled) releaseBuffer(this.bytes.buffer as ArrayBuffer);
   }
 }
@@ -62,6 +64,9 @@ interface EvictionQueue {
 export class BlockCache {
   /** It may be changed at any time, and takes effect with the next slab. Each queue keeps at least one slab. */
   capacityBytes: number;
+  /** The number of times that reads have used a block, and have had to load it first. */
+  blocksUsed = 0;
+  blocksLoaded = 0;
   readonly #slabs = new Map<number, Slab>();
   readonly #mainQueue: EvictionQueue = { slabs: new Set(), sizeBytes: 0, open: undefined };
   readonly #probationQueue: EvictionQueue = { slabs: new Set(), sizeBytes: 0, open: undefined };
@@ -114,8 +119,9 @@ export class BlockCache {
     if (neededBytes >= LARGE_VALUE_BYTES) return new Slab(0, neededBytes);
     if (this.#transientSlab?.isShared === false) this.#transientSlab.filled = 0;
     if (this.#transientSlab === undefined || this.#transientSlab.filled + neededBytes > SLAB_BYTES) {
-      this.#transientSlab?.release();
+      const full = this.#transientSlab;
       this.#transientSlab = new Slab(0, neededBytes);
+      full?.release();
     }
     return this.#transientSlab;
   }

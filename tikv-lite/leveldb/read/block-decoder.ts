@@ -8,6 +8,7 @@
 
 import { copyBytes, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';
 import { compareWith, ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
+import { DamagedTableError } from '../sstable/damage.ts';
 import { entriesEnd, KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 import type { Slab } from './block-cache.ts';
 
@@ -20,7 +21,7 @@ const SHORT_COPY_BYTES = 256;
 /** The key of the entry that the last search found. Only blocks below this size are searched. */
 const seekKeyBuffer = viewOf(new Uint8Array(LARGE_VALUE_BYTES + COPY_STEP_BYTES));
 
-/** Methods throw RangeError if the entries do not fit the block or each other. */
+/** Methods throw DamagedTableError if the entries do not fit the block or each other. */
 export class BlockDecoder {
   readonly #contents: Uint8Array;
   readonly #source: DataView;
@@ -43,7 +44,7 @@ export class BlockDecoder {
     this.#restartArrayOffset = entriesEnd(contents, end);
     this.#restartPointCount = (end - this.#restartArrayOffset) / 4 - 1;
     if (this.#restartPointCount === 0 || this.#restartArrayOffset <= start)
-      throw new RangeError('corrupt SSTable block: it is empty');
+      throw new DamagedTableError('corrupt SSTable block: it is empty');
     this.#decodeStartOffset = start;
     this.#decodeEndOffset = this.#restartArrayOffset;
   }
@@ -151,9 +152,9 @@ export class BlockDecoder {
 
   #checkEntry(previousKeyLength: number, shared: number, own: number, valueLength: number): void {
     if (shared > previousKeyLength || shared + own < KEY_SUFFIX_BYTES)
-      throw new RangeError('corrupt SSTable block: invalid key prefix');
+      throw new DamagedTableError('corrupt SSTable block: invalid key prefix');
     if (this.#readOffset + own + valueLength > this.#restartArrayOffset)
-      throw new RangeError('corrupt SSTable block: an entry exceeds it');
+      throw new DamagedTableError('corrupt SSTable block: an entry exceeds it');
   }
 
   #readVarint(): number {

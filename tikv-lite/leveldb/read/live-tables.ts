@@ -6,15 +6,26 @@
  */
 
 import { type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
-import { levelsOf, type Manifest, type ManifestTable, ManifestTailer } from '../recovery/manifest.ts';
-import { DamagedTableError } from '../sstable/sstable.ts';
+import type { LevelSize } from '../../kv/kv-engine.ts';
+import { levelSizes } from '../compaction-debt.ts';
+import {
+  levelsOf,
+  type Manifest,
+  type ManifestTable,
+  ManifestTailer,
+  type WrittenBytes,
+} from '../recovery/manifest.ts';
+import { DamagedTableError } from '../sstable/damage.ts';
 import { BlockCache } from './block-cache.ts';
-import { SstableReader, type TableContext } from './table.ts';
+import { allReads, SstableReader, type TableContext } from './table.ts';
+import { type TableDisk, TableFiles } from './table-files.ts';
 import { Version } from './version.ts';
 
 export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
   readonly directory: string;
-  readonly disk: Pick<Disk, 'open' | 'readFile'>;
+  readonly disk: TableDisk & Pick<Disk, 'readFile'>;
+  /** The number of tables that may be open at a time. */
+  readonly descriptors: number;
   readonly timers: Timers;
   /** The memory for cached blocks, indexes and Bloom filters. */
   readonly cacheBytes: number;
@@ -33,8 +44,19 @@ const METADATA_CACHE_SHARE = 3 / 4;
 /** The shares that remain for filters and for blocks if the indexes are large. */
 const MIN_CACHE_SHARE = 1 / 8;
 
+/** A table is verified at one chunk per event-loop iteration, which alone is slower than a compaction on a busy server. */
+const PARALLEL_VERIFICATIONS = 3;
+
+async function verifyTables(tables: readonly SstableReader[]): Promise<void> {
+  for (let at = 0; at < tables.length; at += PARALLEL_VERIFICATIONS)
+    await allReads(tables.slice(at, at + PARALLEL_VERIFICATIONS).map((table) => table.verify()));
+}
+
 export class LiveTables {
   readonly cache: BlockCache;
+  /** LevelDB's levels at the last look at the MANIFEST. The current version may be older. */
+  levelSizes: readonly LevelSize[] = levelSizes([]);
+  readonly #files: TableFiles;
   readonly #options: LiveTablesOptions;
   readonly #manifest: ManifestTailer;
   readonly #openSstables = new Map<string, SstableReader>();
@@ -52,6 +74,7 @@ export class LiveTables {
   constructor(options: LiveTablesOptions) {
     this.#options = options;
     this.cache = new BlockCache(options.cacheBytes);
+    this.#files = new TableFiles(options.disk, options.directory, options.descriptors);
     this.#manifest = new ManifestTailer(options.disk, options.directory);
     this.#current = this.#newVersion([]);
   }
@@ -63,6 +86,15 @@ export class LiveTables {
   /** The memory of the indexes and the loaded Bloom filters. */
   get metadataBytes(): number {
     return this.#metadataBytes;
+  }
+
+  get written(): Readonly<WrittenBytes> {
+    return this.#installedManifest?.written ?? { flushedBytes: 0, compactedBytes: 0 };
+  }
+
+  /** See `TableFiles.removeStaleLinks`. */
+  removeStaleLinks(): Promise<void> {
+    return this.#runSerially(() => this.#files.removeStaleLinks());
   }
 
   /** Moves to the tables that LevelDB has now. After DiskError or DamagedTableError, the current version stays valid. */
@@ -115,6 +147,7 @@ export class LiveTables {
       if (newer === manifest) throw new DamagedTableError('the file is missing', missing.name);
       manifest = newer;
     }
+    this.levelSizes = levelSizes(manifest.tables);
     const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#openSstables.get(name)!));
     const listed = new Set(levels.flat());
     const used = this.#usedTables();
@@ -122,7 +155,7 @@ export class LiveTables {
       ...this.#current.levels.flat(),
       ...[...this.#openSstables.values()].filter((table) => !used.has(table)),
     ];
-    for (const table of inputs) if (!listed.has(table)) await table.verify();
+    await verifyTables(inputs.filter((table) => !listed.has(table)));
     await this.#divideCacheBudget([...listed]);
     const former = this.#current;
     this.#current = this.#newVersion(levels);
@@ -133,11 +166,11 @@ export class LiveTables {
 
   /** Returns the first table whose file does not exist. */
   async #openAll({ tables }: Manifest): Promise<ManifestTable | undefined> {
-    const { disk, directory, latency } = this.#options;
+    const { latency } = this.#options;
     for (const table of tables) {
       if (this.#openSstables.has(table.name)) continue;
       try {
-        const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
+        const file = await this.#files.open(table.name);
         this.#openSstables.set(table.name, await SstableReader.open(file, table, { cache: this.cache, latency }));
       } catch (error) {
         if (error instanceof DiskError && error.code === 'ENOENT') return table;

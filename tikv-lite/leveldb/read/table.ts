@@ -3,17 +3,19 @@
  * after a compaction has deleted it. Methods throw DamagedTableError.
  */
 
-import { bufferOver, commonPrefixLength, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
+import { bufferOver, commonPrefixLength, type Key, viewOf } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { ManifestTable } from '../recovery/manifest.ts';
 import { BloomFilter } from '../sstable/bloom-filter.ts';
-import { type Block, DamagedTableError, describeCorruption, verifiedBlockContents } from '../sstable/sstable.ts';
+import { confirmingDamage, DamagedTableError, describeCorruption } from '../sstable/damage.ts';
+import { type Block, verifiedBlockContents } from '../sstable/sstable.ts';
 import { findCorruption, readBlock, readMetadata } from '../sstable/table-file.ts';
 import { TableIndex } from '../sstable/table-index.ts';
 import type { BlockCache, Slab } from './block-cache.ts';
 import { BlockDecoder } from './block-decoder.ts';
+import type { OpenTable } from './table-files.ts';
 
 /** What all tables of an engine share. */
 export interface TableContext {
@@ -39,6 +41,11 @@ export interface BlockEntries {
 
 export function releaseBlocks({ into }: StoredBlocks): void {
   releaseBuffer(into.buffer as ArrayBuffer);
+}
+
+/** Like `Promise.all`, but rejects only after all reads have ended, because their files may be closed then. */
+export async function allReads(reads: readonly Promise<void>[]): Promise<void> {
+  for (const result of await Promise.allSettled(reads)) if (result.status === 'rejected') throw result.reason;
 }
 
 /** Most blocks are decompressed into this buffer. */
@@ -70,7 +77,7 @@ export class SstableReader {
   readonly smallestKey: Key;
   readonly largestKey: Key;
   readonly index: TableIndex;
-  readonly #file: DiskFile;
+  readonly #file: OpenTable;
   readonly #context: TableContext;
   readonly #filterBlock: Block | undefined;
   #filter: BloomFilter | undefined;
@@ -78,9 +85,9 @@ export class SstableReader {
   readonly #slabIds: Float64Array;
   readonly #blockHeaderIndexes: Uint16Array;
 
-  static async open(file: DiskFile, listed: ManifestTable, context: TableContext): Promise<SstableReader> {
+  static async open(file: OpenTable, listed: ManifestTable, context: TableContext): Promise<SstableReader> {
     try {
-      const { index, filter } = await readMetadata(file, listed.sizeBytes);
+      const { index, filter } = await confirmingDamage(() => readMetadata(file, listed.sizeBytes));
       const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
       return new SstableReader(file, listed, context, new TableIndex(index, prefixLength), filter);
     } catch (error) {
@@ -90,7 +97,7 @@ export class SstableReader {
   }
 
   private constructor(
-    file: DiskFile,
+    file: OpenTable,
     listed: ManifestTable,
     context: TableContext,
     index: TableIndex,
@@ -119,9 +126,10 @@ export class SstableReader {
 
   /** Loads or drops the Bloom filter. Without it, looking for an absent key reads a block. */
   async useFilter(isWanted: boolean): Promise<void> {
+    const block = this.#filterBlock;
     try {
-      if (!isWanted || this.#filterBlock === undefined) this.#filter = undefined;
-      else this.#filter ??= new BloomFilter(await readBlock(this.#file, this.#filterBlock));
+      if (!isWanted || block === undefined) this.#filter = undefined;
+      else this.#filter ??= new BloomFilter(await confirmingDamage(() => readBlock(this.#file, block)));
     } catch (error) {
       throw new DamagedTableError(describeCorruption(error), this.name);
     }
@@ -146,6 +154,7 @@ export class SstableReader {
    * Returns entries of a cached block, which include those from `start` up to `end`. A point read passes its key as both.
    */
   entries(block: number, cached: Slab, start: KeySlice | undefined, end: KeySlice | undefined): BlockEntries {
+    this.#context.cache.blocksUsed++;
     let slab = cached;
     let header = this.#blockHeaderIndexes[block]!;
     if (slab.places[ENTRY_OFFSETS * header] === UNDECODED_BLOCK) {
@@ -156,7 +165,8 @@ export class SstableReader {
         slab = this.#context.cache.transientSlab(decoder.measureDecodedSize());
         header = this.#decode(decoder, block, slab);
       } catch (error) {
-        throw new DamagedTableError(describeCorruption(error), this.name);
+        slab = this.#reloadAfter(error, block);
+        header = this.#blockHeaderIndexes[block]!;
       }
     }
     return { slab, first: slab.places[ENTRY_OFFSETS * header]!, end: slab.places[ENTRY_OFFSETS * header + 1]! };
@@ -184,27 +194,42 @@ export class SstableReader {
    * Verifies one of the blocks, and puts it into the cache. A full cache takes the blocks of small reads undecoded: they
    * need less room, and most of their entries would be evicted unread.
    */
-  load({ first, bytes }: StoredBlocks, block: number, isLargeScan: boolean): Slab {
+  load(stored: StoredBlocks, block: number, isLargeScan: boolean): Slab {
+    this.#context.cache.blocksLoaded++;
+    try {
+      return this.#load(stored, block, isLargeScan);
+    } catch (error) {
+      return this.#reloadAfter(error, block);
+    }
+  }
+
+  /** Reads a block that seemed damaged again, and decodes all of it. Only a second failure counts as damage. */
+  #reloadAfter(error: unknown, block: number): Slab {
+    if (!(error instanceof DamagedTableError)) throw error;
+    try {
+      return this.#load(this.readNow(block, block + 1), block, true);
+    } catch (again) {
+      throw new DamagedTableError(describeCorruption(again), this.name);
+    }
+  }
+
+  #load({ first, bytes }: StoredBlocks, block: number, isLargeScan: boolean): Slab {
     const { cache } = this.#context;
     const formerId = this.#slabIds[block]!;
     let slab: Slab;
-    try {
-      const contents = verifiedBlockContents(
-        bytes,
-        this.index.block(block),
-        this.index.offsetOf(first),
-        decompressionBuffer,
-      );
-      if (cache.isFull && !isLargeScan && contents.length < LARGE_VALUE_BYTES) {
-        slab = cache.slabFor(2 * HEADER_BYTES + contents.length, formerId, false);
-        this.#blockHeaderIndexes[block] = appendUndecodedBlock(slab, contents);
-      } else {
-        const decoder = new BlockDecoder(contents, viewOf(contents), 0, contents.length);
-        slab = cache.slabFor(decoder.measureDecodedSize(), formerId, isLargeScan);
-        this.#blockHeaderIndexes[block] = this.#decode(decoder, block, slab);
-      }
-    } catch (error) {
-      throw new DamagedTableError(describeCorruption(error), this.name);
+    const contents = verifiedBlockContents(
+      bytes,
+      this.index.block(block),
+      this.index.offsetOf(first),
+      decompressionBuffer,
+    );
+    if (cache.isFull && !isLargeScan && contents.length < LARGE_VALUE_BYTES) {
+      slab = cache.slabFor(2 * HEADER_BYTES + contents.length, formerId, false);
+      this.#blockHeaderIndexes[block] = appendUndecodedBlock(slab, contents);
+    } else {
+      const decoder = new BlockDecoder(contents, viewOf(contents), 0, contents.length);
+      slab = cache.slabFor(decoder.measureDecodedSize(), formerId, isLargeScan);
+      this.#blockHeaderIndexes[block] = this.#decode(decoder, block, slab);
     }
     this.#slabIds[block] = slab.id;
     return slab;

@@ -1,6 +1,6 @@
 /** The SSTables of one moment, by level. Their files stay open for as long as a reader holds a version that has them. */
 
-import { type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
+import { assert, type Key, type KeyRange, partitionPoint } from '../../../base/index.ts';
 import { scratchSliceOf } from './key-place.ts';
 import type { SstableReader } from './table.ts';
 
@@ -19,11 +19,23 @@ export class Version {
   }
 
   hold(): void {
+    assert(this.#refCount > 0, 'a version is not held after its last release');
     this.#refCount++;
   }
 
   release(): void {
+    assert(this.#refCount > 0, 'a version is released once for each hold');
     if (--this.#refCount === 0) this.#onUnused(this);
+  }
+
+  /** Returns the whole size of the tables that overlap the range. */
+  sizeOfTablesIn(range: KeyRange): number {
+    let sizeBytes = 0;
+    for (const level of this.levels) {
+      const { first = 0, last = -1 } = tablesIn(level, range) ?? {};
+      for (let at = first; at <= last; at++) sizeBytes += level[at]!.sizeBytes;
+    }
+    return sizeBytes;
   }
 
   /** Returns the share of the files that the range takes. */

@@ -26,7 +26,7 @@ import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { type MergeStepResult, MergingIterator } from './merge.ts';
 import { PairList, valueAt } from './pair-list.ts';
-import { releaseBlocks, type SstableReader, type StoredBlocks } from './table.ts';
+import { allReads, releaseBlocks, type SstableReader, type StoredBlocks } from './table.ts';
 import { firstTableFrom, tablesIn, type Version } from './version.ts';
 
 export interface ViewContext {
@@ -35,6 +35,8 @@ export interface ViewContext {
 }
 
 const MAX_EXPECTED_PAIRS = 1024;
+/** The keys of one `fetch` that wait for the disk at a time. */
+const MAX_PARALLEL_LOOKUPS = 32;
 
 /** A lookup that has to read a block before it can continue at `level`. */
 class CacheMiss {
@@ -50,6 +52,9 @@ class CacheMiss {
 }
 
 type LookupResult = Uint8Array | undefined | CacheMiss;
+
+/** A lookup of `fetch`, with the position of its key. */
+type WaitingLookup = readonly [at: number, miss: CacheMiss];
 
 export class LsmReadView {
   /** The newest first. */
@@ -78,8 +83,11 @@ export class LsmReadView {
 
   get(key: Key): Uint8Array | undefined {
     let found = this.#lookUp(key);
-    while (found instanceof CacheMiss)
-      found = this.#resumeLookup(key, found, found.table.readNow(found.block, found.block + 1));
+    while (found instanceof CacheMiss) {
+      const stored = found.table.readNow(found.block, found.block + 1);
+      found = this.#resumeLookup(key, found, stored);
+      releaseBlocks(stored);
+    }
     return found;
   }
 
@@ -138,7 +146,6 @@ export class LsmReadView {
 
   #resumeLookup(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): LookupResult {
     const slab = table.cachedSlab(block) ?? table.load(stored, block, false);
-    releaseBlocks(stored);
     const place = scratchSliceOf(key);
     const value = findValueInBlock(slab, table, block, place);
     return value === null ? this.#lookUpFrom(level + 1, key, place) : value;
@@ -150,11 +157,24 @@ export class LsmReadView {
     values: (Uint8Array | undefined)[],
     miss: CacheMiss,
   ): Promise<(Uint8Array | undefined)[]> {
-    for (const [at, key] of keys.slice(values.length).entries()) {
-      let found = at === 0 ? miss : this.#lookUp(key);
-      while (found instanceof CacheMiss)
-        found = this.#resumeLookup(key, found, await found.table.read(found.block, found.block + 1));
-      values.push(found);
+    let waiting: WaitingLookup[] = [[values.length, miss]];
+    values.push(undefined);
+    const settle = (at: number, found: LookupResult): void => {
+      values[at] = found instanceof CacheMiss ? undefined : found;
+      if (found instanceof CacheMiss) waiting.push([at, found]);
+    };
+    const readBlock = async (lookups: readonly WaitingLookup[]): Promise<void> => {
+      const { table, block } = lookups[0]![1];
+      const stored = await table.read(block, block + 1);
+      for (const [at, each] of lookups) settle(at, this.#resumeLookup(keys[at]!, each, stored));
+      releaseBlocks(stored);
+    };
+    while (waiting.length > 0 || values.length < keys.length) {
+      while (waiting.length < MAX_PARALLEL_LOOKUPS && values.length < keys.length)
+        settle(values.length, this.#lookUp(keys[values.length]!));
+      const lookups = waiting;
+      waiting = [];
+      await (lookups.length === 1 ? readBlock(lookups) : allReads(groupByBlock(lookups).map(readBlock)));
     }
     return values;
   }
@@ -185,6 +205,15 @@ export class LsmReadView {
       else return closeMerge(merge, isPage);
     }
   }
+}
+
+function groupByBlock(lookups: readonly WaitingLookup[]): readonly (readonly WaitingLookup[])[] {
+  const groups = new Map<string, WaitingLookup[]>();
+  for (const lookup of lookups) {
+    const name = `${lookup[1].table.name} ${lookup[1].block}`;
+    groups.set(name, [...(groups.get(name) ?? []), lookup]);
+  }
+  return [...groups.values()];
 }
 
 /** Returns undefined for a deletion, and null if the block does not have the key. */

@@ -28,7 +28,14 @@ export interface ManifestTable {
   readonly largestKey: Key;
 }
 
+/** The total size of the tables that were written since the MANIFEST was begun. */
+export interface WrittenBytes {
+  flushedBytes: number;
+  compactedBytes: number;
+}
+
 export interface Manifest {
+  readonly written: Readonly<WrittenBytes>;
   readonly tables: readonly ManifestTable[];
   readonly walNumber: number;
   /** The file offset after the last intact edit. */
@@ -60,9 +67,11 @@ export function parseManifest(bytes: Uint8Array, known?: Manifest, offset = 0): 
   if (edits.length === 0) return known;
   const tables = new Map(known?.tables.map((table) => [table.number, table]));
   let walNumber = known?.walNumber;
-  for (const edit of edits) walNumber = applyEdit(new Cursor(edit.bytes, 0, edit.bytes.length), tables) ?? walNumber;
+  const written = { flushedBytes: 0, compactedBytes: 0, ...known?.written };
+  for (const edit of edits)
+    walNumber = applyEdit(new Cursor(edit.bytes, 0, edit.bytes.length), tables, written) ?? walNumber;
   const intactBytes = offset + edits.at(-1)!.end;
-  return walNumber === undefined ? undefined : { tables: [...tables.values()], walNumber, intactBytes };
+  return walNumber === undefined ? undefined : { tables: [...tables.values()], walNumber, intactBytes, written };
 }
 
 /** Returns the newest level first, each in key order. The tables of level 0 overlap, so each becomes a level of its own. */
@@ -115,7 +124,8 @@ export class ManifestTailer {
 }
 
 /** Returns the edit's WAL number, if it has one. An edit lists its deleted tables before its new ones. */
-function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>): number | undefined {
+function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>, written: WrittenBytes): number | undefined {
+  const deleted = new Set<number>();
   let walNumber: number | undefined;
   while (edit.at < edit.end) {
     const tag = edit.varint();
@@ -124,10 +134,16 @@ function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>): number | u
     if (tag === VERSION_EDIT_TAGS.walNumber) walNumber = first;
     else if (tag === VERSION_EDIT_TAGS.comparator) edit.skip(first);
     else if (tag === VERSION_EDIT_TAGS.compactPointer) edit.skip(edit.varint());
-    else if (tag === VERSION_EDIT_TAGS.deletedTable) tables.delete(edit.varint());
-    else if (tag === VERSION_EDIT_TAGS.newTable) {
+    else if (tag === VERSION_EDIT_TAGS.deletedTable) {
+      const number = edit.varint();
+      tables.delete(number);
+      deleted.add(number);
+    } else if (tag === VERSION_EDIT_TAGS.newTable) {
       const table = readNewFileEntry(edit, first);
       tables.set(table.number, table);
+      // The first edit, which has no WAL number, lists existing tables. A table that only changes its level keeps its number.
+      if (walNumber !== undefined && !deleted.has(table.number))
+        written[deleted.size === 0 ? 'flushedBytes' : 'compactedBytes'] += table.sizeBytes;
     }
   }
   return walNumber;

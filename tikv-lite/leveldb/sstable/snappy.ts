@@ -6,6 +6,7 @@
  */
 
 import { bufferOver, partOf, readUvarint } from '../../../base/index.ts';
+import { DamagedTableError } from './damage.ts';
 
 /** An upper bound on Snappy's compression ratio. */
 const MAX_EXPANSION_RATIO = 64;
@@ -31,14 +32,14 @@ const scratchMemory = new ArrayBuffer(OUTPUT_OFFSET + FRAGMENT_BYTES + COPY_OVER
 const scratchBytes = new Uint8Array(scratchMemory);
 const scratchView = new DataView(scratchMemory);
 
-/** Returns the uncompressed length. Throws RangeError if it is implausible. */
+/** Returns the uncompressed length. Throws DamagedTableError if it is implausible. */
 export function uncompressedLength(source: Uint8Array): number {
   const length = readUvarint(source, 0);
-  if (length > MAX_EXPANSION_RATIO * source.length) throw new RangeError('corrupt Snappy block: invalid length');
+  if (length > MAX_EXPANSION_RATIO * source.length) throw new DamagedTableError('corrupt Snappy block: invalid length');
   return length;
 }
 
-/** Decompresses into the start of `target` and returns it. Throws RangeError if the source is corrupt. */
+/** Decompresses into the start of `target` and returns it. Throws DamagedTableError if the source is corrupt. */
 export function uncompress(
   source: Uint8Array,
   target: Uint8Array = new Uint8Array(uncompressedLength(source)),
@@ -53,7 +54,7 @@ export function uncompress(
     from += uncompressFragment(end - from, OUTPUT_OFFSET + fragment);
     target.set(bufferOver(scratchMemory, OUTPUT_OFFSET, fragment), at);
   }
-  if (from !== source.length) throw new RangeError('corrupt Snappy block: length mismatch');
+  if (from !== source.length) throw new DamagedTableError('corrupt Snappy block: length mismatch');
   return target;
 }
 
@@ -77,9 +78,10 @@ function uncompressFragment(end: number, last: number): number {
         filled - (kind === COPY_1_BYTE_OFFSET ? ((word & 0xe0) << 3) | ((word >>> 8) & 255) : (word >>> 8) & 0xffff);
       from += 1 + kind;
       if (run < OUTPUT_OFFSET || run === filled || kind > COPY_2_BYTE_OFFSET)
-        throw new RangeError('corrupt Snappy block: invalid copy offset');
+        throw new DamagedTableError('corrupt Snappy block: invalid copy offset');
     }
-    if (from > end || filled + length > last) throw new RangeError('corrupt Snappy block: data exceeds the block');
+    if (from > end || filled + length > last)
+      throw new DamagedTableError('corrupt Snappy block: data exceeds the block');
     copyByteRange(run, filled, length);
     filled += length;
   }

@@ -5,8 +5,9 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { partOf, readUvarint, uvarintLength } from '../../../base/index.ts';
+import { partOf } from '../../../base/index.ts';
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
+import { DamagedTableError } from './damage.ts';
 import { uncompress, uncompressedLength } from './snappy.ts';
 
 export const FOOTER_BYTES = 48;
@@ -16,28 +17,12 @@ export const TRAILER_BYTES = 5;
 export const KEY_SUFFIX_BYTES = 8;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const SNAPPY = 1;
+const MAX_VARINT_SCALE = 2 ** 63;
 
 /** File offsets; `end` excludes the trailer. */
 export interface Block {
   readonly start: number;
   readonly end: number;
-}
-
-export class DamagedTableError extends RangeError {
-  /** The file name, or '' where the code that found the damage does not know it. */
-  readonly table: string;
-
-  constructor(problem: string, table = '') {
-    super(problem);
-    this.table = table;
-  }
-}
-
-/** Describes the damage that made parsing a table fail. Rethrows any other error. */
-export function describeCorruption(error: unknown): string {
-  if (error instanceof DamagedTableError) return error.message;
-  if (error instanceof RangeError) return `it cannot be parsed (${error.message})`;
-  throw error;
 }
 
 /** `tail` is the end of a table of `tableBytes` bytes. */
@@ -80,11 +65,11 @@ export function verifiedBlockContents(
 export function entriesEnd(block: Uint8Array, end = block.length): number {
   const at = end - 4;
   const restarts = (block[at]! | (block[at + 1]! << 8) | (block[at + 2]! << 16) | (block[at + 3]! << 24)) >>> 0;
-  if (at < 4 * restarts) throw new RangeError('corrupt SSTable block: invalid number of restart points');
+  if (at < 4 * restarts) throw new DamagedTableError('corrupt SSTable block: invalid number of restart points');
   return at - 4 * restarts;
 }
 
-/** Reads varints and byte strings sequentially. Throws RangeError at the end of the input. */
+/** Reads varints and byte strings sequentially. Throws DamagedTableError at the end of the input. */
 export class Cursor {
   readonly #bytes: Uint8Array;
   readonly end: number;
@@ -99,7 +84,7 @@ export class Cursor {
   /** Returns the offset before the skipped bytes. */
   skip(length: number): number {
     this.at += length;
-    if (this.at > this.end) throw new RangeError('corrupt SSTable block: an entry exceeds it');
+    if (this.at > this.end) throw new DamagedTableError('corrupt SSTable block: an entry exceeds it');
     return this.at - length;
   }
 
@@ -108,9 +93,12 @@ export class Cursor {
   }
 
   varint(): number {
-    const value = readUvarint(this.#bytes, this.at);
-    this.skip(uvarintLength(value));
-    return value;
+    for (let value = 0, scale = 1; scale <= MAX_VARINT_SCALE; scale *= 0x80) {
+      const byte = this.#bytes[this.skip(1)]!;
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value;
+    }
+    throw new DamagedTableError('corrupt SSTable block: a number is too long');
   }
 
   block(): Block {

@@ -1,11 +1,11 @@
-/** Reads the metadata of an SSTable from its file, and verifies a whole file. All functions throw RangeError on damage. */
+/** Reads the metadata of an SSTable from its file, and verifies a whole file. All functions throw DamagedTableError on damage. */
 
 import type { DiskFile } from '../../../base/index.ts';
 import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
+import { confirmingDamage, describeCorruption } from './damage.ts';
 import {
   type Block,
   Cursor,
-  describeCorruption,
   entriesEnd,
   FOOTER_BYTES,
   footerOf,
@@ -37,22 +37,21 @@ export async function readMetadata(
 }
 
 /** Verifies every block. Returns a description of the first damage, or undefined. */
-export async function findCorruption(file: TableFile, sizeBytes: number): Promise<string | undefined> {
-  try {
-    const { index, filter } = await readMetadata(file, sizeBytes);
-    const blocks = [...blocksIn(index), ...(filter === undefined ? [] : [filter])];
-    for (let first = 0, end = 0; first < blocks.length; first = end) {
-      const { start } = blocks[end++]!;
-      while (end < blocks.length && blocks[end]!.end - start <= READ_CHUNK_BYTES) end++;
-      const length = blocks[end - 1]!.end + TRAILER_BYTES - start;
-      const memory = acquireBuffer(length);
-      const bytes = await file.read(start, length, Buffer.from(memory));
-      for (let at = first; at < end; at++) verifyBlock(bytes, start, blocks[at]!);
-      releaseBuffer(memory);
-    }
-    return undefined;
-  } catch (error) {
-    return describeCorruption(error);
+export function findCorruption(file: TableFile, sizeBytes: number): Promise<string | undefined> {
+  return confirmingDamage(() => verifyTable(file, sizeBytes)).then(() => undefined, describeCorruption);
+}
+
+async function verifyTable(file: TableFile, sizeBytes: number): Promise<void> {
+  const { index, filter } = await readMetadata(file, sizeBytes);
+  const blocks = [...blocksIn(index), ...(filter === undefined ? [] : [filter])];
+  for (let first = 0, end = 0; first < blocks.length; first = end) {
+    const { start } = blocks[end++]!;
+    while (end < blocks.length && blocks[end]!.end - start <= READ_CHUNK_BYTES) end++;
+    const length = blocks[end - 1]!.end + TRAILER_BYTES - start;
+    const memory = acquireBuffer(length);
+    const bytes = await file.read(start, length, Buffer.from(memory));
+    for (let at = first; at < end; at++) verifyBlock(bytes, start, blocks[at]!);
+    releaseBuffer(memory);
   }
 }
 

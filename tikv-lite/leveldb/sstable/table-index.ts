@@ -2,6 +2,7 @@
 
 import { viewOf } from '../../../base/index.ts';
 import { compareWith, type KeySlice } from '../../kv/entries.ts';
+import { DamagedTableError } from './damage.ts';
 import { type Block, Cursor, entriesEnd, KEY_SUFFIX_BYTES, TRAILER_BYTES } from './sstable.ts';
 
 export class TableIndex {
@@ -22,7 +23,7 @@ export class TableIndex {
     const separatorOffsets = [0];
     let filled = 0;
     for (const cursor = new Cursor(contents, 0, entriesEnd(contents)); cursor.at < cursor.end; ) {
-      if (cursor.varint() !== 0) throw new RangeError('corrupt SSTable index: keys share a prefix');
+      if (cursor.varint() !== 0) throw new DamagedTableError('corrupt SSTable index: keys share a prefix');
       const keyLength = cursor.varint();
       cursor.varint();
       const keyStart = cursor.skip(keyLength);

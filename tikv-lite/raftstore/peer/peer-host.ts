@@ -13,6 +13,7 @@ import type { ApplyState } from '../region.ts';
 import type { RegionObserver } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
 import type { StoreTransport } from '../transport.ts';
+import type { WriteThrottle } from '../write-throttle.ts';
 
 /** What a peer needs of the store it lives in. */
 export interface PeerHost<P> {
@@ -54,6 +55,7 @@ export interface PeerHost<P> {
   readonly loop: {
     /** See `RegionKv.waitForBulkCapacity`. */
     readonly room: { waitForCapacity(): Promise<void> | undefined };
+    readonly throttle: WriteThrottle;
     /** Sends Raft messages directly, bypassing Raft's own queue. */
     send(peer: P, messages: readonly Message[]): void;
     /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */

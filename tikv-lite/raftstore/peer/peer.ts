@@ -16,6 +16,7 @@ import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS, TI
 import type { RegionLog } from '../log/region-log.ts';
 import { confStateOf } from '../membership.ts';
 import type { RegionAdmin } from '../region-kv.ts';
+import type { WriteThrottle } from '../write-throttle.ts';
 import { Applier } from './applier.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import { ForceLeader } from './force-leader.ts';
@@ -212,6 +213,11 @@ export class Peer implements RegionAdmin, PeerView {
     const propose = (): Promise<void> => this.proposals.write(operations, onApplied);
     const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations.length });
     return Promise.resolve(tracer.span('raft.propose', { attributes }, propose));
+  }
+
+  get activeThrottle(): WriteThrottle | undefined {
+    const { throttle } = this.#host.loop;
+    return throttle.isActive ? throttle : undefined;
   }
 
   waitForBulkCapacity(): Promise<void> | undefined {
