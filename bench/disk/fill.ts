@@ -79,19 +79,19 @@ async function printProgress(
 ): Promise<void> {
   const lines = (await (await fetch(`http://${host}:${statusPort}/metrics`)).text()).split('\n');
   const metric = (name: string): number[] =>
-    lines.filter((line) => line.startsWith(`shoal_engine_${name}`)).map((line) => Number(line.split(' ').at(-1)));
-  const [flushed = 0, compacted = 0] = metric('written_bytes');
-  const [throttled = 0, stalled = 0] = metric('write_delay_seconds');
+    lines.filter((line) => line.startsWith(`shoal_${name}`)).map((line) => Number(line.split(' ').at(-1)));
+  const [flushed = 0, compacted = 0] = metric('engine_written_bytes');
+  const [throttled = 0, stalled = 0] = metric('engine_write_delay_seconds');
   const written = Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${child.pid}/io`, 'latin1'))?.[1]);
   const waitsMs = Float64Array.from(loader.waitsMs).sort();
   const waits = [0.5, 0.99, 1].map((share) => waitsMs[Math.ceil(share * waitsMs.length) - 1]?.toFixed(0));
   const parts = [
     `${(loader.loadedBytes / GB).toFixed(1)} GB in ${seconds.toFixed(0)} s (CPU ${((cpuMicros(child.pid) ?? 0) / 1e6).toFixed(0)} s)`,
-    `${(sum(metric('level_bytes')) / GB).toFixed(1)} GB in ${metric('level_files').join('/')} files`,
+    `${(sum(metric('engine_level_bytes')) / GB).toFixed(1)} GB in ${metric('engine_level_files').join('/')} files`,
     `write amplification ${(1 + compacted / flushed).toFixed(1)} in data files, ${(written / loader.loadedBytes).toFixed(1)} in all per byte of rows`,
     `wait p50/p99/longest ${waits.join('/')} ms`,
     `throttled ${throttled.toFixed(0)} s, stalled ${stalled.toFixed(1)} s`,
-    `peak memory ${peakMb.toFixed(0)} MiB`,
+    `peak memory ${peakMb.toFixed(0)} MiB, of which unaccounted now ${(sum(metric('memory_used_bytes{part="other"')) / 2 ** 20).toFixed(0)}`,
   ];
   console.log(parts.join('; '));
 }

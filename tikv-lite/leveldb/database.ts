@@ -11,7 +11,8 @@ export interface DatabaseOptions {
   readonly writeBufferBytes: number;
 }
 
-const MAX_FILE_BYTES = 16 << 20;
+/** LevelDB lets a table overlap ten times this size in the next level, all of which its compaction rewrites. */
+const MAX_FILE_BYTES = 4 << 20;
 /** LevelDB reads tables only to compact them, so it needs no block cache, and few open files. */
 const MAX_OPEN_FILES = 74;
 

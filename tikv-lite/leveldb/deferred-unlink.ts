@@ -25,6 +25,8 @@ interface HeldFile {
 }
 
 const POLL_INTERVAL_MS = 150;
+/** A large directory is listed less often, which keeps the cost at about 1% of a core. */
+const POLL_MS_PER_FILE = 0.2;
 /** The amount of writes after which a new table may be due. */
 const START_POLLING_AFTER_BYTES = 4 << 20;
 /** All files are closed after this many rounds without writes or file changes. */
@@ -38,6 +40,7 @@ export class DeferredUnlink {
   readonly #openFiles = new Map<string, HeldFile>();
   #periodicTask: PeriodicTask | undefined;
   #idlePolls = 0;
+  #listedFiles = 0;
   /** The bytes written while it was asleep. */
   #writtenBytes = 0;
 
@@ -57,7 +60,7 @@ export class DeferredUnlink {
     if (this.#periodicTask !== undefined) return;
     this.#periodicTask = new PeriodicTask({
       timers: this.#options.timers,
-      intervalMs: POLL_INTERVAL_MS,
+      intervalMs: () => Math.max(POLL_INTERVAL_MS, POLL_MS_PER_FILE * this.#listedFiles),
       round: () => this.#pollFiles(),
     });
     this.#periodicTask.start();
@@ -86,6 +89,7 @@ export class DeferredUnlink {
   /** Lists the tables and WAL files, which share one number sequence, newest first. */
   async #newestFileNames(): Promise<readonly string[]> {
     const names = await this.#options.disk.list(this.#options.directory);
+    this.#listedFiles = names.length;
     return names
       .filter((name) => /^\d+\.(ldb|log)$/.test(name))
       .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))

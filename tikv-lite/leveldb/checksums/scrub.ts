@@ -6,7 +6,7 @@
 import type { TimerHandle, Timers } from '../../../base/index.ts';
 import type { LiveTables } from '../read/live-tables.ts';
 
-/** The pause between two tables, each of which takes about 20 ms. */
+/** The pause between two tables, each of which takes about 5 ms. */
 const PAUSE_BETWEEN_SSTABLES_MS = 1_000;
 const SCRUB_INTERVAL_MS = 24 * 3600 * 1000;
 

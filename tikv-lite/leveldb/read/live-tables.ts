@@ -39,17 +39,19 @@ export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
 const BUSY_POLL_MS = 250;
 const POLLS_BEFORE_IDLE = 120;
 const IDLE_POLL_MS = 10_000;
+/** Building a version takes time in proportion to its tables. */
+const POLL_MS_PER_TABLE = 0.1;
 /** Filters may take memory from cached blocks until indexes and filters have this share. */
 const METADATA_CACHE_SHARE = 3 / 4;
 /** The shares that remain for filters and for blocks if the indexes are large. */
 const MIN_CACHE_SHARE = 1 / 8;
 
-/** A table is verified at one chunk per event-loop iteration, which alone is slower than a compaction on a busy server. */
-const PARALLEL_VERIFICATIONS = 3;
+/** Each read takes an event-loop iteration, so one table at a time would be slower than a compaction on a busy server. */
+const PARALLEL_TABLES = 3;
 
-async function verifyTables(tables: readonly SstableReader[]): Promise<void> {
-  for (let at = 0; at < tables.length; at += PARALLEL_VERIFICATIONS)
-    await allReads(tables.slice(at, at + PARALLEL_VERIFICATIONS).map((table) => table.verify()));
+async function forEachTable<Table>(tables: readonly Table[], read: (table: Table) => Promise<void>): Promise<void> {
+  for (let at = 0; at < tables.length; at += PARALLEL_TABLES)
+    await allReads(tables.slice(at, at + PARALLEL_TABLES).map(read));
 }
 
 export class LiveTables {
@@ -128,7 +130,8 @@ export class LiveTables {
 
   #pollLater(): void {
     if (this.#isClosed) return;
-    const poll = this.#options.timers.after(this.#idlePolls++ < POLLS_BEFORE_IDLE ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
+    const busyMs = Math.max(BUSY_POLL_MS, POLL_MS_PER_TABLE * this.#openSstables.size);
+    const poll = this.#options.timers.after(this.#idlePolls++ < POLLS_BEFORE_IDLE ? busyMs : IDLE_POLL_MS, () => {
       void this.refresh()
         .catch(this.#options.onFailure)
         .then(() => this.#pollTimer === poll && this.#pollLater());
@@ -155,7 +158,10 @@ export class LiveTables {
       ...this.#current.levels.flat(),
       ...[...this.#openSstables.values()].filter((table) => !used.has(table)),
     ];
-    await verifyTables(inputs.filter((table) => !listed.has(table)));
+    await forEachTable(
+      inputs.filter((table) => !listed.has(table)),
+      (table) => table.verify(),
+    );
     await this.#divideCacheBudget([...listed]);
     const former = this.#current;
     this.#current = this.#newVersion(levels);
@@ -164,20 +170,21 @@ export class LiveTables {
     former.release();
   }
 
-  /** Returns the first table whose file does not exist. */
+  /** Returns a table whose file does not exist. */
   async #openAll({ tables }: Manifest): Promise<ManifestTable | undefined> {
     const { latency } = this.#options;
-    for (const table of tables) {
-      if (this.#openSstables.has(table.name)) continue;
+    let missing: ManifestTable | undefined;
+    const unopened = tables.filter(({ name }) => !this.#openSstables.has(name));
+    await forEachTable(unopened, async (table) => {
       try {
         const file = await this.#files.open(table.name);
         this.#openSstables.set(table.name, await SstableReader.open(file, table, { cache: this.cache, latency }));
       } catch (error) {
-        if (error instanceof DiskError && error.code === 'ENOENT') return table;
-        throw error;
+        if (error instanceof DiskError && error.code === 'ENOENT') missing ??= table;
+        else throw error;
       }
-    }
-    return undefined;
+    });
+    return missing;
   }
 
   /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
@@ -185,11 +192,13 @@ export class LiveTables {
     const { cacheBytes } = this.#options;
     let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
     const limitBytes = Math.max(cacheBytes * METADATA_CACHE_SHARE, usedBytes + cacheBytes * MIN_CACHE_SHARE);
+    const changed: SstableReader[] = [];
     for (const table of tables) {
       const fits = usedBytes + table.filterBytes <= limitBytes;
-      await table.useFilter(fits);
+      if (fits !== table.hasFilter) changed.push(table);
       if (fits) usedBytes += table.filterBytes;
     }
+    await forEachTable(changed, (table) => table.useFilter(!table.hasFilter));
     this.#metadataBytes = usedBytes;
     this.cache.capacityBytes = Math.max(cacheBytes - usedBytes, cacheBytes * MIN_CACHE_SHARE);
   }

@@ -29,8 +29,11 @@ export class TableFiles {
     const path = `${this.#directory}/${name}`;
     const linkPath = this.#freeDescriptors > 0 ? undefined : await this.#link(path);
     if (linkPath !== undefined) return this.#linkedTable(linkPath);
-    const file = await this.#disk.open(path, READ_ONLY);
     this.#freeDescriptors--;
+    const file = await this.#disk.open(path, READ_ONLY).catch((error: unknown) => {
+      this.#freeDescriptors++;
+      throw error;
+    });
     return {
       read: (offset, length, into) => file.read(offset, length, into),
       readNow: (offset, length, into) => file.readNow(offset, length, into),

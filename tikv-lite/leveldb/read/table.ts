@@ -124,6 +124,10 @@ export class SstableReader {
     return this.#filterBlock === undefined ? 0 : this.#filterBlock.end - this.#filterBlock.start;
   }
 
+  get hasFilter(): boolean {
+    return this.#filter !== undefined;
+  }
+
   /** Loads or drops the Bloom filter. Without it, looking for an absent key reads a block. */
   async useFilter(isWanted: boolean): Promise<void> {
     const block = this.#filterBlock;
