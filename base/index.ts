@@ -48,6 +48,7 @@ export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { memoized } from './collections/memoized.ts';
 export { appendTo, groupBy } from './collections/multimap.ts';
+export { PersistentMap } from './collections/persistent-map.ts';
 export { sum } from './collections/sum.ts';
 export { loadConfig } from './config.ts';
 export { ConfigError } from './config-file.ts';
