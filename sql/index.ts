@@ -87,7 +87,8 @@ export {
 } from './schema/catalog/binlog-records.ts';
 export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
-export { type CatalogDatabase, CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
+export { CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
+export type { CatalogDatabase } from './schema/catalog/databases.ts';
 export type { BinlogRewrite, DdlJob } from './schema/catalog/ddl-job.ts';
 export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { groupBy } from '../../base/index.ts';
+import { memoized } from '../../base/index.ts';
 import { type ForeignKeyInfo, isCascading, physicalIds, type TableInfo, valueFormatterOf } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
@@ -76,6 +76,12 @@ export class TrackedTable {
     this.isReachable = info.foreignKeys.some(
       ({ onDelete, onUpdate }) => isCascading(onDelete) || isCascading(onUpdate),
     );
+  }
+
+  /** Drops what was derived from the definitions of other tables. */
+  forgetRelatedTables(): void {
+    this.#childForeignKeys = undefined;
+    this.#tables = null;
   }
 
   get children(): readonly ChildForeignKey[] {
@@ -172,18 +178,38 @@ export interface TableNames {
 interface KnownTable {
   readonly info: TableInfo;
   /** Set if the table was renamed into another database and its record does not show that yet. */
-  readonly database?: string;
+  readonly database: string | undefined;
+  /** Orders the tables by when their ids first appeared. */
+  readonly position: number;
   followed: TrackedTable | undefined;
+  /** The number of schema changes at the last use of `followed`. */
+  checkedAt: number;
+}
+
+/** Returns the keys under which a table is found: its name, and the names of the tables that it references. */
+function lookupKeysOf({ databaseId, name, foreignKeys }: TableInfo): readonly string[] {
+  return [
+    nameKey(databaseId, name),
+    ...foreignKeys.map((key) => parentKey(key.referencedDatabase, key.referencedTable)),
+  ];
+}
+
+function nameKey(databaseId: number | undefined, name: string): string {
+  return `${databaseId} ${name}`;
+}
+
+function parentKey(database: string, name: string): string {
+  return `parent ${database}\0${name}`;
 }
 
 export class TrackedSchema {
   readonly #databases = new Map<number, string>();
   readonly #tables = new Map<number, KnownTable>();
-  /** The foreign keys by referenced table, keyed as `database\0table`. */
-  #references: Map<string, { readonly table: TableInfo; readonly foreignKey: ForeignKeyInfo }[]> | undefined;
-
-  /** Maps partition ids to table ids. */
-  #tableIdByPartition: Map<number, number> | undefined;
+  readonly #databaseIds = new Map<string, number>();
+  readonly #tablesByLookupKey = new Map<string, Set<KnownTable>>();
+  readonly #tablesByPartitionId = new Map<number, KnownTable>();
+  #nextPosition = 0;
+  #changeCount = 0;
 
   /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
@@ -193,9 +219,46 @@ export class TrackedSchema {
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
     for (const { info, tables } of databases) {
-      this.#databases.set(info.id, info.name);
-      for (const table of tables.values()) this.#tables.set(table.id, { info: table, followed: undefined });
+      this.#setDatabase(info.id, info.name);
+      for (const table of tables.values()) this.#putTable(table);
     }
+  }
+
+  #setDatabase(id: number, name: string | undefined): void {
+    const oldName = this.#databases.get(id);
+    if (oldName !== undefined && this.#databaseIds.get(oldName) === id) this.#databaseIds.delete(oldName);
+    this.#databases.delete(id);
+    if (name === undefined) return;
+    this.#databases.set(id, name);
+    this.#databaseIds.set(name, id);
+  }
+
+  #putTable(info: TableInfo, database?: string): void {
+    const old = this.#tables.get(info.id);
+    if (old !== undefined) this.#removeTable(old);
+    const position = old?.position ?? this.#nextPosition++;
+    const known: KnownTable = { info, database, position, followed: undefined, checkedAt: 0 };
+    this.#tables.set(info.id, known);
+    for (const key of lookupKeysOf(info))
+      memoized(this.#tablesByLookupKey, key, () => new Set<KnownTable>()).add(known);
+    if (info.partitioning !== undefined) for (const id of physicalIds(info)) this.#tablesByPartitionId.set(id, known);
+  }
+
+  #removeTable(known: KnownTable): void {
+    this.#tables.delete(known.info.id);
+    for (const key of lookupKeysOf(known.info)) {
+      const group = this.#tablesByLookupKey.get(key);
+      group?.delete(known);
+      if (group?.size === 0) this.#tablesByLookupKey.delete(key);
+    }
+    // A table that replaces this one may already have taken over some partitions.
+    for (const id of physicalIds(known.info))
+      if (this.#tablesByPartitionId.get(id) === known) this.#tablesByPartitionId.delete(id);
+  }
+
+  #lookUp(key: string): readonly TableInfo[] {
+    const group = [...(this.#tablesByLookupKey.get(key) ?? [])];
+    return group.sort((left, right) => left.position - right.position).map(({ info }) => info);
   }
 
   get hasJsonDefaults(): boolean {
@@ -218,21 +281,14 @@ export class TrackedSchema {
    * tables, their change records, and dropped tables.
    */
   table(id: number): TrackedTable | undefined {
-    const known = this.#tables.get(id) ?? this.#tables.get(this.#tableOfPartition(id) ?? -1);
+    const known = this.#tables.get(id) ?? this.#tablesByPartitionId.get(id);
     if (known === undefined || known.info.view !== undefined) return undefined;
-    known.followed ??= new TrackedTable(this, known.database ?? this.databaseOf(known.info), known.info);
+    if (known.followed !== undefined && known.checkedAt === this.#changeCount) return known.followed;
+    const database = known.database ?? this.databaseOf(known.info);
+    if (known.followed?.database === database) known.followed.forgetRelatedTables();
+    else known.followed = new TrackedTable(this, database, known.info);
+    known.checkedAt = this.#changeCount;
     return known.followed;
-  }
-
-  #tableOfPartition(id: number): number | undefined {
-    if (this.#tableIdByPartition === undefined) {
-      this.#tableIdByPartition = new Map();
-      for (const { info } of this.#tables.values()) {
-        if (info.partitioning === undefined) continue;
-        for (const stored of physicalIds(info)) this.#tableIdByPartition.set(stored, info.id);
-      }
-    }
-    return this.#tableIdByPartition.get(id);
   }
 
   databaseOf(table: TableInfo): string {
@@ -240,9 +296,7 @@ export class TrackedSchema {
   }
 
   tableNamed(database: string, name: string): TableInfo | undefined {
-    for (const { info } of this.#tables.values())
-      if (info.name === name && this.databaseOf(info) === database) return info;
-    return undefined;
+    return this.#lookUp(nameKey(this.#databaseIds.get(database), name))[0];
   }
 
   /**
@@ -250,45 +304,30 @@ export class TrackedSchema {
    * between follow the statement in the binlog and need the new name.
    */
   rename(from: TableNames, to: TableNames): void {
-    for (const [id, { info }] of this.#tables) {
-      if (info.name === from.name && this.databaseOf(info) === from.database)
-        this.#tables.set(id, { info: { ...info, name: to.name }, database: to.database, followed: undefined });
-    }
+    for (const info of this.#lookUp(nameKey(this.#databaseIds.get(from.database), from.name)))
+      this.#putTable({ ...info, name: to.name }, to.database);
   }
 
   childForeignKeysOf(database: string, name: string): readonly ChildForeignKey[] {
-    this.#references ??= groupBy(
-      [...this.#tables.values()].flatMap(({ info }) =>
-        info.foreignKeys.map((foreignKey) => ({ table: info, foreignKey })),
-      ),
-      ({ foreignKey }) => `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`,
-    );
-    const children = this.#references.get(`${database}\0${name}`) ?? [];
-    return children.flatMap(({ table, foreignKey }) => {
-      const child = this.table(table.id);
-      return child === undefined ? [] : [{ table: child, foreignKey }];
+    return this.#lookUp(parentKey(database, name)).flatMap(({ id, foreignKeys }) => {
+      const table = this.table(id);
+      const keys = foreignKeys.filter((key) => key.referencedDatabase === database && key.referencedTable === name);
+      return table === undefined ? [] : keys.map((foreignKey) => ({ table, foreignKey }));
     });
   }
 
   /** Applies a committed transaction's changes to database and table records. Other changes are ignored. */
   apply(changes: readonly SchemaRecordChange[]): void {
     for (const { definition, value } of changes) {
-      if (definition.kind === 'database') {
-        if (value === undefined) this.#databases.delete(definition.id);
-        else this.#databases.set(definition.id, decodeDatabase(value).name);
-      }
+      if (definition.kind === 'database') this.#setDatabase(definition.id, value && decodeDatabase(value).name);
       if (definition.kind !== 'table') continue;
       const { databaseId, id } = definition;
       const known = this.#tables.get(id);
       // Moving a table to another database deletes its old record and creates a new one.
-      if (value !== undefined) {
-        const info = decodeTable(databaseId as TableInfo['databaseId'], value);
-        this.#tables.set(id, { info, followed: undefined });
-      } else if (known?.info.databaseId === databaseId) this.#tables.delete(id);
+      if (value !== undefined) this.#putTable(decodeTable(databaseId as TableInfo['databaseId'], value));
+      else if (known?.info.databaseId === databaseId) this.#removeTable(known);
     }
-    this.#references = undefined;
-    this.#tableIdByPartition = undefined;
-    for (const known of this.#tables.values()) known.followed = undefined;
+    this.#changeCount++;
   }
 }
 

@@ -6,7 +6,9 @@
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
+import { tablesOf } from '../schema/catalog/databases.ts';
 import { UNION_OPTION } from '../schema/catalog/merged-tables.ts';
+import { SchemaIndex } from '../schema/catalog/schema-index.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../session/dispatch/session-factory.ts';
@@ -18,6 +20,8 @@ const RETRY_MS = 60_000;
 const SESSION_SETTINGS_SQL = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${STRICT_COMPATIBILITY} = OFF`;
 
 export type BackfillFailureListener = (table: string, error: unknown) => void;
+
+const TABLES_TO_BACKFILL = new SchemaIndex(tablesOf, (table) => (needsBackfill(table) ? [table.id] : []));
 
 export class SpatialBackfill {
   readonly #catalog: Catalog;
@@ -42,12 +46,13 @@ export class SpatialBackfill {
 
   /** Starts a backfill if one is due, and does not wait for it. */
   async poll(): Promise<void> {
-    const { version, databases } = this.#catalog.snapshot();
+    const schema = this.#catalog.snapshot();
+    const { version } = schema;
     if (version === this.#backfilledSchemaVersion || this.#runningBackfill !== undefined) return;
     if (this.#catalog.clock.monotonicMs() < this.#retryAtMs) return;
-    const tables = [...databases.values()].flatMap(({ info, tables }) =>
-      [...tables.values()].filter(needsBackfill).map((table) => ({ database: info.name, name: table.name })),
-    );
+    const tables = [...schema.index(TABLES_TO_BACKFILL).values()]
+      .flat()
+      .map(({ database, info }) => ({ database, name: info.name }));
     if (tables.length === 0) this.#backfilledSchemaVersion = version;
     else if (await this.#catalog.features.isActive('spatial-entries')) {
       this.#runningBackfill = this.#backfillAll(tables).finally(() => {

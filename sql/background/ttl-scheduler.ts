@@ -7,7 +7,8 @@
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { SqlError, stableTableId, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
-import { allTables, type CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { changedObjects, tablesOf } from '../schema/catalog/databases.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../schema/catalog/table-ttl.ts';
@@ -76,7 +77,7 @@ export class TtlScheduler {
   /** The schema that `#trackedTables` was built from. */
   #schema: CatalogSnapshot | undefined;
   /** The tables with an enabled TTL, by identity. */
-  #trackedTables = new Map<number, TrackedTable>();
+  readonly #trackedTables = new Map<number, TrackedTable>();
   /** True if a table has left `#trackedTables`, so that its status record may be obsolete. */
   #hasUntrackedTables = false;
   #runningExpiryPass: Promise<void> | undefined;
@@ -136,23 +137,16 @@ export class TtlScheduler {
   #refreshTrackedTables(): void {
     const schema = this.#catalog.snapshot();
     if (schema === this.#schema) return;
-    const before = this.#trackedTables;
-    const earlier = this.#schema;
+    const { removed, added } = changedObjects(tablesOf, this.#schema?.databases, schema.databases);
     this.#schema = schema;
-    this.#trackedTables = new Map();
-    for (const { info: database, tables } of schema.databases.values()) {
-      for (const info of tables.values()) {
-        const table = expiringTable(database.name, info);
-        if (earlier?.table(database.name, info.name) !== info) this.#warnOfFractionalInterval(database.name, info);
-        if (table === undefined) continue;
-        const known = before.get(stableTableId(info));
-        this.#trackedTables.set(
-          stableTableId(info),
-          known?.table.info === info ? known : { table, nextCheckMs: 0, failures: 0 },
-        );
-      }
+    const before = removed.map(({ info }) => stableTableId(info)).filter((id) => this.#trackedTables.has(id));
+    for (const identity of before) this.#trackedTables.delete(identity);
+    for (const { database, info } of added) {
+      this.#warnOfFractionalInterval(database, info);
+      const table = expiringTable(database, info);
+      if (table !== undefined) this.#trackedTables.set(stableTableId(info), { table, nextCheckMs: 0, failures: 0 });
     }
-    if ([...before.keys()].some((identity) => !this.#trackedTables.has(identity))) this.#hasUntrackedTables = true;
+    if (before.some((identity) => !this.#trackedTables.has(identity))) this.#hasUntrackedTables = true;
   }
 
   #warnOfFractionalInterval(database: string, info: TableInfo): void {
@@ -198,10 +192,10 @@ export class TtlScheduler {
   /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */
   async #cleanUpUntrackedTables(): Promise<void> {
     await inTransaction(this.#catalog.storage, async (transaction) => {
-      const { databases } = await this.#catalog.reload();
-      const settings = new Map(allTables(databases).map((table) => [stableTableId(table) as number, ttlOf(table)]));
+      const schema = await this.#catalog.reload();
       for (const status of await readTtlStatuses(transaction)) {
-        const ttl = settings.get(status.identity);
+        const table = schema.tableByIdentity(status.identity);
+        const ttl = table && ttlOf(table);
         if (status.current !== undefined && !isActive(ttl))
           await putTtlJob(transaction, status, { ...status.current, status: 'cancelled', updateMs: this.#nowMs });
         if (ttl === undefined) deleteTtlStatus(transaction, status.identity);

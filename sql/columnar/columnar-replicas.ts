@@ -20,7 +20,7 @@ import type { ChangeFeed, Storage } from '../../tikv-lite/index.ts';
 import { ColumnarUnavailableError } from '../offload/failure.ts';
 import { QueryWorkerHandle } from '../offload/helper-host.ts';
 import { ReadProxy } from '../offload/read-proxy.ts';
-import type { Catalog } from '../schema/catalog/catalog.ts';
+import type { Catalog, SchemaListener } from '../schema/catalog/catalog.ts';
 import { allTables } from '../schema/catalog/catalog-snapshot.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
@@ -123,7 +123,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     });
     if (this.#automaticPolicy !== undefined) this.#evictionTask.start();
     this.#releaseHistory = storage.garbage?.pinMovingTs(() => this.reachedTs);
-    catalog.onChange = () => this.#reconcileReplicas();
+    catalog.listeners.add(this.#onSchemaChange);
     this.#reconcileReplicas();
     void this.#removeOldFiles();
   }
@@ -164,27 +164,35 @@ export class ColumnarReplicas implements ColumnarStatus {
     }
   }
 
-  /** Creates and drops replicas to match the schema. */
-  #reconcileReplicas(): void {
+  readonly #onSchemaChange: SchemaListener = ({ removed, added }) =>
+    this.#reconcileReplicas(
+      added.map(({ info }) => info),
+      removed.map(({ info }) => info.id),
+    );
+
+  /** Creates and drops replicas to match the schema, in which `tables` have replaced the tables with `oldIds`. */
+  #reconcileReplicas(
+    tables: readonly TableInfo[] = allTables(this.#catalog.snapshot().databases),
+    oldIds: readonly number[] = [...this.#replicas.keys(), ...this.#failures.keys()],
+  ): void {
     if (this.#isClosed) return;
-    const tables = this.#isSuspended ? [] : allTables(this.#catalog.snapshot().databases);
     const wanted = new Map<number, TableInfo>();
-    for (const table of tables) if (this.#needsReplica(table)) wanted.set(table.id, table);
-    for (const [id, replica] of this.#replicas) {
+    for (const table of tables) if (!this.#isSuspended && this.#needsReplica(table)) wanted.set(table.id, table);
+    for (const id of oldIds) {
       const table = wanted.get(id);
-      if (table !== undefined) replica.updateSchema(table, this.#keepsFiles);
-      else this.#dropReplica(id, this.#keepsFiles);
-    }
-    for (const [id, timer] of this.#failures) {
-      if (wanted.has(id)) continue;
-      timer.cancel();
+      if (table !== undefined) {
+        this.#replicas.get(id)?.updateSchema(table, this.#keepsFiles);
+        continue;
+      }
+      if (this.#replicas.has(id)) this.#dropReplica(id, this.#keepsFiles);
+      this.#failures.get(id)?.cancel();
       this.#failures.delete(id);
     }
     this.#automaticPolicy?.forgetDroppedTables((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
       if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#createReplica(table, 0);
     }
-    if (wanted.size > 0) this.#cancelIdleExit();
+    if (this.#replicas.size + this.#failures.size > 0) this.#cancelIdleExit();
     else if (this.#workerHost !== undefined)
       this.#idleExitTimer ??= this.#env.timers.after(WORKER_IDLE_EXIT_MS, () => this.#stopWorkerProcess());
   }
@@ -432,7 +440,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#isClosed = true;
     this.#evictionTask.close();
     this.#releaseHistory?.();
-    this.#catalog.onChange = undefined;
+    this.#catalog.listeners.delete(this.#onSchemaChange);
     for (const timer of this.#failures.values()) timer.cancel();
     for (const id of [...this.#replicas.keys()]) this.#dropReplica(id);
     this.#stopWorkerProcess();

@@ -1,9 +1,9 @@
 /** Lists the schemas and tables that a scan of a system table must visit, according to its pushed-down filters. */
 
-import { memoized } from '../../base/index.ts';
+import { defined, memoized } from '../../base/index.ts';
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
 import { tableForCdc } from '../execution/ddl/compatibility/cdc-table.ts';
-import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
+import { type CatalogSnapshot, DATABASES_BY_ID } from '../schema/catalog/catalog-snapshot.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { NameIndex } from './name-index.ts';
 import type { VirtualContext } from './virtual-rows.ts';
@@ -31,24 +31,26 @@ export type Visibility = Pick<StatementAccess, 'seesDatabase' | 'seesTable'>;
 
 const DEFAULT_NAME_COLUMNS: NameFilterColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
 
-/** A catalog never changes, and its versions share the table maps of the databases that are the same in both. */
-const schemaNameIndexCache = new WeakMap<CatalogSnapshot, NameIndex<SchemaWithTables>>();
+/** The keys are parts of the catalog that its versions share until they change. */
+const schemaNameIndexCache = new WeakMap<object, NameIndex<{ readonly name: string }>>();
 const tableNameIndexCache = new WeakMap<object, NameIndex<TableInfo>>();
 
-function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): SchemaWithTables[] {
-  const stored = [...databases].map(([name, { tables }]): SchemaWithTables => {
+function schemaNames({ databases, virtualSchemas }: CatalogSnapshot): NameIndex<{ readonly name: string }> {
+  return new NameIndex([...Array.from(databases.values(), ({ info }) => info), ...virtualSchemas.values()]);
+}
+
+function schemaWithTables(catalog: CatalogSnapshot, name: string): SchemaWithTables {
+  const tables = catalog.database(name)?.tables;
+  if (tables !== undefined) {
     const list = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
     return { name, isVirtual: false, tables: () => memoized(tableNameIndexCache, tables, () => new NameIndex(list())) };
-  });
-  const virtual = [...virtualSchemas.values()].map((schema): SchemaWithTables => {
-    const list = (): TableInfo[] => [
-      ...[...schema.tables.values()].map(({ info }) => info),
-      ...(schema.views?.values() ?? []),
-    ];
-    const tables = (): NameIndex<TableInfo> => memoized(tableNameIndexCache, schema, () => new NameIndex(list()));
-    return { name: schema.name, isVirtual: true, tables };
-  });
-  return [...stored, ...virtual];
+  }
+  const schema = defined(catalog.virtualSchema(name), 'a schema is stored or virtual');
+  const list = (): TableInfo[] => [
+    ...[...schema.tables.values()].map(({ info }) => info),
+    ...(schema.views?.values() ?? []),
+  ];
+  return { name, isVirtual: true, tables: () => memoized(tableNameIndexCache, schema, () => new NameIndex(list())) };
 }
 
 /** Returns the visible schemas whose names pass the filters on `columns`, ordered by name. */
@@ -57,8 +59,8 @@ export function matchingSchemas(
   columns: readonly string[],
   isVisible: (schema: string) => boolean,
 ): readonly SchemaWithTables[] {
-  const index = memoized(schemaNameIndexCache, catalog, () => new NameIndex(listSchemas(catalog)));
-  return index.matching(columns.flatMap(filters), isVisible);
+  const index = memoized(schemaNameIndexCache, catalog.index(DATABASES_BY_ID), () => schemaNames(catalog));
+  return index.matching(columns.flatMap(filters), isVisible).map(({ name }) => schemaWithTables(catalog, name));
 }
 
 /** Returns the tables and views that pass the filters and that the account may see, ordered by schema and name. */

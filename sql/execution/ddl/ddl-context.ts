@@ -18,7 +18,7 @@ import type * as ast from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { collationForCharset } from '../../planning/binder/column-type.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
-import type { CatalogDatabase } from '../../schema/catalog/catalog-snapshot.ts';
+import type { CatalogDatabase } from '../../schema/catalog/databases.ts';
 import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import type { Policies } from '../../schema/catalog/policy-store.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';

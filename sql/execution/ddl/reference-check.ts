@@ -10,7 +10,8 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
-import { allTables } from '../../schema/catalog/catalog-snapshot.ts';
+import { tablesOf } from '../../schema/catalog/databases.ts';
+import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/schema-index.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
@@ -50,15 +51,19 @@ export function checkReferences(
   return { ...table, foreignKeys };
 }
 
+const TABLES_BY_CONSTRAINT = new SchemaIndex(tablesOf, ({ foreignKeys, checks }, database) =>
+  [...foreignKeys, ...checks].map(({ name }) => qualifiedNameKey(database, name.toLowerCase())),
+);
+
 /** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
 export function checkConstraintNames(schema: SchemaEdit, database: string, table: TableInfo, before?: TableInfo): void {
-  const others = [...(schema.databases().get(database)?.tables.values() ?? [])].filter(
-    ({ name }) => name !== table.name && name !== before?.name,
-  );
   const isTaken = (list: 'foreignKeys' | 'checks', name: string, at: number): boolean => {
     const same = (other: { readonly name: string }): boolean => other.name.toLowerCase() === name.toLowerCase();
     if (table[list].findIndex(same) !== at) return true;
-    return before?.[list].some(same) !== true && others.some((other) => other[list].some(same));
+    if (before?.[list].some(same) === true) return false;
+    const owners =
+      schema.edited().index(TABLES_BY_CONSTRAINT).get(qualifiedNameKey(database, name.toLowerCase())) ?? [];
+    return owners.some(({ info }) => info.name !== table.name && info.name !== before?.name && info[list].some(same));
   };
   table.foreignKeys.forEach(({ name }, i) => {
     if (isTaken('foreignKeys', name, i)) throw sqlErrors.fkDupName(name);
@@ -214,12 +219,8 @@ function withRenamedParentColumns(key: ForeignKeyInfo, { before, after }: TableC
 
 /** Verifies that a new table is compatible with existing foreign keys that already reference its name. */
 export function checkDanglingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
-  for (const child of allTables(schema.databases())) {
-    for (const key of child.foreignKeys) {
-      if (key.referencedDatabase === database && key.referencedTable === table.name)
-        checkKeyAgainstParent(child, key, table);
-    }
-  }
+  for (const child of schema.edited().referencingForeignKeys(database, table.name))
+    checkKeyAgainstParent(child.table, child.foreignKey, table);
 }
 
 /** Replaces the table definition, and updates the tables that reference it. Fails if it was dropped or replaced. */

@@ -1,6 +1,6 @@
 /** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
 
-import type { TableId } from '../../../base/index.ts';
+import { defined, type TableId } from '../../../base/index.ts';
 import { type ForeignKeyInfo, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
@@ -302,13 +302,13 @@ function renameReferences(schema: SchemaEdit, from: QualifiedName, to: Qualified
   const isMoved = (key: ForeignKeyInfo): boolean =>
     key.referencedTable === from.name && key.referencedDatabase === from.database;
   // One statement can rotate names, so this uses the definitions as edited so far.
-  for (const { info, tables } of schema.databases().values()) {
-    for (const table of [...tables.values()].filter(({ foreignKeys }) => foreignKeys.some(isMoved))) {
-      const foreignKeys = table.foreignKeys.map((key) =>
-        isMoved(key) ? { ...key, referencedTable: to.name, referencedDatabase: to.database } : key,
-      );
-      schema.putTable(info, { ...table, foreignKeys });
-    }
+  const edited = schema.edited();
+  for (const { database, table } of edited.referencingForeignKeys(from.database, from.name)) {
+    const { info } = defined(edited.database(database), 'a table is in a database');
+    const foreignKeys = table.foreignKeys.map((key) =>
+      isMoved(key) ? { ...key, referencedTable: to.name, referencedDatabase: to.database } : key,
+    );
+    schema.putTable(info, { ...table, foreignKeys });
   }
 }
 

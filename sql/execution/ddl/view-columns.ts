@@ -12,7 +12,7 @@ import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { changeSchema, type DdlContext, type QualifiedName } from './ddl-context.ts';
 import { storedType, withSourceColumnAttributes } from './query-column.ts';
-import { readsTable } from './view-references.ts';
+import { dependentViews } from './view-references.ts';
 
 export function viewColumns(
   catalog: CatalogSnapshot,
@@ -28,21 +28,17 @@ export function viewColumns(
 export async function refreshViews(context: DdlContext, changed: readonly QualifiedName[]): Promise<void> {
   const catalog = context.catalog.snapshot();
   const refreshed = new Map<number, readonly ColumnInfo[]>();
-  for (const [database, { tables }] of catalog.databases) {
-    for (const view of tables.values()) {
-      if (view.view === undefined || !readsTable(view, database, changed, (...place) => catalog.table(...place)))
-        continue;
-      const columns = currentViewColumns({ ...context.environment, catalog }, database, view);
-      if (columns !== undefined) refreshed.set(view.id, columns);
-    }
+  for (const { database, info: view } of dependentViews(catalog, changed)) {
+    const columns = currentViewColumns({ ...context.environment, catalog }, database, view);
+    if (columns !== undefined) refreshed.set(view.id, columns);
   }
   if (refreshed.size === 0) return;
   await changeSchema(context, (schema) => {
-    for (const { info, tables } of schema.snapshot.databases.values()) {
-      for (const view of tables.values()) {
-        const columns = refreshed.get(view.id);
-        if (columns?.length === view.columns.length) schema.putTable(info, { ...view, columns });
-      }
+    for (const [id, columns] of refreshed) {
+      const view = schema.snapshot.tableById(id);
+      const home = view && schema.snapshot.databaseOf(view);
+      if (home !== undefined && view?.columns.length === columns.length)
+        schema.putTable(home.info, { ...view, columns });
     }
   });
 }

@@ -4,6 +4,9 @@ import { memoized } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
+import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
+import { type InDatabase, tablesOf } from '../../schema/catalog/databases.ts';
+import { qualifiedNameKey, SchemaIndex } from '../../schema/catalog/schema-index.ts';
 import { findNamed, type QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
@@ -33,6 +36,25 @@ export function tablesReadByView(view: TableInfo, database: string): readonly Qu
     named.set(JSON.stringify([schema ?? home, name]), { database: schema ?? home, name });
   }
   return [...named.values()];
+}
+
+const VIEWS_BY_TABLE = new SchemaIndex(tablesOf, (view, home) =>
+  view.view === undefined
+    ? []
+    : tablesReadByView(view, home).map(({ database, name }) => qualifiedNameKey(database, name)),
+);
+
+/** Returns the views that read one of `tables`, directly or through other views. */
+export function dependentViews(
+  schema: CatalogSnapshot,
+  tables: readonly QualifiedName[],
+): Iterable<InDatabase<TableInfo>> {
+  const readersOf = (database: string, name: string): readonly InDatabase<TableInfo>[] =>
+    schema.index(VIEWS_BY_TABLE).get(qualifiedNameKey(database, name)) ?? [];
+  const views = new Set(tables.flatMap(({ database, name }) => readersOf(database, name)));
+  // The loop also visits the views that are added while it runs.
+  for (const { database, info } of views) for (const view of readersOf(database, info.name)) views.add(view);
+  return views;
 }
 
 type FindTable = (database: string, name: string) => TableInfo | undefined;

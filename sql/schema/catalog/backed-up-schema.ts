@@ -17,7 +17,7 @@ import { type Reader, rangeContains } from '../../../tikv-lite/index.ts';
 import type { ObjectName } from '../../statement/backups.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { SchemaEdit } from './catalog.ts';
-import type { CatalogDatabase } from './catalog-snapshot.ts';
+import type { CatalogDatabase } from './databases.ts';
 import type { DdlJob, JobWork } from './ddl-job.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecords } from './json-records.ts';

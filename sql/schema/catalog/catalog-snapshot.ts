@@ -4,24 +4,12 @@
  * compares case-insensitively, such as information_schema.
  */
 
-import { appendTo, type Ts } from '../../../base/index.ts';
-import {
-  type DatabaseInfo,
-  type ForeignKeyInfo,
-  physicalIds,
-  sqlErrors,
-  stableTableId,
-  type TableInfo,
-} from '../../../engine/index.ts';
+import type { Ts } from '../../../base/index.ts';
+import { type ForeignKeyInfo, physicalIds, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type ProgramInfo, type ProgramKind, programKey } from '../../statement/program-info.ts';
+import { type CatalogDatabase, type Databases, type InDatabase, programsOf, tablesOf, withTable } from './databases.ts';
+import { type IndexEntries, qualifiedNameKey, SchemaIndex } from './schema-index.ts';
 import type { VirtualSchema, VirtualTable } from './virtual-schema.ts';
-
-export interface CatalogDatabase {
-  readonly info: DatabaseInfo;
-  readonly tables: ReadonlyMap<string, TableInfo>;
-  /** Keyed by `programKey`. Absent if there are none. */
-  readonly programs?: ReadonlyMap<string, ProgramInfo> | undefined;
-}
 
 /** A foreign key seen from the table it refers to. */
 export interface ReferencingKey {
@@ -31,11 +19,25 @@ export interface ReferencingKey {
 }
 
 /** Returns the tables and views of all databases. */
-export function allTables(databases: ReadonlyMap<string, CatalogDatabase>): TableInfo[] {
+export function allTables(databases: Databases): TableInfo[] {
   return [...databases.values()].flatMap(({ tables }) => [...tables.values()]);
 }
 
-const NO_STORED_PROGRAMS: readonly ProgramInfo[] = [];
+export const DATABASES_BY_ID = new SchemaIndex(
+  ({ info }) => new Map([[info.name, info]]),
+  ({ id }) => [id],
+);
+export const PROGRAMS_BY_ID = new SchemaIndex(programsOf, ({ id }) => [id]);
+const TRIGGERS_BY_TABLE = new SchemaIndex(programsOf, ({ trigger }) => (trigger === undefined ? [] : [trigger.table]));
+const TABLES_BY_ID = new SchemaIndex(tablesOf, (table) => [table.id, ...physicalIds(table)]);
+const TABLES_BY_IDENTITY = new SchemaIndex(tablesOf, (table) => [stableTableId(table)]);
+const TABLES_BY_PARENT = new SchemaIndex(tablesOf, ({ foreignKeys }) =>
+  foreignKeys.map((key) => qualifiedNameKey(key.referencedDatabase, key.referencedTable)),
+);
+
+function byCreation({ info: left }: InDatabase<TableInfo>, { info: right }: InDatabase<TableInfo>): number {
+  return left.databaseId - right.databaseId || stableTableId(left) - stableTableId(right);
+}
 
 export class CatalogSnapshot {
   readonly version: number;
@@ -44,29 +46,42 @@ export class CatalogSnapshot {
    * schema.
    */
   readonly since: Ts;
-  readonly databases: ReadonlyMap<string, CatalogDatabase>;
   readonly virtualSchemas: ReadonlyMap<string, VirtualSchema>;
-  #referencingForeignKeys: Map<string, ReferencingKey[]> | undefined;
-  #tablesById: Map<number, TableInfo> | undefined;
-  #triggers: Map<number, ProgramInfo[]> | undefined;
+  readonly #databases: Databases;
+  readonly #lineage: object;
 
   /**
    * `virtualSchemas` is keyed by lower-case name. A real database hides a virtual one of the same name, because users
-   * may have created their own `sys`.
+   * may have created their own `sys`. `related` is another version of the same catalog, whose indexes are reused.
    */
   constructor(
     version: number,
     since: Ts,
-    databases: ReadonlyMap<string, CatalogDatabase>,
+    databases: Databases,
     virtualSchemas: ReadonlyMap<string, VirtualSchema>,
+    related?: CatalogSnapshot,
   ) {
     this.version = version;
     this.since = since;
-    this.databases = databases;
+    this.#databases = databases;
+    this.#lineage = related === undefined ? {} : related.#lineage;
     const isHidden = [...virtualSchemas.keys()].some((name) => databases.has(name));
     this.virtualSchemas = isHidden
       ? new Map([...virtualSchemas].filter(([name]) => !databases.has(name)))
       : virtualSchemas;
+  }
+
+  get databases(): Databases {
+    return this.#databases;
+  }
+
+  index<T>(index: SchemaIndex<T>): IndexEntries<T> {
+    return index.entriesOf(this.databases, this.#lineage);
+  }
+
+  /** Returns whether a plan that was made with this schema can run under `latest`. */
+  isValidFor(latest: CatalogSnapshot): boolean {
+    return this.version === latest.version;
   }
 
   /** The schema without the session's temporary tables, as views see it. */
@@ -109,27 +124,15 @@ export class CatalogSnapshot {
 
   /** Whether any user-defined stored program exists. */
   get hasPrograms(): boolean {
-    for (const { programs } of this.databases.values()) if (programs !== undefined && programs.size > 0) return true;
-    return false;
+    return this.index(PROGRAMS_BY_ID).size > 0;
   }
 
   /** Returns the table's triggers in firing order. */
   triggersOf(table: TableInfo): readonly ProgramInfo[] {
-    this.#triggers ??= this.#collectTriggers();
-    return this.#triggers.get(stableTableId(table)) ?? NO_STORED_PROGRAMS;
-  }
-
-  #collectTriggers(): Map<number, ProgramInfo[]> {
-    const byTable = new Map<number, ProgramInfo[]>();
-    for (const { programs } of this.databases.values()) {
-      for (const program of programs?.values() ?? []) {
-        if (program.trigger !== undefined) appendTo(byTable, program.trigger.table, program);
-      }
-    }
-    for (const triggers of byTable.values()) {
-      triggers.sort((left, right) => (left.trigger?.order ?? 0) - (right.trigger?.order ?? 0));
-    }
-    return byTable;
+    const triggers = this.index(TRIGGERS_BY_TABLE).get(stableTableId(table)) ?? [];
+    return triggers
+      .map(({ info }) => info)
+      .sort((left, right) => (left.trigger?.order ?? 0) - (right.trigger?.order ?? 0) || left.id - right.id);
   }
 
   virtualTable(database: string, name: string): VirtualTable | undefined {
@@ -138,46 +141,39 @@ export class CatalogSnapshot {
 
   /** `id` may be a table id or a partition id. */
   tableById(id: number): TableInfo | undefined {
-    if (this.#tablesById === undefined) {
-      this.#tablesById = new Map();
-      for (const table of allTables(this.databases)) {
-        this.#tablesById.set(table.id, table);
-        for (const id of physicalIds(table)) this.#tablesById.set(id, table);
-      }
-    }
-    return this.#tablesById.get(id);
+    return this.index(TABLES_BY_ID).get(id)?.[0]?.info;
   }
 
-  databaseOf(table: TableInfo): CatalogDatabase | undefined {
-    for (const database of this.databases.values()) if (database.info.id === table.databaseId) return database;
-    return undefined;
+  /** `identity` is the table's `stableTableId`. */
+  tableByIdentity(identity: number): TableInfo | undefined {
+    return this.index(TABLES_BY_IDENTITY).get(identity)?.[0]?.info;
+  }
+
+  databaseOf({ databaseId }: { readonly databaseId: number }): CatalogDatabase | undefined {
+    const found = this.index(DATABASES_BY_ID).get(databaseId)?.[0];
+    return found && this.databases.get(found.database);
+  }
+
+  /** Returns a copy with definitions that are not published yet. */
+  withDatabases(databases: Databases): CatalogSnapshot {
+    return new CatalogSnapshot(this.version, this.since, databases, this.virtualSchemas, this);
   }
 
   /** Returns a copy that includes a table that is not published yet. */
   withTable(database: string, table: TableInfo): CatalogSnapshot {
-    const before = this.databases.get(database);
-    if (before === undefined) throw sqlErrors.badDb(database);
-    const tables = new Map(before.tables).set(table.name, table);
-    const databases = new Map(this.databases).set(database, { info: before.info, tables });
-    return new CatalogSnapshot(this.version, this.since, databases, this.virtualSchemas);
+    if (!this.databases.has(database)) throw sqlErrors.badDb(database);
+    return this.withDatabases(withTable(this.databases, database, table.name, table));
   }
 
   /** Foreign keys of other tables (and of itself) that refer to `database`.`table`. */
   referencingForeignKeys(database: string, table: string): readonly ReferencingKey[] {
-    this.#referencingForeignKeys ??= this.#collectReferences();
-    return this.#referencingForeignKeys.get(`${database}\0${table}`) ?? [];
-  }
-
-  #collectReferences(): Map<string, ReferencingKey[]> {
-    const byTarget = new Map<string, ReferencingKey[]>();
-    for (const database of this.databases.values()) {
-      for (const table of database.tables.values()) {
-        for (const foreignKey of table.foreignKeys) {
-          const target = `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`;
-          appendTo(byTarget, target, { database: database.info.name, table, foreignKey });
-        }
-      }
-    }
-    return byTarget;
+    const children = this.index(TABLES_BY_PARENT).get(qualifiedNameKey(database, table)) ?? [];
+    return children
+      .toSorted(byCreation)
+      .flatMap((child) =>
+        child.info.foreignKeys
+          .filter((key) => key.referencedDatabase === database && key.referencedTable === table)
+          .map((foreignKey) => ({ database: child.database, table: child.info, foreignKey })),
+      );
   }
 }

@@ -8,6 +8,7 @@
 
 import {
   type Clock,
+  defined,
   type KeyRange,
   LruCache,
   NO_TS,
@@ -28,7 +29,16 @@ import {
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import { programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import { SchemaLeaseStorage } from './bounded-storage.ts';
-import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
+import { CatalogSnapshot } from './catalog-snapshot.ts';
+import {
+  type ChangedObjects,
+  changedObjects,
+  type Databases,
+  tablesOf,
+  withDatabase,
+  withProgram,
+  withTable,
+} from './databases.ts';
 import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { ExplicitLockManager } from './explicit-locks.ts';
@@ -55,7 +65,13 @@ import { retryOnConflict } from './metadata-transaction.ts';
 import type { Policies } from './policy-store.ts';
 import { scanAll } from './range-scans.ts';
 import { RemovedObjects } from './removed-objects.ts';
-import { type DefinitionsBeforeChange, pruneOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
+import {
+  type DefinitionsBeforeChange,
+  loadHintsOf,
+  pruneOldVersions,
+  putDiff,
+  SchemaHistory,
+} from './schema-history.ts';
 import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
 import { ddlLockKey } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
@@ -84,12 +100,6 @@ export class TableIsChanging extends Error {
   }
 }
 
-interface EditedDatabase {
-  readonly info: DatabaseInfo;
-  readonly tables: Map<string, TableInfo>;
-  readonly programs: Map<string, ProgramInfo>;
-}
-
 /** Marks new FULLTEXT indexes as having no entries. Those that `before` already has are unchanged. */
 function withoutFulltextEntries(table: TableInfo, before: TableInfo | undefined): TableInfo {
   const isOld = ({ id }: IndexInfo): boolean => before?.indexes.some((old) => old.id === id && old.hasWords) === true;
@@ -106,9 +116,7 @@ export class SchemaEdit {
   readonly snapshot: CatalogSnapshot;
   /** For values that must change together with the schema. */
   readonly transaction: Transaction;
-  readonly #databases: Map<string, CatalogDatabase>;
-  /** The databases whose maps were copied for editing. The others are shared with `snapshot`. */
-  readonly #editedDatabases = new Map<string, EditedDatabase>();
+  #databases: Databases;
   readonly #touchedDatabases = new Map<number, DatabaseInfo | undefined>();
   readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
   readonly removed = new RemovedObjects();
@@ -131,7 +139,7 @@ export class SchemaEdit {
     this.#storesFulltextEntries = keepsWords;
     this.transaction = transaction;
     this.#nextId = nextId;
-    this.#databases = new Map(snapshot.databases);
+    this.#databases = snapshot.databases;
   }
 
   get nextId(): bigint {
@@ -197,20 +205,20 @@ export class SchemaEdit {
 
   putDatabase(info: DatabaseInfo): void {
     this.#touchDatabase(info);
-    this.#copyForEditing({ tables: new Map(), ...this.#databases.get(info.name), info });
+    const database = { tables: new Map(), ...this.#databases.get(info.name), info };
+    this.#databases = withDatabase(this.#databases, info.name, database);
     this.transaction.put(databaseKey(info.id), encodeDatabase(info));
   }
 
   async dropDatabase(info: DatabaseInfo): Promise<void> {
     this.#touchDatabase(info);
-    const { tables, programs } = this.#editableDatabase(info.name);
+    const { tables, programs } = defined(this.#databases.get(info.name), 'the database is in the schema');
     for (const table of tables.values()) {
       this.#touchTable(table);
       this.removed.removeTable(table);
     }
-    for (const program of [...programs.values()]) this.dropProgram(info, program);
-    this.#databases.delete(info.name);
-    this.#editedDatabases.delete(info.name);
+    for (const program of programs?.values() ?? []) this.dropProgram(info, program);
+    this.#databases = withDatabase(this.#databases, info.name, undefined);
     this.transaction.delete(databaseKey(info.id));
     for (const { key } of await scanAll(this.transaction, databaseRange(info.id))) this.transaction.delete(key);
   }
@@ -219,16 +227,16 @@ export class SchemaEdit {
   putTable(database: DatabaseInfo, table: TableInfo): void {
     const info = this.#storesFulltextEntries ? table : withoutFulltextEntries(table, this.snapshot.tableById(table.id));
     this.#touchTable(info);
-    const replaced = this.#editableDatabase(database.name).tables.get(info.name);
+    const replaced = this.table(database.name, info.name);
     if (replaced !== undefined && replaced.id !== info.id) this.#deleteDefinition(database, replaced);
     this.removed.keepTable(info);
-    this.#editableDatabase(database.name).tables.set(info.name, info);
+    this.#databases = withTable(this.#databases, database.name, info.name, info);
     this.transaction.put(tableKey(database.id, info.id), encodeTable(info));
   }
 
   dropTable(database: DatabaseInfo, info: TableInfo): void {
     this.#deleteDefinition(database, info);
-    this.#editableDatabase(database.name).tables.delete(info.name);
+    this.#databases = withTable(this.#databases, database.name, info.name, undefined);
   }
 
   #deleteDefinition(database: DatabaseInfo, info: TableInfo): void {
@@ -246,14 +254,14 @@ export class SchemaEdit {
    */
   putProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
-    this.#editableDatabase(database.name).programs.set(nameKey(info.kind, info.name), info);
+    this.#databases = withProgram(this.#databases, database.name, nameKey(info.kind, info.name), info);
     this.transaction.put(storedProgramKey(info.id), encodeRecord(info));
     if (info.kind === 'event') this.removed.keepEvent(info.id);
   }
 
   dropProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
-    this.#editableDatabase(database.name).programs.delete(nameKey(info.kind, info.name));
+    this.#databases = withProgram(this.#databases, database.name, nameKey(info.kind, info.name), undefined);
     this.transaction.delete(storedProgramKey(info.id));
     if (info.kind === 'event') this.removed.removeEvent(info.id);
   }
@@ -264,23 +272,26 @@ export class SchemaEdit {
   }
 
   /** Returns all databases, including the edits so far. */
-  databases(): ReadonlyMap<string, CatalogDatabase> {
+  databases(): Databases {
     return this.#databases;
   }
 
-  #editableDatabase(database: string): EditedDatabase {
-    const entry = this.#databases.get(database);
-    if (entry === undefined) throw new Error(`database ${database} is not in the schema`);
-    return this.#editedDatabases.get(database) ?? this.#copyForEditing(entry);
+  /** Returns the schema with the edits so far. */
+  edited(): CatalogSnapshot {
+    return this.snapshot.withDatabases(this.#databases);
   }
 
-  #copyForEditing({ info, tables, programs }: CatalogDatabase): EditedDatabase {
-    const edited = { info, tables: new Map(tables), programs: new Map(programs) };
-    this.#editedDatabases.set(info.name, edited);
-    this.#databases.set(info.name, edited);
-    return edited;
+  /** Returns the new definitions of the touched tables that still exist. */
+  writtenTables(): readonly TableInfo[] {
+    const edited = this.edited();
+    return [...this.#touchedTables.keys()].flatMap((id) => {
+      const table = edited.tableById(id);
+      return table?.id === id ? [table] : [];
+    });
   }
 }
+
+export type SchemaListener = (tables: ChangedObjects<TableInfo>) => void;
 
 /**
  * Keeps placement rules in step with the schema. It is called before a change commits and may reject it by throwing.
@@ -345,7 +356,7 @@ export class Catalog {
   isClosing = false;
   readonly #keepsHistory: boolean;
   /** Called after the schema has changed, before any statement is planned with it. */
-  onChange: (() => void) | undefined;
+  readonly listeners = new Set<SchemaListener>();
   /** Derives placement rules from the schema. */
   placement: PlacementHook | undefined;
   /** Splits the regions of new tables. Undefined on a single server. */
@@ -408,7 +419,19 @@ export class Catalog {
   registerVirtualSchema(schema: VirtualSchema): void {
     this.#virtualSchemas.set(schema.name.toLowerCase(), schema);
     const { version, since, databases } = this.#snapshot;
-    this.#snapshot = new CatalogSnapshot(version, since, databases, new Map(this.#virtualSchemas));
+    this.#snapshot = this.#newSnapshot(version, since, databases);
+  }
+
+  #newSnapshot(version: number, since: Ts, databases: Databases): CatalogSnapshot {
+    return new CatalogSnapshot(version, since, databases, new Map(this.#virtualSchemas), this.#snapshot);
+  }
+
+  #publish(version: number, since: Ts, databases: Databases): void {
+    const tables = changedObjects(tablesOf, this.#snapshot.databases, databases);
+    this.#snapshot = this.#newSnapshot(version, since, databases);
+    for (const { info } of tables.removed)
+      if (this.#snapshot.tableById(info.id)?.id !== info.id) this.statistics.forget(info.id);
+    for (const listener of this.listeners) listener(tables);
   }
 
   /** Reads the schema from the store if another node changed it. */
@@ -420,8 +443,7 @@ export class Catalog {
     if (version < this.#snapshot.version) return this.#snapshot;
     const databases = await readDatabasesFrom(this.#snapshot, version, { reader, history: reader });
     if (version < this.#snapshot.version) return this.#snapshot;
-    this.#snapshot = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
-    this.onChange?.();
+    this.#publish(version, ts, databases);
     return this.#snapshot;
   }
 
@@ -435,7 +457,7 @@ export class Catalog {
     const newest = this.#snapshot;
     const history = version > newest.version ? reader : this.#storage.snapshot(await this.#storage.currentTs());
     const databases = await readDatabasesFrom(newest, version, { reader, history });
-    const past = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
+    const past = this.#newSnapshot(version, ts, databases);
     this.#pastSnapshots.set(version, past);
     return past;
   }
@@ -590,7 +612,7 @@ export class Catalog {
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
         const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
-        await putDiff(transaction, { version, jobId }, schema.touched, mayCut);
+        await putDiff(transaction, { version, jobId, hints: loadHintsOf(schema) }, schema.touched, mayCut);
         this.history.putCommitTimestamps(transaction);
         await pruneOldVersions(transaction, version);
       }
@@ -601,8 +623,7 @@ export class Catalog {
         this.history.clearQueuedTimes();
         this.history.recordCommitTs(version, commitTs);
       }
-      this.#snapshot = new CatalogSnapshot(version, commitTs, schema.databases(), new Map(this.#virtualSchemas));
-      this.onChange?.();
+      this.#publish(version, commitTs, schema.databases());
       await placed?.();
       return result;
     } catch (error) {
@@ -626,11 +647,7 @@ export class Catalog {
  * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if neither
  * the schema history nor the old row versions go back that far.
  */
-export async function databasesAt(
-  storage: Storage,
-  timers: Timers,
-  ts: Ts,
-): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
+export async function databasesAt(storage: Storage, timers: Timers, ts: Ts): Promise<Databases | undefined> {
   const now = await storage.currentTs();
   const reader = storage.snapshot(now);
   const version = Number(parseCounter(await reader.get(schemaVersionKey)));

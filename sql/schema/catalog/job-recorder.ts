@@ -6,14 +6,13 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { QueryMetadataRecord } from './binlog-records.ts';
-import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
 import { type BinlogRewrite, type DdlJob, hasEnded, type JobState } from './ddl-job.ts';
 import { isSameLease } from './job-lease.ts';
 import { encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { beginReplicatedStep, finishReplicatedStep } from './replica-progress.ts';
-import type { DefinitionsBeforeChange } from './schema-history.ts';
+import type { EditedSchema } from './schema-history.ts';
 
 /** The fields of a job that are known before it starts. */
 export type Statement = Pick<
@@ -25,11 +24,8 @@ export type Statement = Pick<
 export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCount' | 'error' | 'work'>>;
 
 /** A change of the schema that is about to commit. `SchemaEdit` describes the members. */
-interface PendingChange {
+interface PendingChange extends EditedSchema {
   readonly transaction: Transaction;
-  readonly snapshot: CatalogSnapshot;
-  readonly touched: DefinitionsBeforeChange;
-  databases(): CatalogSnapshot['databases'];
   allocateId(): number;
 }
 
@@ -184,16 +180,16 @@ export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | u
 /** Returns the object that the job changes: its database, or else its first table. A renamed table has its new name. */
 function jobTargetOf(schema: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
   const { databases, tables } = schema.touched;
-  const databasesAfter = new Map([...schema.databases().values()].map(({ info }) => [info.id as number, info]));
+  const edited = schema.edited();
   const [databaseId = 0] = databases.keys();
   if (databases.size > 0) {
-    const database = databasesAfter.get(databaseId) ?? databases.get(databaseId);
+    const database = edited.databaseOf({ databaseId })?.info ?? databases.get(databaseId);
     return { databaseId, database: database?.name ?? '', tableId: 0, table: '' };
   }
-  const ids = [...tables.keys()];
-  const remaining = allTables(schema.databases()).filter(({ id }) => tables.has(id));
-  const tableId = ids.find((id) => remaining.some((table) => table.id === id)) ?? ids[0] ?? 0;
-  const table = remaining.find(({ id }) => id === tableId) ?? tables.get(tableId)?.before;
-  const owner = table === undefined ? undefined : databasesAfter.get(table.databaseId);
+  const [firstId = 0] = tables.keys();
+  const [written] = schema.writtenTables();
+  const tableId = written?.id ?? firstId;
+  const table = written ?? tables.get(tableId)?.before;
+  const owner = table && edited.databaseOf(table)?.info;
   return { databaseId: table?.databaseId ?? 0, database: owner?.name ?? '', tableId, table: table?.name ?? '' };
 }

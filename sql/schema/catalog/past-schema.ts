@@ -17,7 +17,7 @@ export class HistoricalSchema extends CatalogSnapshot {
 
   /** `schema` is the one at the timestamp of `reader`. */
   constructor(schema: CatalogSnapshot, reader: Snapshot) {
-    super(schema.version, schema.since, schema.databases, schema.virtualSchemas);
+    super(schema.version, schema.since, schema.databases, schema.virtualSchemas, schema);
     this.reader = reader;
   }
 

@@ -6,10 +6,20 @@
  * The last `KEPT_VERSIONS` versions are retained. An older schema can be read only until garbage collection removes it.
  */
 
-import { defined, type Key, NO_TS, reportIfBug, type TimerHandle, type Timers, type Ts } from '../../../base/index.ts';
+import {
+  defined,
+  groupBy,
+  type Key,
+  NO_TS,
+  reportIfBug,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+} from '../../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
-import { allTables, type CatalogDatabase, type CatalogSnapshot } from './catalog-snapshot.ts';
+import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
+import { changedObjects, type Databases, programsOf } from './databases.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { decodeRecord, encodeRecord, readRecord } from './json-records.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
@@ -36,6 +46,14 @@ interface TableBeforeChange {
   readonly before: unknown;
 }
 
+/** Tells other gateways which further records to read. Without these hints, they search all databases and programs. */
+interface LoadHints {
+  /** The tables that are now in another database than their entry in `tables` names. */
+  readonly moved: readonly (readonly [tableId: number, databaseId: number])[];
+  /** The ids of the stored programs that were created, altered or dropped. */
+  readonly programs: readonly number[];
+}
+
 /** The stored diff of a schema version. Earlier releases stored only the version number. */
 export interface SchemaDiff {
   readonly version: number;
@@ -45,6 +63,7 @@ export interface SchemaDiff {
   readonly tables?: readonly TableBeforeChange[];
   /** Present instead of `tables` when the diff is split. It is the number of additional values. */
   readonly parts?: number;
+  readonly hints?: LoadHints | undefined;
 }
 
 /** The previous definitions of the objects that a change touched. */
@@ -53,10 +72,29 @@ export interface DefinitionsBeforeChange {
   readonly tables: ReadonlyMap<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>;
 }
 
+/** A schema change that has not committed yet. */
+export interface EditedSchema {
+  readonly snapshot: CatalogSnapshot;
+  readonly touched: DefinitionsBeforeChange;
+  edited(): CatalogSnapshot;
+  writtenTables(): readonly TableInfo[];
+}
+
+export function loadHintsOf(schema: EditedSchema): LoadHints {
+  const { removed, added } = changedObjects(programsOf, schema.snapshot.databases, schema.edited().databases);
+  const moved = schema
+    .writtenTables()
+    .filter(({ id, databaseId }) => schema.touched.tables.get(id)?.databaseId !== databaseId);
+  return {
+    moved: moved.map(({ id, databaseId }) => [id, databaseId]),
+    programs: [...new Set([...removed, ...added].map(({ info }) => info.id))],
+  };
+}
+
 /** Writes a version's diff. `mayCut` returns whether all readers of the history support split diffs. */
 export async function putDiff(
   transaction: Transaction,
-  { version, jobId }: Pick<SchemaDiff, 'version' | 'jobId'>,
+  { version, jobId, hints }: Pick<SchemaDiff, 'version' | 'jobId' | 'hints'>,
   touched: DefinitionsBeforeChange,
   mayCut: () => Promise<boolean>,
 ): Promise<void> {
@@ -64,6 +102,7 @@ export async function putDiff(
     version,
     ...(jobId === undefined ? {} : { jobId }),
     startTs: String(transaction.startTs),
+    hints,
     databases: [...touched.databases].map(([id, before]) => ({
       id,
       before: before === undefined ? null : decodeRecord(encodeDatabase(before)),
@@ -207,7 +246,7 @@ export class SchemaHistory {
    * Returns the databases and tables as of a commit timestamp by undoing diffs from `newest`, so it does not depend on
    * the GC safe point. Returns undefined if the history does not go back that far.
    */
-  async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
+  async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<Databases | undefined> {
     await this.flush();
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
     const databases = new Map<number, DatabaseInfo>([...newest.databases.values()].map(({ info }) => [info.id, info]));
@@ -229,9 +268,10 @@ export class SchemaHistory {
         else tables.delete(id);
       }
     }
+    const byDatabase = groupBy(tables.values(), ({ databaseId }) => databaseId);
     return new Map(
       [...databases.values()].map((info) => {
-        const own = [...tables.values()].filter(({ databaseId }) => databaseId === info.id);
+        const own = byDatabase.get(info.id) ?? [];
         return [info.name, { info, tables: new Map(own.map((table) => [table.name, table])) }];
       }),
     );

@@ -35,7 +35,7 @@ export class TransactionSchema extends CatalogSnapshot {
   readonly #history: SchemaHistory;
 
   constructor(newest: CatalogSnapshot, history: SchemaHistory) {
-    super(newest.version, newest.since, newest.databases, newest.virtualSchemas);
+    super(newest.version, newest.since, newest.databases, newest.virtualSchemas, newest);
     this.#newest = newest;
     this.#history = history;
   }

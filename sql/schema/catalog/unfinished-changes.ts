@@ -8,11 +8,12 @@
 import { type KeyRange, PeriodicTask, type TableId, type Timers } from '../../../base/index.ts';
 import { type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
-import { allTables } from './catalog-snapshot.ts';
+import { tablesOf } from './databases.ts';
 import { destroyImmediately } from './discarded-ranges.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
 import { unfinishedCopyKey, unfinishedTableCopiesRange } from './meta-keys.ts';
 import { scanLatest } from './range-scans.ts';
+import { SchemaIndex } from './schema-index.ts';
 
 const CLEANUP_INTERVAL_MS = 60_000;
 /** If the table's lock is not available within this time, it is retried in the next round. */
@@ -38,6 +39,8 @@ export function endTableCopy(schema: SchemaEdit, ...ids: readonly number[]): voi
   for (const id of ids) schema.transaction.delete(unfinishedCopyKey(id));
 }
 
+const UNFINISHED_TABLES = new SchemaIndex(tablesOf, (table) => (hasUnfinishedIndex(table) ? [table.id] : []));
+
 export class UnfinishedChanges {
   readonly #catalog: Catalog;
   readonly #cleanupTask: PeriodicTask;
@@ -54,9 +57,8 @@ export class UnfinishedChanges {
   /** Cleans up after all interrupted changes, including imports. */
   async collect(): Promise<void> {
     await this.#catalog.hiddenTables.collect();
-    const tables = allTables(this.#catalog.snapshot().databases);
     const ids = new Set([
-      ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),
+      ...Array.from(this.#catalog.snapshot().index(UNFINISHED_TABLES).keys(), Number),
       ...(await this.#copiedTableIds()),
     ]);
     for (const id of ids) {

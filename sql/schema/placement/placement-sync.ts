@@ -50,7 +50,7 @@ export class PlacementSync implements PlacementHook {
   async prepareSchemaChange(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
     const { tables } = schema.touched;
     const before = [...tables.values()].flatMap((touched) => touched.before ?? []);
-    const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));
+    const after = schema.writtenTables();
     const kept = new Set(after.flatMap(keyRangeTableIds));
     const dropped = before.flatMap(keyRangeTableIds).filter((id) => !kept.has(id));
     const updateRules = await this.#syncChangedRules(schema, before, after);
@@ -103,9 +103,7 @@ export class PlacementSync implements PlacementHook {
       for (let tries = 0; tries < MAX_TRIES; tries++) {
         const snapshot = await this.#catalog.reload();
         const policies = await newestPolicies(this.#catalog.storage);
-        const tables = allTables(this.#catalog.snapshot().databases).filter((table) =>
-          identities.has(stableTableId(table)),
-        );
+        const tables = [...identities].flatMap((identity) => this.#catalog.snapshot().tableByIdentity(identity) ?? []);
         const groups = tables.flatMap((table) => placementRuleGroupOf(table, policies) ?? []);
         const there = new Set(groups.map(({ group_id }) => group_id));
         const dropped = [...identities].map((identity) => `${TABLE_GROUPS}${identity}`).filter((id) => !there.has(id));

@@ -62,9 +62,7 @@ interface CascadeStep {
   restrictsItself?: boolean;
 }
 
-/**
- * The changers for the tables that one plan may change, directly or by cascades. They are valid for one schema version.
- */
+/** The changers for the tables that one plan may change, directly or by cascades. */
 export class RowChangers {
   readonly schema: CatalogSnapshot;
   /** Returns the catalog that holds a table's ids and rows. */

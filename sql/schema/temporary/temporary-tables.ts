@@ -19,7 +19,7 @@ class SessionSchema extends CatalogSnapshot {
   readonly #temporarySchema: CatalogSnapshot;
 
   constructor(version: number, base: CatalogSnapshot, own: CatalogSnapshot) {
-    super(version, base.since, base.databases, base.virtualSchemas);
+    super(version, base.since, base.databases, base.virtualSchemas, base);
     this.#baseSchema = base;
     this.#temporarySchema = own;
   }

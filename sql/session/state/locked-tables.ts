@@ -82,7 +82,7 @@ export function lockRequestFor(tables: readonly LockedTable[], schema: CatalogSn
 export function refreshLockedTables(tables: readonly LockedTable[], schema: CatalogSnapshot): readonly LockedTable[] {
   return tables.flatMap((locked): readonly LockedTable[] => {
     const same = schema.tableById(locked.table.id);
-    const place = same && [...schema.databases.values()].find(({ info }) => info.id === same.databaseId);
+    const place = same && schema.databaseOf(same);
     const table = same ?? schema.table(locked.database, locked.table.name);
     if (table === undefined) return [];
     const alias = locked.alias === locked.table.name ? table.name : locked.alias;

@@ -49,7 +49,7 @@ export interface StatementPlanner {
   reloadSchemaAt(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
-  /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of this call. */
+  /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of the first step. */
   planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
   /** Like `plan`, with the schema of an earlier timestamp. The plan must be executed at that timestamp. */
   planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan;

@@ -2,9 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CatalogDatabase } from '../../../sql/schema/catalog/catalog-snapshot.ts';
+import type { CatalogDatabase } from '../../../sql/schema/catalog/databases.ts';
+import { decodeRecord, encodeRecord } from '../../../sql/schema/catalog/json-records.ts';
 import { encodeDatabase, encodeTable } from '../../../sql/schema/catalog/meta-json.ts';
-import { readDatabases } from '../../../sql/schema/catalog/schema-loader.ts';
+import { schemaDiffs } from '../../../sql/schema/catalog/meta-keys.ts';
+import { changeKeys } from '../../../sql/schema/catalog/metadata-transaction.ts';
+import { scanLatest } from '../../../sql/schema/catalog/range-scans.ts';
+import { readDatabases, readDatabasesFrom } from '../../../sql/schema/catalog/schema-loader.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 const CHANGES = [
@@ -24,6 +28,11 @@ const CHANGES = [
   'DROP TABLE d.t',
   'DROP DATABASE d',
   'CREATE DATABASE d',
+  'FLASHBACK DATABASE d TO f',
+  'CREATE TRIGGER f.g BEFORE INSERT ON f.y FOR EACH ROW DO 1',
+  'CREATE EVENT d.v ON SCHEDULE EVERY 1 DAY DISABLE DO DO 1',
+  'ALTER EVENT d.v RENAME TO e.v',
+  'DROP TABLE f.y',
 ];
 
 function describe(databases: ReadonlyMap<string, CatalogDatabase>): string[] {
@@ -50,12 +59,31 @@ test('a gateway loads current and past schemas correctly, without reloading unch
     assert.deepEqual(describe(catalog.snapshot().databases), stored, sql);
     assert.deepEqual(describe(a.layer.catalog.snapshot().databases), stored, sql);
     assert.equal(catalog.snapshot().table('other', 't'), unchanged, sql);
-    history.push({ sql, ts, stored });
+    history.push({ sql, ts, stored, snapshot: catalog.snapshot() });
   }
   for (const { sql, ts, stored } of history) {
     const past = await world.settle(catalog.snapshotAt(ts));
     assert.deepEqual(describe(past.databases), stored, sql);
     assert.equal(past.table('other', 't'), unchanged, sql);
+  }
+  // Earlier releases write diffs without hints.
+  const diffs = await world.settle(scanLatest(b.storage, schemaDiffs));
+  const withoutHints = diffs.map(({ key, value }) => ({
+    key,
+    value: encodeRecord({ ...decodeRecord<object>(value), hints: undefined }),
+  }));
+  for (const changes of [diffs, withoutHints]) {
+    await world.settle(changeKeys(b.storage, changes));
+    const latest = b.storage.snapshot(await world.settle(Promise.resolve(b.storage.currentTs())));
+    for (const from of history.filter((_, i) => i % 5 === 0)) {
+      for (const { sql, ts, stored, snapshot } of history) {
+        const loading = readDatabasesFrom(from.snapshot, snapshot.version, {
+          reader: b.storage.snapshot(ts),
+          history: latest,
+        });
+        assert.deepEqual(describe(await world.settle(loading)), stored, `from ${from.sql} to ${sql}`);
+      }
+    }
   }
   await gateways.close();
 });

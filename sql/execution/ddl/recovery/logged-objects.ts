@@ -25,7 +25,7 @@ import {
   type RecoveredRowsRecord,
 } from '../../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
-import { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
+import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { tableInZone } from '../../../schema/table/zoned-default.ts';
@@ -76,10 +76,10 @@ export async function logRecoveredObjects(
   objects: RecoveredObjects,
 ): Promise<readonly SqlError[]> {
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
-  const { transaction, snapshot } = schema;
+  const { transaction } = schema;
   if (!hasEventFormat(await transaction.get(binlogSettingsKey), MIN_FORMAT_FOR_TABLE_RECOVERY))
     throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
-  const catalog = new CatalogSnapshot(snapshot.version, snapshot.since, schema.databases(), snapshot.virtualSchemas);
+  const catalog = schema.edited();
   const { databases = [], tables = [], programs = [], refilled = [] } = objects;
   const connectionId = evaluation.session.connectionId();
   let order = 0;
